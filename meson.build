@@ -25,7 +25,6 @@ add_project_arguments(cpp.get_supported_arguments(
     # in ccache what the first has compiled.
     '-ffile-prefix-map=' + meson.global_build_root() / '..' + '/=../'),
   language: 'cpp')
-add_project_arguments('-DLOCKSTEP_OWN_SOURCE', language: 'cpp')  # core/base/inline_namespace.h
 if get_option('dassert')
   add_project_arguments('-DLOCKSTEP_DASSERT', language: 'cpp')
 endif

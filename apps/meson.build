@@ -9,7 +9,7 @@ if yaml_dep.found()
   subdir('dump')
   subdir('archive')
   subdir('daemon')
-  # What a user's service gets: the libraries without their compiler flags (core/base/inline_namespace.h). The compiler searches a system
+  # What a user's service gets: the libraries without their compiler flags. The compiler searches a system
   # directory last, so a project's own "core/..." and "io/..." headers win.
   public_service_dep = declare_dependency(include_directories: include_directories('..', is_system: true),
     dependencies: [protobuf_dep, declare_dependency(dependencies: [daemon_dep, client_dep]).partial_dependency(links: true, link_args: true)])

@@ -4,7 +4,7 @@
 
 #include "core/base/url.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 base::Result<Address> parse_address(std::string_view text) {
   const base::Result<base::Url> url = base::parse_url("http://" + std::string(text));

@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "io/network.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // What to_text() writes; invalid for anything else.
 base::Result<Address> parse_address(std::string_view text);

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "io/work_list.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 namespace {
 

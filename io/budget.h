@@ -15,7 +15,7 @@
 
 #include "core/base/time.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 enum class Work : std::uint8_t;  // work_list.h
 inline constexpr std::size_t kWorkSlots = 16;

@@ -5,7 +5,7 @@
 #include "core/base/log_text.h"
 #include "core/base/text.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 
 #include "core/base/result.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 struct Certificate {
   std::string common_name;

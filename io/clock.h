@@ -7,7 +7,7 @@
 
 #include "core/base/time.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class Clock;
 

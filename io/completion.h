@@ -3,7 +3,7 @@
 
 #include "core/base/result.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // Embedded in the operation that waits for it; it must not move meanwhile. The loop calls `complete`
 // exactly once, on a later turn than the request, never inside the call that asked. After a simulated

@@ -15,7 +15,7 @@
 #include "io/disk.h"
 #include "io/replay_hook.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // For bytes with a checksum. `read_and_verify(is_repeat)` is repeated while it fails as `damaged`, so that error means that the damage is
 // on the disk. A repeat must use PageFile::read(), not read_at_once().

@@ -10,7 +10,7 @@
 #include "io/loop.h"
 #include "io/slice.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class DeferredFree final : private EndOfTurn {
  public:

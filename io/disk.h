@@ -30,7 +30,7 @@
 #include "core/base/time.h"
 #include "io/completion.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 inline constexpr std::size_t kSectorBytes = 512;  // what a crash keeps, loses or tears as one
 

@@ -9,7 +9,7 @@
 
 #include "io/disk.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class ForwardingDisk : public Disk {
  public:

@@ -9,7 +9,7 @@
 #include "io/budget.h"
 #include "io/work_list.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 inline void pay_for_fresh_copy(Budget& budget, std::size_t bytes) {
   constexpr std::uint64_t kTimesAsLong = 6;

@@ -10,7 +10,7 @@
 
 #include "core/base/time.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 struct HistogramBounds {
   base::Duration first = std::chrono::milliseconds(1);  // the upper bound of the first bucket

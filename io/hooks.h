@@ -10,7 +10,7 @@
 
 #include "io/loop.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class Hooks {
  public:

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 std::uint64_t& LabelCounts::at(const Words& words) {
   if (last_ != counts_.end() && std::equal(words.begin(), words.end(), last_->first.begin())) return last_->second;

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class LabelCounts {
  public:

@@ -7,7 +7,7 @@
 
 #include "io/budget.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class EndOfTurn {
  public:

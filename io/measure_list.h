@@ -8,7 +8,7 @@
 
 #include "io/measures.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // Counters.
 enum class Count : std::uint8_t {

@@ -2,7 +2,7 @@
 
 #include "io/measure_list.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "io/histogram.h"
 #include "io/label_counts.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // measure_list.h
 enum class Count : std::uint8_t;

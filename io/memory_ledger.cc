@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 namespace {
 

@@ -25,7 +25,7 @@
 #include "core/base/intrusive_list.h"
 #include "io/loop.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 enum class MemoryUse : std::uint8_t {
   building,  // large responses that are being built

@@ -1,6 +1,6 @@
 #include "io/network.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 std::string to_text(const Address& address) {
   if (is_unix_socket(address)) return address.host;

@@ -12,7 +12,7 @@
 
 #include "core/base/result.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // Whether TLS secures the streams of an address, and with whose certificates.
 enum class Security : std::uint8_t {

@@ -19,7 +19,7 @@
 #include "core/base/marks.h"
 #include "io/measures.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // An entry stands in the member's log from now on, in memory. One of the same log index replaces it and what followed.
 struct Appended {

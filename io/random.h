@@ -11,7 +11,7 @@
 
 #include "io/replay_hook.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class Random {
  public:

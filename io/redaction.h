@@ -6,7 +6,7 @@
 #include <span>
 #include <string_view>
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // Redacts one byte stream in place, without holding bytes back, so the input may be split anywhere.
 class Redactor {

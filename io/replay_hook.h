@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string>
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class ReplayHook {
  public:

@@ -8,7 +8,7 @@
 
 #include "core/base/result.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class ResultVisitor {
  public:

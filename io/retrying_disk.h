@@ -14,7 +14,7 @@
 
 #include "io/disk.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class RetryingDisk final : public Disk {
  public:

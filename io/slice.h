@@ -11,7 +11,7 @@
 
 #include "io/budget.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class Slice {
  public:

@@ -3,7 +3,7 @@
 
 #include "io/world.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // Both arguments must outlive the result.
 inline World with_network(const World& world, Network& network) {

@@ -8,7 +8,7 @@
 
 #include "io/budget.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 enum class Work : std::uint8_t {
   key_seen,      // a key visited in the key index

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 class ResultVisitor;  // results.h
 

@@ -11,7 +11,7 @@
 #include "io/random.h"
 #include "io/workers.h"
 
-namespace io {
+namespace io::inline lockstep_internal {
 
 // All of them outlive the member.
 struct World {

@@ -7,7 +7,7 @@
 #include "io/network.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 inline constexpr std::uint16_t kClientPort = 2379;
 inline constexpr std::uint16_t kPeerPort = 2380;  // of the first place; a member may move to others on its machine, port by port

@@ -7,7 +7,7 @@
 #include "core/replica/command.h"
 #include "sim/plan/second_faults.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

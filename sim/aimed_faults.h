@@ -16,7 +16,7 @@
 #include "io/observer.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 using EventCounts = std::map<std::string, std::uint32_t, std::less<>>;
 

@@ -8,7 +8,7 @@
 
 #include "io/clock.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class Alarms final : private io::Timer {
  public:

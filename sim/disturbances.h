@@ -9,7 +9,7 @@
 #include "sim/plan/draft.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Call it at each start of the client's process. `now` is the true time, and `machines` outlives `alarms`.
 inline void arm_disturbances(const std::vector<Disturbance>& disturbances, base::Duration now, base::Duration faults_until,

@@ -14,7 +14,7 @@
 #include "sim/plan/plan.h"
 #include "sim/plan/rates.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The links that an action cuts, each as (from, to), by member.
 std::vector<std::pair<std::uint32_t, std::uint32_t>> cut_by(const Action& action, std::uint32_t members);

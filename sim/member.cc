@@ -13,7 +13,7 @@
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/volume_format.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct CrashCounts {
   std::uint64_t total = 0;

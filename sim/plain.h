@@ -20,7 +20,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // One question of a client, from sending to its end. Each is sent once, to one member.
 struct PlainRequest {

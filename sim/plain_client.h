@@ -19,7 +19,7 @@
 #include "sim/report/teller.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Of one client, over all lives of its process.
 struct PlainPart {

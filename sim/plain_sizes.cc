@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

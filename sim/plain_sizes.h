@@ -8,7 +8,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct PlainSizes {
   std::uint64_t log_segment_bytes = 0;

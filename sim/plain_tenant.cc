@@ -9,7 +9,7 @@
 #include "sim/plan/draft.h"
 #include "sim/plan/swarm.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

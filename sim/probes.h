@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // A count of a run (Tenant::counts()) whose name begins with this is such a probe. `sim` lists those that are zero in all runs.
 inline constexpr std::string_view kProbePrefix = "probe: ";

@@ -8,7 +8,7 @@
 #include "core/base/mark.h"
 #include "sim/member.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

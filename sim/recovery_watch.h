@@ -12,7 +12,7 @@
 #include "sim/oracles/needless_recovery_oracle.h"
 #include "sim/oracles/steady_progress_oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct Course;
 

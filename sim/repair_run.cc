@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 
 #include "sim/member.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class RepairRun {
  public:

@@ -20,7 +20,7 @@
 #include "sim/repair_run.h"
 #include "sim/report/recorder.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

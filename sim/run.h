@@ -20,7 +20,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct Outcome {
   Verdict verdict;

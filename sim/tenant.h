@@ -20,7 +20,7 @@
 #include "sim/report/teller.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // What a step of self-repair means to the oracles.
 enum class RepairEvent : std::uint8_t {

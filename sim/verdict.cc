@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 
 #include "core/base/ids.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class VerdictKind : std::uint8_t {
   pass,

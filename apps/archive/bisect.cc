@@ -13,7 +13,7 @@
 #include "apps/runs/progress_line.h"
 #include "core/service/machine.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 #include "apps/runs/progress_line.h"
 #include "core/node/tracing/request_steps.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

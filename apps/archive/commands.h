@@ -11,7 +11,7 @@
 #include "apps/runs/command_table.h"
 #include "core/archive/replay.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 // A command of the log, for `archive list`.
 struct Request {

@@ -12,7 +12,7 @@
 #include "core/node/tracing/request_steps.h"
 #include "core/replica/command.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

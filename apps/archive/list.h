@@ -5,7 +5,7 @@
 
 #include "apps/archive/commands.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 runs::Command list_command(const Application& application);
 

@@ -17,7 +17,7 @@
 #include "core/service/inspect/row_json.h"
 #include "core/service/machine.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "apps/runs/shell_word.h"
 #include "core/node/tracing/request_steps.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

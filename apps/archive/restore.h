@@ -3,7 +3,7 @@
 
 #include "apps/archive/commands.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 runs::Command restore_command(const Application& application);
 

@@ -8,7 +8,7 @@
 #include "core/service/schema.h"
 #include "lockstep/encoding.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

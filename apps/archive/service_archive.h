@@ -9,7 +9,7 @@
 #include "apps/archive/commands.h"
 #include "core/service/application.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 // `options` are those of the members that replay the archive.
 Application service_application(const std::string& program, const lockstep::ServiceFactory& make_service, const service::Options& options);

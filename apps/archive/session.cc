@@ -15,7 +15,7 @@
 #include "core/base/text.h"
 #include "io/real/errors.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "io/real/signals.h"
 #include "io/real/world.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 inline constexpr runs::Flag kHistoryFlag{"history", "N",
                                          "use this history of the archive, as `archive status` lists them (default: the newest)"};

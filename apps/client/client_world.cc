@@ -22,7 +22,7 @@
 #include "io/tls/secure_network.h"
 #include "io/with_network.h"
 
-namespace client {
+namespace client::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "io/tls/session.h"
 #include "io/world.h"
 
-namespace client {
+namespace client::inline lockstep_internal {
 
 class ClientWorld {
  public:

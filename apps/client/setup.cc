@@ -9,7 +9,7 @@
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/settings.h"
 
-namespace client {
+namespace client::inline lockstep_internal {
 
 namespace {
 

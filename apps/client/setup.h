@@ -9,7 +9,7 @@
 #include "io/network.h"
 #include "lockstep/client.h"
 
-namespace client {
+namespace client::inline lockstep_internal {
 
 struct Setup {
   std::unique_ptr<ClientWorld> world;

@@ -9,7 +9,7 @@
 #include "io/address.h"
 #include "io/real/tls/credentials.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 std::string joined(const std::vector<std::string>& texts) {

@@ -7,7 +7,7 @@
 #include "apps/daemon/settings/options.h"
 #include "apps/daemon/settings/refusal.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Returns a report with one fact per line. Inspects the data directory and the certificate files, and changes nothing. Fails wherever a
 // real start would fail. If the start would import another server's directory, `import_text` describes that directory instead.

@@ -13,7 +13,7 @@
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/issue.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

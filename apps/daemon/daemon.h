@@ -21,7 +21,7 @@
 #include "io/real/world.h"
 #include "io/tls/secure_network.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Loads the certificates, and generates those that must be self-signed.
 base::Status secure_network(const TlsOptions& tls, io::Observer& observer, io::tls::SecureNetwork& network);

@@ -9,7 +9,7 @@
 #include "io/real/world.h"
 #include "io/tls/secure_network.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class Discovery {
  public:

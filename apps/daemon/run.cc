@@ -32,7 +32,7 @@
 #include "io/real/log_fatal.h"
 #include "io/real/log_target.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 // etcd logs this message for a failed start, whatever the cause.

@@ -6,7 +6,7 @@
 
 #include "apps/daemon/settings/program.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class Importer;
 

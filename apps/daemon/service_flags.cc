@@ -7,7 +7,7 @@
 #include "core/base/log_text.h"
 #include "core/base/overloaded.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "lockstep/flags.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // `invalid` says what the service's author must change. `program` has the daemon's other flags.
 base::Status validate(const lockstep::Flags& flags, const Program& program);

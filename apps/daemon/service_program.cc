@@ -15,7 +15,7 @@
 #include "core/service/ui/rows_endpoint.h"
 #include "core/service/validation.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 // Without an authenticator or verified client certificates, no client could ever be an administrator.

@@ -9,7 +9,7 @@
 #include "apps/daemon/settings/program.h"
 #include "lockstep/service.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class HandlerMonitor;
 

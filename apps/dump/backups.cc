@@ -18,7 +18,7 @@
 #include "core/service/restore/backup_file.h"
 #include "io/real/errors.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

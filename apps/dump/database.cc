@@ -10,7 +10,7 @@
 #include "io/real/errors.h"
 #include "storage/sqlite/vfs.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/connection.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 // The error for a temporary file that cannot be written or read.
 base::Error temporary_file_error(std::string_view reason);

@@ -21,7 +21,7 @@
 #include "core/base/text.h"
 #include "core/service/header.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

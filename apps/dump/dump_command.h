@@ -8,7 +8,7 @@
 #include "apps/runs/command_table.h"
 #include "core/service/schema.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // `program` is the executable's name. `schema` outlives the command.
 runs::Command dump_command(const std::string& program, const service::Schema& schema);

@@ -7,7 +7,7 @@
 #include "core/service/inspect/row_json.h"
 #include "io/real/errors.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

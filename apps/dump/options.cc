@@ -11,7 +11,7 @@
 #include "core/base/text.h"
 #include "core/service/inspect/key_prefix.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

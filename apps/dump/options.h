@@ -15,7 +15,7 @@
 #include "core/service/inspect/catalog.h"
 #include "lockstep/scan.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 // The rows that --table and --prefix select.
 struct Selection {

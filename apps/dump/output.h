@@ -11,7 +11,7 @@
 #include "core/service/header.h"
 #include "core/service/inspect/catalog.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 class Output {
  public:

@@ -11,7 +11,7 @@
 #include "io/real/errors.h"
 #include "io/real/file.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 base::Result<RowSorter> RowSorter::create() {
   base::Result<Database> database = Database::create("");

@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "core/service/tables.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 class RowSorter {
  public:

@@ -15,7 +15,7 @@
 #include "core/node/restore/row_consumer.h"
 #include "core/service/schema.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 struct Origin {
   base::LogIndex applied;               // the rows are the state after this log entry

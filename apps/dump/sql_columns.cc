@@ -15,7 +15,7 @@
 #include "core/service/inspect/datum.h"
 #include "lockstep/encoding.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

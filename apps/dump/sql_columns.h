@@ -12,7 +12,7 @@
 #include "apps/dump/database.h"
 #include "core/service/inspect/catalog.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 // SQL ignores the case of names, so one may need a prefix to be unique.
 class SqlNames {

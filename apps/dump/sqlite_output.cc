@@ -8,7 +8,7 @@
 #include "apps/dump/output.h"
 #include "apps/dump/sql_columns.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include "storage/wal/replay.h"
 #include "storage/wal/wal.h"
 
-namespace shell::dump {
+namespace shell::dump::inline lockstep_internal {
 
 namespace {
 

@@ -3,7 +3,7 @@
 #include "core/base/codec.h"
 #include "core/base/hash.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 bool BlockWriter::write(std::string_view bytes) {
   while (!bytes.empty()) {

@@ -14,7 +14,7 @@
 #include "io/recording/medium.h"
 #include "io/recording/record.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 inline constexpr std::size_t kBlockBytesMax = 256U << 10U;
 inline constexpr std::size_t kBlockHeadBytes = 16;  // the length, its complement, the checksum

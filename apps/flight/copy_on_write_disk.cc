@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 // The member has priority over its recordings.
 template <typename Call>

@@ -12,7 +12,7 @@
 #include "apps/flight/kept_recordings.h"
 #include "io/forwarding_disk.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 class CopyOnWriteDisk final : public io::ForwardingDisk {
  public:

@@ -9,7 +9,7 @@
 #include "core/node/metrics/process_stats.h"
 #include "io/recording/response_codec.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "core/node/discovery/cluster_finder.h"
 #include "io/recording/world.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 // The daemon's calls into its member (io::recording::Recording::mark). The numbers are part of the recording format.
 enum class Mark : std::uint8_t { start, stop, log_level, addresses, cluster, renewal };

@@ -6,7 +6,7 @@
 
 #include "core/base/failed_assertion.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 class CrashListener {
  public:

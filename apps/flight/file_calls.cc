@@ -12,7 +12,7 @@
 #include "io/real/data_directory.h"
 #include "io/real/errors.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 tl::unexpected<base::Error> system_failure(const std::string& what) { return base::fail(io::real::error_of(errno, what)); }
 

@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 using io::real::Descriptor;
 

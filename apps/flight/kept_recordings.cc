@@ -4,7 +4,7 @@
 
 #include "apps/flight/recording_directory.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "apps/flight/old_pages.h"
 #include "apps/flight/recording_writer.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 struct MemberFiles {
   std::vector<KeptFile> files;

@@ -9,7 +9,7 @@
 #include "core/base/codec.h"
 #include "core/base/hash.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 constexpr std::uint64_t kOldPageBytes = 8192;

@@ -17,7 +17,7 @@
 #include "apps/flight/recording.h"
 #include "io/disk.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 // A range of bytes that the member is about to change.
 struct FileChange {

@@ -11,7 +11,7 @@
 #include "core/node/metrics/process_stats.h"
 #include "io/measure_list.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

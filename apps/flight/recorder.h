@@ -16,7 +16,7 @@
 #include "io/recording/world.h"
 #include "io/redaction.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 struct RecorderOptions {
   std::uint64_t bytes_max = 0;  // of the input log, or with `renews` of all recordings; 0: recording is disabled

@@ -12,7 +12,7 @@
 
 #include "apps/flight/old_pages.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

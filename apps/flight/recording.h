@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 inline constexpr std::uint64_t kFormatVersion = 1;
 // Append these to the path of a recording. The file `tape` is the input log: everything that the member received, in order.

@@ -6,7 +6,7 @@
 
 #include "io/real/log_line.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

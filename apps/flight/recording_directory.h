@@ -7,7 +7,7 @@
 
 #include "apps/flight/recording.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 inline constexpr const char* kShelfName = "flight";  // in the data directory, unless --flight-recorder-dir is set
 inline constexpr const char* kCurrent = "/current";

@@ -4,7 +4,7 @@
 #include <thread>
 #include <utility>
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "io/real/thread.h"
 #include "io/recording/medium.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 // The recorder leaves this much disk space for the member.
 inline constexpr std::uint64_t kFreeBytesMin = 256U << 20U;

@@ -6,7 +6,7 @@
 
 #include "core/base/log_text.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 RenewalTrigger::RenewalTrigger(const io::World& world, base::Duration interval, std::function<base::Status()> check,
                                std::function<void()> on_due)

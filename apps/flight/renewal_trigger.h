@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/world.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 class RenewalTrigger final : private io::Timer, private io::Job {
  public:

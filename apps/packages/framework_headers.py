@@ -29,7 +29,7 @@ def framework_headers(root: Path) -> list[str]:
     """Without those that protoc writes."""
     examples = [path for path in root.glob('apps/examples/**/*') if path.suffix in {'.h', '.cc'}]
     added = named_headers(root) | found_in(root, INCLUDE, examples)
-    added.add('core/base/inline_namespace.h')  # a compiler flag includes it
+    added.add('core/base/inline_namespace.h')  # released programs name it in a compiler flag
     # The released paths of headers that have moved.
     added |= {str(path.relative_to(root)) for path in root.glob('sim/**/*.h') if 'pragma: export' in path.read_text(encoding='utf-8')}
     found: set[str] = set()

@@ -52,8 +52,7 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
     plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib, redaction_lib,
     io_sim_lib, sim_lib, sim_node_lib, sim_service_lib, sim_etcd_lib, runs_lib, incident_lib, simulation_lib, property_lib,
   ])
-namespace_layout = has_inline_namespace ? 'inline' : 'top-level'
-test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe, namespace_layout])
+test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe])
 framework_requires = ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree',
   'absl_flat_hash_map', 'absl_symbolize']
 
@@ -65,7 +64,7 @@ foreach header : run_command(python, files('framework_headers.py'), meson.projec
 endforeach
 install_headers('../../lockstep/sessions.proto', subdir: public_subdir / 'lockstep')
 
-# In a subproject these names select libraries (see the top-level meson.build). Once installed, they differ only in their compiler flags.
+# In a subproject these names select libraries (see the top-level meson.build). Once installed, they differ only in their include directories.
 foreach name, what : {
   'lockstep-service': 'the daemon and the client of replicated services',
   'lockstep-simulation': 'the simulator and the property tests of replicated services',
@@ -75,7 +74,7 @@ foreach name, what : {
 }
   is_low_level = name not in ['lockstep-service', 'lockstep-simulation']
   import('pkgconfig').generate(name: name, description: what, version: version_text, requires: framework_requires,
-    subdirs: [public_subdir] + (is_low_level ? ['lockstep'] : []), extra_cflags: is_low_level ? [inline_namespace_flag] : [],
+    subdirs: [public_subdir] + (is_low_level ? ['lockstep'] : []),
     libraries: ['-L${libdir}', '-llockstep', '-lrapidcheck', '-lresolv', '-pthread'])
 endforeach
 
@@ -88,7 +87,6 @@ foreach name : ['LockstepConfig.cmake', 'LockstepConfigVersion.cmake']
       'libdir': get_option('prefix') / get_option('libdir'),
       'includedir': get_option('prefix') / get_option('includedir'),
       'public_subdir': public_subdir,
-      'inline_namespace_flag': inline_namespace_flag,
     })
 endforeach
 install_data('cmake/LockstepProto.cmake', install_dir: cmake_dir)
@@ -106,7 +104,7 @@ test('distribution', python, suite: 'promise', timeout: 300, args: [files('distr
 
 # A user's project on the installed framework, with this build's compiler.
 test('own_project', python, suite: 'promise', timeout: 600, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
-  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix'), namespace_layout])
+  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix')])
 
 # --- the container image ------------------------------------------------------------------------------
 image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.get_external_property('sys_root', '/'),

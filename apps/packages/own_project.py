@@ -45,8 +45,7 @@ def start_members(test: unittest.TestCase, commands: list[list[str]], cwd: Path 
         member.wait_for_log()
 
 
-def check_new_project(test: unittest.TestCase, project: Path, command: Callable[..., list[str]],
-                      symbol_prefix: str = 'lockstep_internal::') -> None:
+def check_new_project(test: unittest.TestCase, project: Path, command: Callable[..., list[str]]) -> None:
     """Runs what `lockstep new hit-count` has written, once it is built. `command` makes a command line that runs in the project."""
     def output(*words: str) -> str:
         return subprocess.check_output(command(*words), text=True, cwd=project)
@@ -55,8 +54,8 @@ def check_new_project(test: unittest.TestCase, project: Path, command: Callable[
     test.assertRegex(output('build/hit_count_test'), r'assertions: +1 \| +1 passed')
     symbols = output('nm', '--demangle', 'build/hit_countd')
     test.assertIn(' lockstep::serve(', symbols)
-    test.assertIn(f' {symbol_prefix}io::real::', symbols)
-    test.assertEqual(re.findall(rf'^\w+ \w ((?:{symbol_prefix}(?:io::sim|sim|etcd)|rc)::.*)', symbols, re.MULTILINE), [])
+    test.assertIn(' io::real::', symbols)
+    test.assertEqual(re.findall(r'^\w+ \w ((?:io::sim|sim|etcd|rc)::.*)', symbols, re.MULTILINE), [])
 
     clients, peers = ([f'http://127.0.0.1:{free_port()}' for _ in range(3)] for _ in range(2))
     cluster = ','.join(f'm{i}={url}' for i, url in enumerate(peers))

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 """A new project builds against the installed framework with CMake and with Meson, though it uses the names of our internal classes.
 
-usage: own_project_test.py BUILD PREFIX inline|top-level
-
-The last argument says where the compiler puts our internal namespaces. At the top level their names are reserved
-(docs/operating/install.md), and the project does not use them.
+usage: own_project_test.py BUILD PREFIX
 
 It needs no Debian packages, and takes the compiler from $CXX, so it also runs with other toolchains.
 """
@@ -17,10 +14,9 @@ from pathlib import Path
 
 from own_project import check_new_project
 
-BUILD, PREFIX, NAMESPACE_LAYOUT = sys.argv[1:]
-SYMBOL_PREFIX = {'inline': 'lockstep_internal::', 'top-level': ''}[NAMESPACE_LAYOUT]
+BUILD, PREFIX = sys.argv[1:]
 
-# Each of these functions has the name that one of the library's would have without core/base/inline_namespace.h. The linker would then
+# Each of these functions has the name that one of the library's would have outside of `lockstep_internal`. The linker would then
 # give the library the user's function, or refuse both.
 OWN_CLASSES = '''
 #include <cstdlib>
@@ -72,10 +68,9 @@ class OwnProjectTest(unittest.TestCase):
         self.environment['Lockstep_DIR'] = str(next(prefix.rglob('LockstepConfig.cmake')).parent)
 
         self.run_in(folder, prefix / 'bin/lockstep', 'new', 'hit-count')
-        if NAMESPACE_LAYOUT != 'top-level':
-            for name in ('main.cc', 'simulation_main.cc'):
-                with open(self.project / name, 'a', encoding='utf-8') as file:
-                    file.write(OWN_CLASSES)
+        for name in ('main.cc', 'simulation_main.cc'):
+            with open(self.project / name, 'a', encoding='utf-8') as file:
+                file.write(OWN_CLASSES)
 
     def run_in(self, folder: Path, *command: str | Path) -> None:
         done = subprocess.run(command, cwd=folder, env=self.environment, capture_output=True, text=True, check=False)
@@ -85,12 +80,12 @@ class OwnProjectTest(unittest.TestCase):
     def test_with_cmake(self) -> None:
         self.run_in(self.project, 'cmake', '-B', 'build', '-G', 'Ninja', '-DCMAKE_BUILD_TYPE=None')
         self.run_in(self.project, 'cmake', '--build', 'build')
-        check_new_project(self, self.project, lambda *words: list(words), SYMBOL_PREFIX)
+        check_new_project(self, self.project, lambda *words: list(words))
 
     def test_with_meson(self) -> None:
         self.run_in(self.project, 'meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false')
         self.run_in(self.project, 'meson', 'compile', '-C', 'build')
-        check_new_project(self, self.project, lambda *words: list(words), SYMBOL_PREFIX)
+        check_new_project(self, self.project, lambda *words: list(words))
 
 
 if __name__ == '__main__':

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 """Checks that the installed library cannot clash with a user's names, and that it lacks none of its own code.
 
-usage: symbols_test.py LIBRARY LOCKSTEP inline|top-level
-
-The last argument says where the compiler puts the namespaces of core/base/inline_namespace.h. At the top level, users must avoid
-their names (docs/operating/install.md), so that header must list them all.
+usage: symbols_test.py LIBRARY LOCKSTEP
 """
 import re
 import subprocess
@@ -14,10 +11,7 @@ import unittest
 from pathlib import Path
 
 LIBRARY, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:3])
-HEADER = Path(__file__).resolve().parents[2] / 'core/base/inline_namespace.h'
 RESERVED = {'lockstep', 'lockstep_internal'}
-INTERNAL = set(re.findall(r'^namespace (\w+) \{\}$', HEADER.read_text(encoding='utf-8'), re.MULTILINE))
-OURS = {'inline': RESERVED, 'top-level': {'lockstep', *INTERNAL}}[sys.argv[3]]
 # The packages of etcd's .proto files.
 GENERATED = {'authpb', 'etcdserverpb', 'leasepb', 'membershippb', 'mvccpb', 'v3electionpb', 'v3lockpb'}
 # Our objects have copies of these libraries' templates and inline functions.
@@ -32,30 +26,35 @@ def symbols(*options: str) -> set[str]:
     return {line.split()[0] for line in listed.splitlines() if line and not line.endswith(':')}
 
 
-def outermost_name(symbol: str) -> str:
-    """The first part of the qualified name: a top-level namespace, or else a global class, function or variable."""
+def owner(symbol: str) -> str:
+    """`lockstep_internal` if that namespace encloses the symbol. Otherwise the first part of its qualified name."""
     # After the Itanium ABI: an optional vtable, type information, thunk or guard, then local and nested scopes with their qualifiers.
     prefix = re.match(r'_Z(T[VTCISHW]P?|T[hv][n\d_]+_|G[VR])?(Z|N|K|R|O|V)*', symbol)
     if prefix is None:
         return symbol
     rest = symbol[prefix.end():]
-    if length := re.match(r'\d+', rest):
-        return rest[length.end():length.end() + int(length[0])]
+    parts: list[str] = []
+    while length := re.match(r'\d+', rest):
+        end = length.end() + int(length[0])
+        parts.append(rest[length.end():end])
+        rest = rest[end:]
+    if parts:
+        return 'lockstep_internal' if 'lockstep_internal' in parts else parts[0]
     # The ABI abbreviates namespace std. Placement new and delete are part of the standard library too.
     return 'std' if re.match(r'S[tabsiod]|(nw|na|dl|da)\w*Pv', rest) else symbol
 
 
 class SymbolsTest(unittest.TestCase):
     def test_every_symbol_of_ours_is_in_our_namespaces(self) -> None:
-        names = {outermost_name(symbol) for symbol in symbols('--defined-only')}
-        self.assertEqual((OURS | GENERATED) - names, set())
-        others = names - OURS - GENERATED - DEPENDENCIES
+        names = {owner(symbol) for symbol in symbols('--defined-only')}
+        self.assertEqual((RESERVED | GENERATED) - names, set())
+        others = names - RESERVED - GENERATED - DEPENDENCIES
         self.assertEqual(sorted(name for name in others if not GLOBAL_NAMES.fullmatch(name)), [],
-                         'add a new namespace to core/base/inline_namespace.h')
+                         'open each of these as `namespace NAME::inline lockstep_internal {`')
 
     def test_no_library_is_missing(self) -> None:
         undefined = symbols('--undefined-only') - symbols('--defined-only')
-        self.assertEqual(sorted(symbol for symbol in undefined if outermost_name(symbol) in OURS | GENERATED), [],
+        self.assertEqual(sorted(symbol for symbol in undefined if owner(symbol) in RESERVED | GENERATED), [],
                          'add their library to framework_lib in apps/packages/meson.build')
 
     def test_no_new_project_is_named_like_a_namespace_of_the_library(self) -> None:

@@ -9,7 +9,7 @@
 #include "apps/runs/commands.h"
 #include "sim/plan/catalogue.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 std::vector<std::string> split_at_commas(std::string_view list) {
   std::vector<std::string> out;

@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "io/sim/faults.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 struct Seeds {
   std::uint64_t first = 1;

@@ -23,7 +23,7 @@
 
 #include "core/base/assert.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 struct ParentLink::Shared {
   std::uint64_t turn_begun = 0;

@@ -17,7 +17,7 @@
 #include "apps/runs/stderr_tap.h"
 #include "sim/verdict.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // The oracle in the verdict of a run that hangs.
 inline constexpr std::string_view kHangOracle = "hang";

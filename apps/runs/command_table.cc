@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

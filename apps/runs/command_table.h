@@ -12,7 +12,7 @@
 
 #include "apps/runs/flags.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 struct Command {
   std::string_view name;       // one word, or two for a subcommand: "snapshot save"

@@ -9,7 +9,7 @@
 #include "core/base/result.h"
 #include "sim/plan/trace.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 int run_sim(const Program& program, const Arguments& arguments);
 int run_replay(const Program& program, const Arguments& arguments);

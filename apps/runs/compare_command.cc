@@ -12,7 +12,7 @@
 #include "apps/runs/commands.h"
 #include "apps/runs/isolated_run.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/mark.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 inline bool is_etcd_probe(base::Mark mark) {
   using base::Mark;

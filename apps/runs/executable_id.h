@@ -10,7 +10,7 @@
 
 #include "core/base/hash.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // A hash of the executable's ELF notes, which include the linker's build ID. Without that, also of its code and constants.
 inline std::string executable_id() {

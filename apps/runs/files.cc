@@ -7,7 +7,7 @@
 
 #include "apps/runs/commands.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 base::Result<sim::Trace> read_trace(const std::string& path) {
   std::ifstream file(path, std::ios::binary);

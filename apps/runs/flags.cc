@@ -6,7 +6,7 @@
 
 #include "core/base/text.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

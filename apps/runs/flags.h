@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 struct Flag {
   std::string_view name;

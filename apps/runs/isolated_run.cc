@@ -16,7 +16,7 @@
 extern "C" void lockstep_preload_begin() __attribute__((weak));  // null without the library
 extern "C" void lockstep_preload_end() __attribute__((weak));
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

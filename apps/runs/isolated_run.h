@@ -12,7 +12,7 @@
 #include "apps/runs/stderr_tap.h"
 #include "sim/run.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // What the tool needs to know of a run; travels between processes as one line of JSON.
 struct RunReport {

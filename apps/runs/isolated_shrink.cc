@@ -5,7 +5,7 @@
 
 #include "apps/runs/isolated_run.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include "sim/plan/trace.h"
 #include "sim/tenant.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 struct ShrinkLimits {
   std::uint64_t runs = 0;

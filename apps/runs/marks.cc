@@ -6,7 +6,7 @@
 #include "apps/runs/etcd_probes.h"
 #include "apps/runs/rare_probes.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

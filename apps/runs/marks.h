@@ -9,7 +9,7 @@
 #include "core/base/mark.h"
 #include "sim/plan/plan.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 class MarkTotals {
  public:

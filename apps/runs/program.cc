@@ -6,7 +6,7 @@
 #include "apps/runs/command_table.h"
 #include "apps/runs/executable_id.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 
 #include "sim/tenant.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 struct Program {
   std::string name;

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

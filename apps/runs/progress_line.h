@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // `filling: 1200 of 5000 keys (24 %), 8 s left`. If the total is unknown, `all` is 0: `saving: 1200 MB`.
 std::string progress_text(std::string_view what, std::uint64_t done, std::uint64_t all, std::string_view unit, double seconds);

@@ -1,6 +1,6 @@
 #include "apps/runs/rare_probes.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

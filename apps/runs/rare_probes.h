@@ -7,7 +7,7 @@
 
 #include "core/base/mark.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // The conditions that must coincide to reach the probe. Empty if the probe is not rare.
 std::string_view why_rare(base::Mark mark);

@@ -10,7 +10,7 @@
 #include "apps/runs/up_to_crash.h"
 #include "sim/report/words.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

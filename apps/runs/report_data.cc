@@ -11,7 +11,7 @@
 #include "apps/runs/report_page.h"
 #include "sim/report/words.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

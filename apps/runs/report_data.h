@@ -11,7 +11,7 @@
 #include "sim/plan/trace.h"
 #include "sim/run.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 struct ReportInput {
   std::string program;     // whose commands the page tells

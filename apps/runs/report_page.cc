@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 std::string as_html(std::string_view text) {
   std::string out;

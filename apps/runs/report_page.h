@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // What stands in the page besides the data; files of apps/runs/page, put into the program when it is built (page/embed.py).
 namespace page_assets {

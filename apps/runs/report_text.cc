@@ -6,7 +6,7 @@
 #include "core/base/time.h"
 #include "sim/report/words.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 std::string report_text(const sim::Story& story) {
   constexpr std::size_t kLinesMax = 50;

@@ -5,7 +5,7 @@
 
 #include "sim/report/story.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // One line for each fault and client operation, in the order of time. Empty if there are more than fit on a screen.
 std::string report_text(const sim::Story& story);

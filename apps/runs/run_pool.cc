@@ -8,7 +8,7 @@
 
 #include "core/base/assert.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "apps/runs/child_process.h"
 #include "apps/runs/isolated_run.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 class RunPool {
  public:

@@ -20,7 +20,7 @@
 #include "sim/plan/focused_scenario.h"
 #include "sim/probes.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <cstring>
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

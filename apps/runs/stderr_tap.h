@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 enum class Stderr : bool { forwarded, hidden };
 

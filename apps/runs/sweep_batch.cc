@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -4,7 +4,7 @@
 #include "apps/runs/isolated_run.h"
 #include "sim/plan/sweep.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // Like run_batch(). With `until_complete` it also ends when the sweep is complete.
 void run_sweep_batch(sim::Sweep& sweep, const BatchOptions& options, bool until_complete, ReportListener& listener);

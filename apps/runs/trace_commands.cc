@@ -5,7 +5,7 @@
 #include "apps/runs/isolated_run.h"
 #include "apps/runs/isolated_shrink.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include "sim/report/standing.h"
 #include "sim/run.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 namespace {
 

@@ -4,7 +4,7 @@
 
 #include "apps/runs/child_process.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 sim::RunOptions story_of(const Attempt& attempt) {
   sim::RunOptions options;

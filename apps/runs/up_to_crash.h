@@ -8,7 +8,7 @@
 #include "sim/run.h"
 #include "sim/verdict.h"
 
-namespace runs {
+namespace runs::inline lockstep_internal {
 
 // What one attempt is to do, in a child. `turns_max` and `turn_begun` as in sim::RunOptions; `died` is how the attempt before ended.
 struct Attempt {

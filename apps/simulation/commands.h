@@ -6,7 +6,7 @@
 #include "apps/runs/program.h"
 #include "sim/service/workload.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 // All arguments must outlive the entries.
 runs::Command drive_command(const sim::service::Workload& workload);

@@ -29,7 +29,7 @@
 #include "sim/service/draw.h"
 #include "sim/service/stream_reader.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "lockstep/client.h"
 #include "sim/service/workload.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 struct DriveOptions {
   lockstep::Client::Options connection;

@@ -17,7 +17,7 @@
 #include "lockstep/encoding.h"
 #include "sim/probes.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 namespace {
 

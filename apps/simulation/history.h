@@ -18,7 +18,7 @@
 #include "sim/service/call.h"
 #include "sim/service/workload.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 // A client makes one call at a time. Its last call may have no end.
 struct CallBegan {

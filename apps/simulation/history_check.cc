@@ -14,7 +14,7 @@
 #include "sim/service/action_run.h"
 #include "sim/service/oracle.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 struct CallCounts {
   std::uint64_t succeeded = 0;

@@ -15,7 +15,7 @@
 #include "sim/probes.h"
 #include "sim/service/oracle.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 namespace {
 

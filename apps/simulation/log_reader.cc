@@ -8,7 +8,7 @@
 #include "core/rpc/client.h"
 #include "sim/alarms.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "io/network.h"
 #include "io/world.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 class LogReader {
  public:

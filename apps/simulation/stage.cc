@@ -18,7 +18,7 @@
 #include "sim/service/line.h"
 #include "sim/service/sizes.h"
 
-namespace simulation {
+namespace simulation::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "core/node/parse.h"
 #include "io/address.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

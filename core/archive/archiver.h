@@ -24,7 +24,7 @@
 #include "core/rpc/client.h"
 #include "io/completion.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 struct ArchiverOptions {
   std::vector<io::Address> members;  // not empty

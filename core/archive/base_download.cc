@@ -6,7 +6,7 @@
 #include "core/node/log/log_api.h"
 #include "core/node/parse.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 BaseDownload::BaseDownload(io::Clock& clock, rpc::Channel& channel, const rpc::CallOptions& options, std::string software,
                            WriterQueue& writer, BaseDownloadListener& listener)

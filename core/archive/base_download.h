@@ -9,7 +9,7 @@
 #include "core/archive/writer_queue.h"
 #include "core/rpc/client.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 class BaseDownloadListener {
  public:

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

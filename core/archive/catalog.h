@@ -12,7 +12,7 @@
 
 #include "core/archive/file.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 // Sorted by history, and then with bases first, by index. Other files in the directory are ignored.
 base::Result<std::vector<FileName>> list_files(io::Disk& disk);

@@ -13,7 +13,7 @@
 #include "core/node/log/log_api.h"
 #include "core/node/parse.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "core/base/time.h"
 #include "io/disk.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 using Header = lockstep::records::ArchiveHeader;
 using Batch = lockstep::records::ArchiveBatch;

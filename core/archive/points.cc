@@ -5,7 +5,7 @@
 
 #include "core/node/tracing/request_steps.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 
 #include "core/archive/replay.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 // A restore to a time may lack the writes of this long before it. It never has a later one.
 inline constexpr base::Duration kTimeTolerance = std::chrono::seconds(1);

@@ -10,7 +10,7 @@
 #include "io/budget.h"
 #include "storage/sqlite/snapshot_builder.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "core/node/backup/backup_source.h"
 #include "core/node/server/application.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 class ReplayHost {
  public:

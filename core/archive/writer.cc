@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 namespace {
 

@@ -20,7 +20,7 @@
 #include "core/base/hash.h"
 #include "storage/sqlite/snapshot_format.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 struct WriterOptions {
   // A log file is sealed when its first entry is this old, or when it is this large.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 void WriterQueue::submit(Work work, std::function<void()> then) {
   tasks_.push_back({std::move(work), std::move(then)});

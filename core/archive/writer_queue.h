@@ -9,7 +9,7 @@
 #include "core/archive/writer.h"
 #include "io/world.h"
 
-namespace archive {
+namespace archive::inline lockstep_internal {
 
 class WriterQueue {
  public:

@@ -6,7 +6,7 @@
 
 #include "core/base/failed_assertion.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 char last_words[512];  // written once, by a process that ends

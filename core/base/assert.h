@@ -5,7 +5,7 @@
 // What the world can get wrong is a Result instead (result.h).
 #pragma once
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // Prints `file:line: ASSERT(condition)` to stderr and aborts.
 [[noreturn]] void assert_failed(const char* condition, const char* file, int line) noexcept;

@@ -7,7 +7,7 @@
 
 #include "core/base/text.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 void ByteWriter::bytes(std::string_view bytes) {
   ASSERT(bytes.size() <= UINT32_MAX);

@@ -9,7 +9,7 @@
 
 #include "core/base/assert.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 class Crc32c {
  public:

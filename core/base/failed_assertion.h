@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // Returns `file:line: ASSERT(condition)`, or an empty string if no assertion has failed.
 std::string_view failed_assertion() noexcept;

@@ -8,7 +8,7 @@
 #include <xxh_x86dispatch.h>  // in its place: the widest vectors that the machine has. The numbers are the same.
 #endif
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 std::string padded(std::uint64_t value) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 struct Hash128 {
   std::uint64_t high = 0;

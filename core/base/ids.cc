@@ -2,7 +2,7 @@
 
 #include "core/base/text.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 std::string to_text(EntryId id) { return to_text(id.term) + "/" + to_text(id.index); }
 std::string to_text(const StoreMark& mark) { return to_text(mark.generation) + "@" + to_text(mark.applied); }

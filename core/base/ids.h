@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // A number that only names something. No arithmetic.
 template <typename Tag>

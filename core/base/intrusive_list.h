@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 template <typename T>
 class IntrusiveList;

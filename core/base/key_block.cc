@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/varint.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 std::size_t common_prefix_size(std::string_view a, std::string_view b);
 

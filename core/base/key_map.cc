@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 

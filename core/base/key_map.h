@@ -13,7 +13,7 @@
 
 #include "core/base/key_block.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 class KeyMap {
  public:

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 class KeySorter {
  public:

@@ -8,7 +8,7 @@
 
 #include "core/base/ids.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 enum class EntryKind : std::uint8_t {
   empty = 0,          // a new leader's first entry (Raft §8)

@@ -5,7 +5,7 @@
 #include "core/base/text.h"
 #include "core/base/utf8.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 std::string escaped_utf8(std::string_view text, std::string_view replacement) {
   std::string out;

@@ -8,7 +8,7 @@
 
 #include "core/base/time.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // Like escaped() in text.h, but valid UTF-8 is kept. Each invalid byte becomes `replacement`, or \u00XX if that is empty.
 std::string escaped_utf8(std::string_view text, std::string_view replacement = {});

@@ -9,7 +9,7 @@
 
 #include "core/base/marks.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 enum class Mark : std::uint8_t {
   // --- core/raft: elections ---

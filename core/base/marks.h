@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 enum class Mark : std::uint8_t;  // mark.h
 inline constexpr std::size_t kMarksMax = 192;

@@ -1,17 +1,4 @@
-# Everything that depends on this library gets the flag. It is one word, because pkg-config and CMake reorder and merge words.
-inline_namespace_flag = '-includecore/base/inline_namespace.h'
-base_deps = [xxhash_dep, declare_dependency(compile_args: inline_namespace_flag)]
-# The header needs a compiler that extends outer::inner here (CWG 2061). Clang 14 and 18 name the function inner::f() instead.
-has_inline_namespace = cpp.links('''
-  inline namespace outer { namespace inner {} }
-  namespace inner { int f() { return 0; } }
-  int outer_inner_f() asm("_ZN5outer5inner1fEv");
-  int main() { return outer_inner_f(); }
-''', name: 'namespaces in an inline namespace can be extended from outside')
-if not has_inline_namespace
-  warning('With this compiler, the namespaces in core/base/inline_namespace.h can clash with those of a service.',
-    'Avoid their names, or build Lockstep with GCC (docs/operating/install.md, "Reserved names").')
-endif
+base_deps = [xxhash_dep]
 base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'key_block.cc', 'key_map.cc', 'key_sorter.cc',
   'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
 base_lib = static_library('lockstep_base', base_sources, kwargs: library_settings, dependencies: [base_deps, absl_btree_dep])

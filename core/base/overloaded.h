@@ -1,7 +1,7 @@
 // core/base/overloaded.h: a visitor from lambdas, one arm per alternative of a std::variant.
 #pragma once
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 template <typename... Arms>
 struct Overloaded : Arms... {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 

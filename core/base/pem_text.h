@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // Returns the lines of a file without a byte order mark, indentation, empty lines or the other line endings that editors and templates
 // produce. Converts UTF-16, which PowerShell writes, to single bytes.

@@ -11,7 +11,7 @@
 
 #include "core/base/varint.h"
 
-namespace base::wire {
+namespace base::wire::inline lockstep_internal {
 
 inline constexpr std::uint32_t kVarint = 0;
 inline constexpr std::uint32_t kBytes = 2;

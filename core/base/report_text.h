@@ -8,7 +8,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // `3.201 s`, `12 ms`
 inline std::string rounded_text(Duration time) {

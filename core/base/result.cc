@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 std::string_view to_text(Code code) {
   switch (code) {

@@ -10,7 +10,7 @@
 #include <tl/expected.hpp>
 #include <utility>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // What the caller branches on. etcd's own words live in core/node/errors.h.
 enum class Code : std::uint8_t {

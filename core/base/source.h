@@ -11,7 +11,7 @@
 
 #include "core/base/result.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 class Source {
  public:

@@ -1,6 +1,6 @@
 #include "core/base/text.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 constexpr std::string_view kDigits = "0123456789abcdef";

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 // Lower-case hexadecimal without padding or prefix: 255 is `ff`.
 std::string hex(std::uint64_t value);

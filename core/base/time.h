@@ -5,7 +5,7 @@
 #include <compare>
 #include <cstdint>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 using Duration = std::chrono::nanoseconds;
 

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <system_error>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 

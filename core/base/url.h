@@ -8,7 +8,7 @@
 
 #include "core/base/result.h"
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 struct Url {
   std::string text;    // as given

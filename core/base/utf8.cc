@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace base {
+namespace base::inline lockstep_internal {
 
 inline constexpr std::size_t kVarintBytesMax = 10;
 

@@ -4,7 +4,7 @@
 
 #include "core/base/proto_wire.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 // Field numbers of etcdserverpb.ResponseHeader, and of the header in every response.

@@ -13,7 +13,7 @@
 #include "core/node/answer.h"
 #include "storage/mvcc/revision.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct Header {
   base::ClusterId cluster;

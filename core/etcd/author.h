@@ -7,7 +7,7 @@
 #include "core/etcd/token_provider.h"
 #include "core/replica/state_machine.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct Author {
   node::Credential credential;

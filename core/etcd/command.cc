@@ -5,7 +5,7 @@
 
 #include "core/node/level_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "core/node/command.h"
 #include "core/node/level.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 enum class CommandKind : std::uint8_t {
   put = 1,                // etcdserverpb.PutRequest

@@ -1,6 +1,6 @@
 #include "core/etcd/config.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::int64_t ServerConfig::lease_ttl_min() const {
   const std::int64_t ticks = 3 * (election_timeout / heartbeat_interval) / 2;

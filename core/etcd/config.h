@@ -17,7 +17,7 @@
 #include "core/node/config.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 
 // The node's sizes and delays, and those of keys, watchers and leases.

@@ -2,7 +2,7 @@
 
 #include <array>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::span<const WireError> all_errors() {
   static constexpr std::array kErrors = {

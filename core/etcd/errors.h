@@ -5,7 +5,7 @@
 
 #include "core/node/errors.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Converts to and from node::ErrorId, and has its names too.
 struct ErrorId : node::ErrorId {  // NOLINTBEGIN(readability-identifier-naming): the constants are named like enumerators

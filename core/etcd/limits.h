@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct Limits {
   // --- leases ---

@@ -5,7 +5,7 @@
 
 #include "io/measures.h"
 
-namespace etcd::measure {
+namespace etcd::measure::inline lockstep_internal {
 
 // Counters.
 inline constexpr io::OwnCount kLeasesGranted{0};

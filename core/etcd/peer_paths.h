@@ -5,7 +5,7 @@
 
 #include "core/node/forwarding/paths.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr std::string_view kPeerVersionPath = "/lockstep.etcd.Peers/Version";
 inline constexpr std::string_view kPeerRenewPath = "/lockstep.etcd.Peers/RenewLease";

@@ -12,7 +12,7 @@
 #include "core/etcd/errors.h"
 #include "core/node/credential.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using node::Credential;
 

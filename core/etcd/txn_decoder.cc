@@ -10,7 +10,7 @@
 #include "core/node/parse.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::RequestOp;
 using etcdserverpb::TxnRequest;

@@ -13,7 +13,7 @@
 #include "core/etcd/limits.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class TxnDecoder {
  public:

@@ -1,6 +1,6 @@
 #include "core/etcd/validation.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::DeleteRangeRequest;
 using etcdserverpb::PutRequest;

@@ -9,7 +9,7 @@
 #include "core/base/utf8.h"
 #include "core/etcd/errors.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::optional<ErrorId> validate(const etcdserverpb::RangeRequest& request);
 std::optional<ErrorId> validate(const etcdserverpb::PutRequest& request);

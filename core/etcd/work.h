@@ -3,7 +3,7 @@
 
 #include "io/budget.h"
 
-namespace etcd::work {
+namespace etcd::work::inline lockstep_internal {
 
 // A lease examined, queued or listed.
 inline constexpr io::OwnWork kLeaseSeen{0, "lease_seen", 2'500};

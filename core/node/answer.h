@@ -9,7 +9,7 @@
 #include "core/node/errors.h"
 #include "core/rpc/server.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // An answer begins with one of these.
 void begin_ok(std::string& answer);

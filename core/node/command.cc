@@ -7,7 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/node/parse.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::string encode_command(std::uint8_t kind, const google::protobuf::MessageLite& message) {
   std::string bytes;

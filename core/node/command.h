@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::uint8_t kPublishCommand = 3;      // membershippb.Member: the name and the client URLs of a member that runs
 inline constexpr std::uint8_t kRaiseLevelCommand = 10;  // lockstep.FeatureLevel, from a leader

@@ -9,7 +9,7 @@
 #include "core/base/url.h"
 #include "core/base/utf8.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

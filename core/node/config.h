@@ -17,7 +17,7 @@
 #include "core/node/tuning.h"
 #include "io/network.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // One `name=url` group of --initial-cluster; a name that is repeated there adds URLs here.
 struct InitialMember {

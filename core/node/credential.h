@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // A user, and the auth revision at which the cluster authenticated that user. An empty name means an anonymous client.
 struct Credential {

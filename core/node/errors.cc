@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 rpc::Status to_status(ErrorId id) { return {id.code, std::string(id.text)}; }
 

@@ -9,7 +9,7 @@
 
 #include "core/rpc/status.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // One error. Its text identifies it.
 struct WireError {

@@ -7,7 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/node/config.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 raft::Member configuration_member(base::MemberId id, const std::vector<std::string>& peer_urls, bool is_learner) {
   membershippb::Member context;

@@ -14,7 +14,7 @@
 #include "core/raft/configuration.h"
 #include "io/network.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // How the group's configuration speaks of a member.
 raft::Member configuration_member(base::MemberId id, const std::vector<std::string>& peer_urls, bool is_learner);

@@ -14,7 +14,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

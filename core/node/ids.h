@@ -9,7 +9,7 @@
 #include "core/base/ids.h"
 #include "core/node/config.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Of a member that is there from the start: its peer URLs, in any order, and the cluster's token. The name is no input.
 base::MemberId member_id(std::vector<std::string> peer_urls, std::string_view token);

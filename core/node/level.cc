@@ -5,7 +5,7 @@
 
 #include "core/node/level_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 Level newest_level() { return kNewestLevel; }
 

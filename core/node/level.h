@@ -12,7 +12,7 @@
 #include <optional>
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 enum class Level : std::uint32_t;  // level_list.h
 inline constexpr Level kFirstLevel{1};

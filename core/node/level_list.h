@@ -7,7 +7,7 @@
 
 #include "core/node/level.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 enum class Level : std::uint32_t {
   first = 1,              // the first release, whose members report no level

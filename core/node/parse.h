@@ -8,7 +8,7 @@
 
 #include "core/api/kv.pb.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // How deep messages may lie in each other in a transaction; two for each transaction within another. Elsewhere
 // protobuf's own limit of 100 is never near, but etcd lets --max-txn-ops alone bound transactions.

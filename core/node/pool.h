@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Makes each T from the same arguments. T is reset by whoever gives it back.
 template <typename T>

@@ -20,7 +20,7 @@
 #include "core/base/assert.h"
 #include "core/base/hash.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 using RangeBounds = std::pair<std::string_view, std::string_view>;  // key and end; they compare in the order of the tree
 

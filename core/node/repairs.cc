@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::string_view to_text(RepairCause cause) {
   switch (cause) {

@@ -9,7 +9,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // --self-repair
 enum class RepairMode : std::uint8_t {

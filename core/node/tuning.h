@@ -11,7 +11,7 @@
 #include "core/base/time.h"
 #include "core/peer/options.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::int64_t kQuotaBytesDefault = std::int64_t{2} << 30U;  // behaviour reference §8.1
 

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <system_error>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr Version kStorageVersionFirst{3, 6, 0};  // that says a version of its own

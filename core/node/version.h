@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::string_view kEtcdVersion = "3.7.1";
 inline constexpr std::string_view kStorageVersion = "3.7.0";

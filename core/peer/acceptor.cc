@@ -9,7 +9,7 @@
 #include "core/peer/message_receiver.h"
 #include "core/peer/snapshot_receiver.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

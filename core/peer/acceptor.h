@@ -24,7 +24,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class AcceptorOwner {
  public:

@@ -8,7 +8,7 @@
 #include "core/peer/connection_log.h"
 #include "core/peer/sealed.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 void Bootstrap::start(const replica::Options& replica, BootstrapOptions options, io::Completion& done) {
   ASSERT(stage_ == Stage::idle);

@@ -14,7 +14,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class Bootstrap final : public PeerSightings, private rpc::UnaryHandler, private io::Completion {
  public:

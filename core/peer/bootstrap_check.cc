@@ -8,7 +8,7 @@
 #include "core/peer/connection_log.h"
 #include "io/address.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

@@ -22,7 +22,7 @@
 #include "io/completion.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // A unary call with sealed messages (docs/formats/peer.md).
 inline constexpr std::string_view kBootstrapPath = "/lockstep.peer.Peer/Bootstrap";

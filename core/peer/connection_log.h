@@ -10,7 +10,7 @@
 #include "core/peer/hello.h"
 #include "io/observer.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // The peer has accepted this member's control connection.
 inline void log_connected(io::Observer& observer, const Hello& hello) {

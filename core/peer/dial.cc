@@ -2,7 +2,7 @@
 
 #include "core/peer/lineage_guard.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

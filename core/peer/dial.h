@@ -8,7 +8,7 @@
 #include "core/rpc/client.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // Its one stream, which `call` hears of, says `hello`.
 std::unique_ptr<rpc::Channel> dial(const io::World& world, const Options& options, const Hello& hello, Lane lane,

@@ -9,7 +9,7 @@
 #include "core/base/text.h"
 #include "io/address.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

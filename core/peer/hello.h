@@ -17,7 +17,7 @@
 #include "core/rpc/server.h"
 #include "io/network.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // The three connections to each member. What goes on one of them arrives in order, and never waits for another.
 enum class Lane : std::uint8_t {

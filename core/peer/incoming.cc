@@ -3,7 +3,7 @@
 #include "core/peer/acceptor.h"
 #include "core/peer/peer.pb.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 Incoming::Incoming(Acceptor& acceptor, rpc::StreamCall& call, const Hello& hello, Lane lane)
     : acceptor_(acceptor),

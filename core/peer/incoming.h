@@ -9,7 +9,7 @@
 #include "core/rpc/server.h"
 #include "io/clock.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class Acceptor;
 

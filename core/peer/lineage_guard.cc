@@ -5,7 +5,7 @@
 #include "core/peer/network.h"
 #include "core/rpc/client.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 void add_claim(const LineageGuard* guard, base::MemberId callee, rpc::CallOptions& options) {
   std::string claim = guard != nullptr ? guard->claim(callee) : std::string();

@@ -11,11 +11,11 @@
 #include "core/base/ids.h"
 #include "core/rpc/server.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 struct CallOptions;
 }
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 struct Hello;
 

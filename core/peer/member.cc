@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 // How often and how long a member looks whether it reaches the others, before its first election.

@@ -19,7 +19,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class Member final : private replica::ReplicaListener, private io::Timer, private io::EndOfTurn, private io::Completion {
  public:

@@ -14,7 +14,7 @@
 #include "core/peer/peer.pb.h"
 #include "core/peer/protobuf_log.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

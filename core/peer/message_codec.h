@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "core/raft/message.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // Appends to `out`. The bytes of entries and items are copied there and nowhere else.
 // Requires: the message is as core/raft/message.h says.

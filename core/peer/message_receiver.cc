@@ -5,7 +5,7 @@
 
 #include "core/peer/acceptor.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 MessageReceiver::MessageReceiver(Acceptor& acceptor, rpc::StreamCall& call, const Hello& hello, Lane lane)
     : Incoming(acceptor, call, hello, lane), reader_(hello.salt(lane), acceptor.options().message_bytes_max, acceptor.world().random.replay_hook()) {

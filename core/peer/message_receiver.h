@@ -9,7 +9,7 @@
 #include "core/peer/packet.h"
 #include "io/clock.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class MessageReceiver final : public Incoming, private io::Timer {
  public:

@@ -4,7 +4,7 @@
 
 #include "core/peer/reverse_pool.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class ListeningNetwork::Listener final : public io::Listener {
  public:

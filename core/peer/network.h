@@ -9,7 +9,7 @@
 #include "io/network.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class LineageGuard;
 

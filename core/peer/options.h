@@ -7,7 +7,7 @@
 #include "core/base/time.h"
 #include "core/rpc/server.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class LineageGuard;
 

@@ -13,7 +13,7 @@
 #include "core/peer/message_codec.h"
 #include "core/peer/peer.pb.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

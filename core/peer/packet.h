@@ -15,7 +15,7 @@
 #include "core/raft/message.h"
 #include "io/replay_hook.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // What follows the message that announces a snapshot.
 struct SnapshotPiece {

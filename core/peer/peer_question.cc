@@ -6,7 +6,7 @@
 #include "core/peer/lineage_guard.h"
 #include "core/peer/sealed.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 PeerQuestion::PeerQuestion(const io::World& world, std::vector<io::Address> addresses, PeerQuestionListener& listener)
     : world_(world), addresses_(std::move(addresses)), listener_(listener) {}

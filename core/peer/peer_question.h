@@ -12,7 +12,7 @@
 #include "core/rpc/client.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class PeerQuestion;
 

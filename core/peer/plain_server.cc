@@ -8,7 +8,7 @@
 #include "core/base/hash.h"
 #include "io/address.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

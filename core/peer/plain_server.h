@@ -19,7 +19,7 @@
 
 #include "core/peer/member.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class PlainReader {
  public:

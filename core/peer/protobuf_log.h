@@ -25,7 +25,7 @@
 
 #include "core/base/assert.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 #if GOOGLE_PROTOBUF_VERSION < 4022000
 

@@ -5,7 +5,7 @@
 
 #include "io/address.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "io/network.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class Reachability final {
  public:

@@ -8,7 +8,7 @@
 #include "core/peer/tunnel.h"
 #include "core/rpc/client.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

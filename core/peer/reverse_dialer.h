@@ -13,7 +13,7 @@
 #include "core/peer/options.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class ReverseDialer final {
  public:

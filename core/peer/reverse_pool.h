@@ -15,7 +15,7 @@
 #include "core/rpc/server.h"
 #include "io/with_network.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class ReversePool final {
  public:

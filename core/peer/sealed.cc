@@ -3,7 +3,7 @@
 #include "core/base/codec.h"
 #include "core/base/hash.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

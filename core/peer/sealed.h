@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // `purpose` is the path of the call: an answer to another question is no answer.
 std::string seal(std::string_view bytes, std::string_view purpose);

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "io/retrying_disk.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kWriteRetryInterval = std::chrono::seconds(1);

@@ -17,7 +17,7 @@
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class SeenPeers final : private io::Job, private io::Timer {
  public:

@@ -11,7 +11,7 @@
 #include "core/peer/acceptor.h"
 #include "io/measure_list.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 SnapshotReceiver::SnapshotReceiver(Acceptor& acceptor, rpc::StreamCall& call, const Hello& hello)
     : Incoming(acceptor, call, hello, Lane::snapshots),

@@ -22,7 +22,7 @@
 #include "io/clock.h"
 #include "io/completion.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class SnapshotReceiver final : public Incoming, private io::Timer, private io::Completion {
  public:

@@ -7,7 +7,7 @@
 #include "core/peer/dial.h"
 #include "core/peer/peer.pb.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

@@ -23,7 +23,7 @@
 #include "core/rpc/client.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 class SnapshotSenderOwner {
  public:

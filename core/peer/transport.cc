@@ -7,7 +7,7 @@
 
 #include "core/base/assert.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

@@ -34,7 +34,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // The transport's part in the bootstrap check (bootstrap_check.h).
 class PeerSightings {

@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/release.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "io/loop.h"
 #include "io/network.h"
 
-namespace peer {
+namespace peer::inline lockstep_internal {
 
 // The underlying gRPC stream.
 class TunnelCarrier {

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 struct Member {
   base::MemberId id;

@@ -5,7 +5,7 @@
 #include "core/base/mark.h"
 #include "core/raft/raft.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 void Raft::hear_leader(base::MemberId from, Output& output) {
   ASSERT(role_ != Role::leader);  // one leader per term (§5.2)

@@ -7,7 +7,7 @@
 #include "core/base/mark.h"
 #include "core/raft/raft.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 void Raft::become_leader(Output& output) {
   ASSERT(role_ == Role::candidate);

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 Log::Log(base::EntryId last_dropped, std::vector<base::Entry> entries) : last_dropped_(last_dropped) {
   for (base::Entry& entry : entries) append(std::move(entry));

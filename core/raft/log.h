@@ -18,7 +18,7 @@
 #include "core/base/ids.h"
 #include "core/base/log_entry.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 class Log {
  public:

@@ -7,7 +7,7 @@
 #include "core/base/mark.h"
 #include "core/raft/raft.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 void Raft::on_propose_configuration(const ProposeConfiguration& propose, Output& output) {
   // One change at a time, and none before this leader knows what is committed: two at once, or one beside that of an earlier

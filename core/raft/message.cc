@@ -2,7 +2,7 @@
 
 #include "core/base/overloaded.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 namespace {
 

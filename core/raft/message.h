@@ -12,7 +12,7 @@
 #include "core/base/log_entry.h"
 #include "core/raft/configuration.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 // Names a question "up to where must I have applied before I may read?". The driver's own. It grows, and no earlier incarnation of
 // the member has used it: a late answer to another question would let a read see the past (etcd issue 20418).

@@ -1,6 +1,6 @@
 #include "core/raft/raft.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 void Output::clear() {
   hard_state.reset();

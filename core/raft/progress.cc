@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 bool Progress::is_paused(const FlowLimits& limits) const {
   switch (state_) {

@@ -17,7 +17,7 @@
 #include "core/base/ids.h"
 #include "core/raft/message.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 struct FlowLimits {
   std::uint64_t append_bytes_max = 1U << 20U;      // of entries in one append; one larger entry goes alone

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 base::LogIndex majority_matched(std::span<base::LogIndex> matched) {
   ASSERT(!matched.empty());

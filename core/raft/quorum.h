@@ -12,7 +12,7 @@
 #include "core/base/ids.h"
 #include "core/raft/configuration.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 // The smallest number of voters that intersects every other such number. Requires: voters > 0.
 constexpr std::size_t majority(std::size_t voters) { return voters / 2 + 1; }

@@ -7,7 +7,7 @@
 #include "core/base/mark.h"
 #include "core/base/overloaded.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 std::string_view to_text(Role role) {
   switch (role) {

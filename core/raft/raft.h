@@ -29,7 +29,7 @@
 #include "core/raft/progress.h"
 #include "core/raft/quorum.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 enum class Role : std::uint8_t {
   follower,

@@ -5,7 +5,7 @@
 #include "core/base/mark.h"
 #include "core/raft/raft.h"
 
-namespace raft {
+namespace raft::inline lockstep_internal {
 
 void Raft::on_read_request(ReadToken token, Output& output) {
   if (role_ == Role::leader) {

@@ -5,7 +5,7 @@
 
 #include "core/replica/command.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 std::optional<base::LogIndex> entry_amended_by(const base::Entry& entry, const ApplyGate& gate) {
   if (entry.kind != base::EntryKind::command) return std::nullopt;

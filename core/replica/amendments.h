@@ -22,7 +22,7 @@
 #include "core/raft/message.h"
 #include "core/replica/state_machine.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 class ApplyGate {
  public:

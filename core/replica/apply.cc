@@ -10,7 +10,7 @@
 #include "core/replica/replica.h"
 #include "io/slice.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 void Replica::observe_commits() {
   if (commit_observed_ < raft_->committed()) timeline_.reached(Milestone::committed, raft_->committed(), world_.clock.now());

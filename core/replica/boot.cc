@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 Boot::Boot(const io::World& world, StateMachine& machine, BootListener& listener)
     : world_(world), machine_(machine), listener_(listener) {}

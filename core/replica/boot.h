@@ -12,7 +12,7 @@
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // What a booted replica continues from: the log's words, and the files to append to.
 using Booted = wal::Recovered;

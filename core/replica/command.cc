@@ -2,7 +2,7 @@
 
 #include "core/base/codec.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 constexpr std::uint8_t kFormat = 1;

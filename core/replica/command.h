@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "core/replica/state_machine.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 std::string encode_command(const Requester& requester, std::string_view command);
 

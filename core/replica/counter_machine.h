@@ -7,7 +7,7 @@
 
 #include "core/replica/file_machine.h"
 
-namespace replica::testing {
+namespace replica::testing::inline lockstep_internal {
 
 class CounterMachine final : public FileMachine {
  public:

@@ -8,7 +8,7 @@
 
 #include "core/base/ids.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 class DiskWatch {
  public:

@@ -9,7 +9,7 @@
 #include "io/confirmed_read.h"
 #include "io/retrying_disk.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 // generation, applied index, checksum of the state (128 bits), its size; then the state.

@@ -17,7 +17,7 @@
 #include "core/replica/state_machine.h"
 #include "io/world.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 class FileMachine : public StateMachine, private io::Job {
  public:

@@ -7,7 +7,7 @@
 
 #include "core/base/assert.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 // Each attempt fills the disk and keeps its sender busy, and an operator needs a moment.

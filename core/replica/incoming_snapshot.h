@@ -19,7 +19,7 @@
 #include "io/completion.h"
 #include "io/world.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // On turns of their own.
 class IncomingSnapshotListener {

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 

@@ -20,7 +20,7 @@
 #include "core/replica/rate_limiter.h"
 #include "core/replica/snapshot.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // The disk space for entries that the in-memory log has dropped and a follower still needs.
 struct WalSpace {

@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 // The first acknowledgement says all that the second does.

@@ -18,7 +18,7 @@
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // On a turn of their own.
 class LogWriterListener {

@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 

@@ -23,7 +23,7 @@
 #include "core/replica/transport.h"
 #include "io/world.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 class OutgoingSnapshots {
  public:

@@ -10,7 +10,7 @@
 
 #include "core/base/assert.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 class ProposalQuota {
  public:

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/replica/command.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 void Proposals::add(std::string_view command, std::string_view user, std::uint64_t auth_revision, Proposal& proposal) {
   ASSERT(proposal.request_id_ == 0);

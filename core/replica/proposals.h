@@ -18,7 +18,7 @@
 #include "core/raft/raft.h"
 #include "core/replica/proposal_quota.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // How the replica finds who waits for a command.
 class ProposalTicket {

@@ -11,7 +11,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 struct Rate {  // per second
   std::uint64_t entries = 0;

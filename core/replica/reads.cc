@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "core/base/result.h"
 #include "core/raft/raft.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // A linearizable read that waits for its turn; embedded in whoever wants it.
 class ReadWait : public base::ListNode<ReadWait> {

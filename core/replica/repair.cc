@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "core/replica/replica.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 void Replica::on_store_failed(const base::Error& error) {
   if (is_fenced_) return;

@@ -12,7 +12,7 @@
 #include "core/replica/snapshot.h"
 #include "storage/wal/wal.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // Called from within the replica, which is not reentrant.
 class RepairListener {

@@ -10,7 +10,7 @@
 #include "core/replica/command.h"
 #include "io/measure_list.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 // To read a segment takes as long for one as for some.

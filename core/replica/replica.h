@@ -41,7 +41,7 @@
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 struct Options {
   // Used when the log does not exist yet; afterwards the log's own words count.

@@ -7,7 +7,7 @@
 #include "core/base/mark.h"
 #include "core/replica/replica.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 

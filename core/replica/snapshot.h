@@ -15,7 +15,7 @@
 #include "core/base/result.h"
 #include "io/completion.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // How far a source is, for whoever has to know how long it takes and what may happen meanwhile.
 struct SourceProgress {

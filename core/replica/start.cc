@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/replica/replica.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 namespace {
 

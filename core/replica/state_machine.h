@@ -19,7 +19,7 @@
 #include "core/replica/snapshot.h"
 #include "io/completion.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 class ApplyGate;  // amendments.h
 

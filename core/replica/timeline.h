@@ -13,7 +13,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 enum class Milestone : std::uint8_t {
   appended,     // to the log in memory

@@ -12,7 +12,7 @@
 #include "core/raft/message.h"
 #include "core/replica/snapshot.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 // Identifies the message in io::Forwarding.
 inline std::string_view first_command(const raft::ForwardedProposal& proposal) {

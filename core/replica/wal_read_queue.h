@@ -12,7 +12,7 @@
 #include "core/raft/raft.h"
 #include "storage/wal/wal.h"
 
-namespace replica {
+namespace replica::inline lockstep_internal {
 
 class WalReadListener {
  public:

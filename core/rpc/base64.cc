@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";

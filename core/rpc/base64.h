@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 std::string base64_encode(std::string_view bytes);  // without padding, as gRPC prefers
 // Accepts it with and without padding. Nothing when it is malformed.

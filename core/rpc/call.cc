@@ -15,7 +15,7 @@
 #include "core/rpc/timeout.h"
 #include "io/work_list.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kContentType = "application/grpc";

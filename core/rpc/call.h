@@ -29,7 +29,7 @@
 #include "core/rpc/unfinished.h"
 #include "io/clock.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Connection;
 

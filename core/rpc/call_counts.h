@@ -10,7 +10,7 @@
 #include "core/base/time.h"
 #include "core/rpc/status.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // A histogram of call durations, with the default buckets of the Prometheus client libraries.
 class CallTimes {

@@ -12,7 +12,7 @@
 #include "core/base/time.h"
 #include "core/rpc/status.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class CallContext;
 

@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/rpc/client_connection.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 OpenCall& open(const ClientCall& call) {

@@ -18,7 +18,7 @@
 #include "core/rpc/status.h"
 #include "io/world.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // The channel's side of a call; nothing in it is the caller's business.
 class CallHandle {

@@ -2,7 +2,7 @@
 #include "core/base/assert.h"
 #include "core/rpc/client_connection.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 ClientConnection& client_connection_of(void* user_data) { return *static_cast<ClientConnection*>(user_data); }

@@ -9,7 +9,7 @@
 #include "core/rpc/status_wire.h"
 #include "core/rpc/timeout.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kClientReadBytes = 64U << 10U;

@@ -19,7 +19,7 @@
 #include "core/rpc/h2.h"
 #include "core/rpc/open_call.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // The client's callbacks, for one session.
 CallbacksPtr make_client_callbacks();

@@ -5,7 +5,7 @@
 
 #include "core/base/release.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 CompressionJob::CompressionJob(Compression& compression, CompressionListener& listener, std::vector<std::string> parts,
                                std::size_t size_max)

@@ -18,7 +18,7 @@
 #include "io/loop.h"
 #include "io/replay_hook.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Compression;
 

@@ -13,7 +13,7 @@
 #include "io/slice.h"
 #include "io/work_list.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 // Frames that a blocked connection may have waiting inside the session: answers without a body, resets, acks.

@@ -29,7 +29,7 @@
 #include "io/network.h"
 #include "io/slice.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 struct ServerCore;
 

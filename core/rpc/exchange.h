@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Exchange {
  public:

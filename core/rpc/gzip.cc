@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/release.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr int kGzipWindowBits = 15 + 16;  // the largest window, and gzip's header and trailer around it

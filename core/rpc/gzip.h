@@ -10,7 +10,7 @@
 
 struct z_stream_s;
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 struct InflateDelete {
   void operator()(z_stream_s* stream) const;

@@ -9,7 +9,7 @@
 #include "core/rpc/metadata.h"
 #include "core/rpc/server.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kFrameHeaderBytes = 9;  // RFC 9113 §4.1

@@ -13,7 +13,7 @@
 
 #include "io/network.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 struct H2Delete {
   void operator()(nghttp2_session* session) const { nghttp2_session_del(session); }

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/varint.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 enum class ServingStatus : std::uint8_t { unknown = 0, serving = 1, not_serving = 2, service_unknown = 3 };

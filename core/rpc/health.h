@@ -12,7 +12,7 @@
 
 #include "core/rpc/server.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Check answers SERVING or NOT_SERVING for a known name and NOT_FOUND for any other; Watch sends the state at
 // once and at each change, and SERVICE_UNKNOWN, for good, for any other name. Not serving until told so.

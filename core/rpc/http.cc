@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 std::optional<unsigned> hex_digit(char c) {

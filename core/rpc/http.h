@@ -17,7 +17,7 @@
 
 #include "core/rpc/server.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 struct HttpRequest {
   std::string method;  // as it came: methods are case-sensitive

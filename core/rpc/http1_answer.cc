@@ -3,7 +3,7 @@
 #include "core/base/text.h"
 #include "core/rpc/response_headers.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 void append_header(std::string& out, std::string_view name, std::string_view value) { out.append(name).append(": ").append(value).append("\r\n"); }

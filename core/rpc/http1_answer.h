@@ -8,7 +8,7 @@
 #include "core/base/time.h"
 #include "core/rpc/http.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 struct Http1Form {
   bool is_1_1 = true;       // of the request

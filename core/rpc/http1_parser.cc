@@ -9,7 +9,7 @@
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kChunkLineBytesMax = 256;  // a number, and extensions that nobody uses

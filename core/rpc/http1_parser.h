@@ -16,7 +16,7 @@
 
 #include "core/rpc/http.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Http1Parser {
  public:

@@ -11,7 +11,7 @@
 #include "io/slice.h"
 #include "io/work_list.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr int kRequestsPerTurn = 16;

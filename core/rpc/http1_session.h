@@ -21,7 +21,7 @@
 #include "core/rpc/unfinished.h"
 #include "io/network.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Connection;
 struct ServerCore;

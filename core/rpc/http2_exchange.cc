@@ -13,7 +13,7 @@
 #include "core/rpc/response_headers.h"
 #include "core/rpc/server_core.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kPageBytes = 1U << 10U;  // the approximate memory of an exchange without its request

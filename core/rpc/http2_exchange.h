@@ -22,7 +22,7 @@
 #include "io/clock.h"
 #include "io/memory_ledger.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Connection;
 

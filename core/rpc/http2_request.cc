@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kLineBytes = 4;  // HTTP/1's overhead per header, so that both versions have the same limit

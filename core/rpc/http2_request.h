@@ -12,7 +12,7 @@
 
 #include "core/rpc/http.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Http2Request {
  public:

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 void HttpRouter::add(std::string_view path, HttpHandler& handler) {
   ASSERT(path.starts_with('/'));

@@ -9,7 +9,7 @@
 
 #include "core/rpc/http.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class HttpRouter {
  public:

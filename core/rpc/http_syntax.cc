@@ -7,7 +7,7 @@
 
 #include "core/base/text.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 bool is_token_letter(char c) {

@@ -8,7 +8,7 @@
 
 #include "core/rpc/http.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Whether `text` is a valid method or header name.
 bool is_token(std::string_view text);

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/release.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kReaderKeptCapacity = 64U << 10U;  // a larger buffer is given back after its message

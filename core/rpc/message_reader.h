@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 inline constexpr std::size_t kMessagePrefixBytes = 5;
 

@@ -3,7 +3,7 @@
 #include "core/base/release.h"
 #include "core/rpc/base64.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 bool Metadata::add(std::string_view name, std::string_view value) {
   std::optional<std::string> decoded;

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Of all header names and values of one request, decoded; a token and a dozen labels are far below.
 inline constexpr std::size_t kMetadataBytesMax = 64U << 10U;

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/rpc/status_wire.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 CallHandle::~CallHandle() {
   if (open_ != nullptr) open_->drop();

@@ -11,7 +11,7 @@
 #include "core/rpc/send_queue.h"
 #include "io/clock.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Whoever holds the open calls: a connection of the channel.
 class CallOwner {

@@ -9,7 +9,7 @@
 #include "core/rpc/h2.h"
 #include "core/rpc/status_wire.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 namespace {
 

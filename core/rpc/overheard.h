@@ -19,7 +19,7 @@
 
 struct nghttp2_hd_inflater;
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 enum class Side : std::uint8_t { caller, answerer };
 

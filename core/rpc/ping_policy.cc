@@ -1,6 +1,6 @@
 #include "core/rpc/ping_policy.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 bool PingPolicy::allow_ping(base::Instant now, bool has_open_call) {
   const std::optional<base::Instant> before = last_ping_;

@@ -9,7 +9,7 @@
 
 #include "core/base/time.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class PingPolicy {
  public:

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 enum class Protocol : std::uint8_t {
   undecided,  // too few bytes to tell

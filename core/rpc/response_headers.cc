@@ -7,7 +7,7 @@
 
 #include "core/base/assert.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 std::vector<HttpHeader> answer_headers_of(const HttpResponse& response, base::WallTime now, bool is_in_parts) {
   ASSERT(response.status >= 200 && response.status <= 599);

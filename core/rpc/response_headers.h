@@ -7,7 +7,7 @@
 #include "core/base/time.h"
 #include "core/rpc/http.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Returns the headers in order. HTTP/1 adds the Connection header itself. `is_in_parts`: the body is streamed, with an unknown length.
 std::vector<HttpHeader> answer_headers_of(const HttpResponse& response, base::WallTime now, bool is_in_parts = false);

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 void Routes::add(std::string_view path, Route route) {
   ASSERT(path.size() > 2);

@@ -9,7 +9,7 @@
 
 #include "core/rpc/server.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 struct Route {  // exactly one of them
   UnaryHandler* unary = nullptr;

@@ -8,7 +8,7 @@
 
 #include "io/world.h"
 
-namespace rpc::testing {
+namespace rpc::testing::inline lockstep_internal {
 
 class SecureStream final : public io::Stream {
  public:

@@ -6,7 +6,7 @@
 #include "core/base/release.h"
 #include "core/rpc/message_reader.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kQueueKeptCapacity = 64U << 10U;

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Bytes that many queues may hold at once, as the events of a change that ten thousand watchers hear.
 using SharedBytes = std::shared_ptr<const std::string>;

@@ -12,7 +12,7 @@
 #include "core/rpc/server_core.h"
 #include "io/slice.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kServerReadBytes = 256U << 10U;

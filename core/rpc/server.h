@@ -27,7 +27,7 @@
 #include "io/memory_ledger.h"
 #include "io/world.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // What both kinds of call know. A call is owned by the server and gone after its last answer, or after on_cancelled().
 class CallContext {

@@ -2,7 +2,7 @@
 #include "core/base/assert.h"
 #include "core/rpc/connection.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 Connection& server_connection_of(void* user_data) { return *static_cast<Connection*>(user_data); }

@@ -14,7 +14,7 @@
 #include "io/deferred_free.h"
 #include "io/memory_ledger.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class Connection;
 

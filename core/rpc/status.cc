@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 std::string_view to_text(StatusCode code) {
   ASSERT(code <= StatusCode::unauthenticated);

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 enum class StatusCode : std::uint8_t {  // the numbers are the wire's
   ok = 0, cancelled = 1, unknown = 2, invalid_argument = 3, deadline_exceeded = 4, not_found = 5, already_exists = 6,

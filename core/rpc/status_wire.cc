@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::array<std::string_view, 17> kCodeValues = {"0", "1",  "2",  "3",  "4",  "5",  "6",  "7", "8",

@@ -7,7 +7,7 @@
 
 #include "core/rpc/status.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // The value of `grpc-status`, with static lifetime.
 std::string_view status_code_value(StatusCode code);

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kDigitsMax = 8;

@@ -7,7 +7,7 @@
 
 #include "core/base/time.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Nothing when it is malformed. What a Duration cannot hold is the longest one that cannot overflow an Instant.
 std::optional<base::Duration> parse_timeout(std::string_view value);

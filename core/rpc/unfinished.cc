@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 bool UnfinishedRequests::note(UnfinishedRequest& request, std::size_t bytes) {
   remove(request);

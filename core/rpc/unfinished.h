@@ -13,7 +13,7 @@
 #include "io/clock.h"
 #include "io/memory_ledger.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Embedded in its call.
 class UnfinishedRequest : public base::ListNode<UnfinishedRequest> {

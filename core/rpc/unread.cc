@@ -1,6 +1,6 @@
 #include "core/rpc/unread.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::uint64_t kTakenBytesMin = 16U << 10U;  // less than this does not count as progress

@@ -10,7 +10,7 @@
 #include "core/base/time.h"
 #include "io/clock.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 // Embedded in its connection.
 class UnreadOutput : public base::ListNode<UnreadOutput> {

@@ -7,7 +7,7 @@
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::uint8_t kContinuation = 0;

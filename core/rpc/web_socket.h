@@ -8,7 +8,7 @@
 
 #include "core/rpc/http.h"
 
-namespace rpc {
+namespace rpc::inline lockstep_internal {
 
 class WebSocketListener {
  public:

@@ -7,7 +7,7 @@
 #include "core/node/server/peer_service.h"
 #include "core/service/running_service.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

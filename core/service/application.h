@@ -11,7 +11,7 @@
 #include "io/world.h"
 #include "lockstep/service.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 struct Options {
   node::Config config;

@@ -7,7 +7,7 @@
 #include "core/node/backup/store_snapshot.h"
 #include "core/service/header.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

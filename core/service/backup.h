@@ -10,7 +10,7 @@
 #include "core/base/ids.h"
 #include "core/node/backup/backup_source.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // The file begins with this text, its format version (u32) and the size of the snapshot that follows (u64). Zeros pad it.
 inline constexpr std::string_view kBackupMagic = "Lockstep service backup\n";

@@ -5,7 +5,7 @@
 #include "core/node/maintenance/corrupt_alarm.h"
 #include "core/service/sessions.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 std::string CallContext::read(std::size_t method, std::string& request, std::string_view caller) {
   if (is_stopped) return answer_of(status_of(node::ErrorId::stopped));

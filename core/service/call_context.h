@@ -14,7 +14,7 @@
 #include "core/service/protocol.h"
 #include "core/service/waiters.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 struct CallContext : node::Context {
   // `parts` refers to the same machine.

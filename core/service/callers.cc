@@ -9,7 +9,7 @@
 #include "io/work_list.h"
 #include "lockstep/outbox.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

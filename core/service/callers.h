@@ -13,7 +13,7 @@
 #include "io/world.h"
 #include "lockstep/definition.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Callers final : public node::Authenticator {
  public:

@@ -5,7 +5,7 @@
 
 #include "core/base/codec.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

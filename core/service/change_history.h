@@ -11,7 +11,7 @@
 #include "core/service/schema.h"
 #include "core/service/tables.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class ChangeHistory {
  public:

@@ -4,7 +4,7 @@
 #include "core/base/codec.h"
 #include "core/base/varint.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

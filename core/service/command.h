@@ -12,7 +12,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // The numbers avoid etcd's, so a member stops with an error at the first entry of the wrong application.
 enum class CommandKind : std::uint8_t {

@@ -8,7 +8,7 @@
 #include "core/node/pool.h"
 #include "core/service/stream.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class CursorStream final : public Stream, private node::Sliced, private Waiter {
  public:

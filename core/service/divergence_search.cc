@@ -4,7 +4,7 @@
 
 #include "core/peer/sealed.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 void serve_changes(const Machine& machine, rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> digits = peer::unseal(request, kPeerChangesPath);

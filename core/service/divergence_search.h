@@ -9,7 +9,7 @@
 #include "core/node/forwarding/peer_round.h"
 #include "core/service/call_context.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // A log index in digits -> ChangeHistory::excerpt().
 inline constexpr std::string_view kPeerChangesPath = "/lockstep.service.Peers/Changes";

@@ -4,7 +4,7 @@
 
 #include "core/base/hash.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

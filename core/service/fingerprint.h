@@ -14,7 +14,7 @@
 
 #include "core/service/command.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // `request` is what the client sent, and `payload_size` what this member makes of it.
 std::uint32_t fingerprint_of(std::string_view method, std::string_view request, std::size_t payload_size);

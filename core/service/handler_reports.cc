@@ -9,7 +9,7 @@
 #include "core/base/utf8.h"
 #include "io/work_list.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

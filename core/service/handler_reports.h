@@ -10,7 +10,7 @@
 #include "io/world.h"
 #include "lockstep/definition.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class HandlerReports {
  public:

@@ -14,7 +14,7 @@
 #include "lockstep/context.h"
 #include "storage/sqlite/backend.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 struct Header {
   static constexpr sqlite::Bucket kBucket = sqlite::Bucket::compaction;  // lockstepd rejects this row, and with it the store

@@ -14,7 +14,7 @@
 #include "core/rpc/status.h"
 #include "core/service/waiters.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class HeldCall : public base::ListNode<HeldCall> {
  public:

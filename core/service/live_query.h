@@ -23,7 +23,7 @@
 #include "core/node/pool.h"
 #include "core/service/stream.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class LiveQuery;
 using LiveQueryKey = std::tuple<std::size_t, std::string, std::string>;  // the method, the caller and the request

@@ -13,7 +13,7 @@
 #include "core/service/sessions.h"
 #include "lockstep/sessions.pb.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using lockstep::detail::FieldOrder;
 

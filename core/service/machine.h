@@ -24,7 +24,7 @@
 #include "core/service/store.h"
 #include "core/service/transaction.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // An answer (core/node/answer.h) may also begin with one of these bytes.
 inline constexpr char kWaitAnswer = '\xff';  // an encoded ReadSet follows

@@ -6,7 +6,7 @@
 #include "core/service/machine.h"
 #include "core/service/protocol.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 void Machine::set_observers(std::shared_ptr<HandlerWatch> watch, ChangeObserver on_change) {
   watch_ = std::move(watch);

@@ -13,7 +13,7 @@
 #include "lockstep/cursor.h"
 #include "lockstep/outbox.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using lockstep::detail::Outcome;
 

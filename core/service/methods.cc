@@ -9,7 +9,7 @@
 #include "core/service/protocol.h"
 #include "lockstep/sessions.pb.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "core/service/read_call.h"
 #include "core/service/write_call.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Methods {
  public:

@@ -11,7 +11,7 @@
 
 #include "core/service/crash/record.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 struct RunningHandler {
   std::string_view kind;  // `write`, `read`, `timer` and so on

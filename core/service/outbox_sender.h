@@ -24,7 +24,7 @@
 #include "core/service/call_context.h"
 #include "io/workers.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class OutboxSender final : private io::Timer {
  public:

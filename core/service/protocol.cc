@@ -4,7 +4,7 @@
 
 #include "core/base/text.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 std::string to_text(const Position& position) { return base::hex(position.lineage) + "-" + std::to_string(position.index); }
 

@@ -11,7 +11,7 @@
 #include "core/node/errors.h"
 #include "core/rpc/status.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // See lockstep/sessions.proto.
 inline constexpr std::string_view kSessionHeader = "lockstep-session";

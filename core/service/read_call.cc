@@ -7,7 +7,7 @@
 #include "core/node/answer.h"
 #include "core/service/protocol.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 void ReadCall::start(rpc::UnaryCall& call, std::string caller, std::size_t method, std::string_view request, const Staleness& staleness) {
   ASSERT(call_ == nullptr);

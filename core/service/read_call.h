@@ -16,7 +16,7 @@
 #include "core/node/request/linearizable_read.h"
 #include "core/service/call_context.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class ReadCall final : private node::ReadIndexWait, private node::Sliced, private rpc::CallCancelled, private Waiter, private HeldCall {
  public:

@@ -12,7 +12,7 @@
 #include "core/node/range_index.h"
 #include "lockstep/definition.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using lockstep::detail::TableId;
 

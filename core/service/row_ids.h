@@ -11,7 +11,7 @@
 #include "core/base/assert.h"
 #include "core/base/varint.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // Part of the stored format (docs/formats/service.md). Below feature level 15 a key has at most two rows.
 inline constexpr std::size_t kRowsPerKeyMax = 5;

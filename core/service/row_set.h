@@ -8,7 +8,7 @@
 
 #include "core/base/assert.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class RowSet {
  public:

@@ -13,7 +13,7 @@
 #include "core/service/reflection/reflection.h"
 #include "core/service/ui/ui.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "core/service/outbox_sender.h"
 #include "core/service/ticker.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // () -> the version of the service that this member runs, in digits.
 std::string version_path(const Schema& schema);

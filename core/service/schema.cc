@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 Schema::Schema(std::unique_ptr<lockstep::Service> service)
     : service_(std::move(service)),

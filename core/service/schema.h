@@ -11,7 +11,7 @@
 #include "core/service/validation.h"
 #include "lockstep/service.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using lockstep::detail::Method;
 using lockstep::detail::TableId;

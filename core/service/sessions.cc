@@ -7,7 +7,7 @@
 #include "core/service/protocol.h"
 #include "lockstep/encoding.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

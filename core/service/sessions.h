@@ -13,7 +13,7 @@
 #include "core/service/command.h"
 #include "core/service/transaction.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 struct Session {
   std::string owner;  // the caller that opened it

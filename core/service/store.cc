@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 void Store::on_row(const sqlite::RowView& row) {
   if (row.bucket == sqlite::Bucket::members || row.bucket == sqlite::Bucket::alarm) return node::Store::on_row(row);

@@ -9,7 +9,7 @@
 #include "core/service/schema.h"
 #include "core/service/tables.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Store final : public node::Store {
  public:

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/release.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 rpc::Status error_in(std::string_view answer) { return {static_cast<rpc::StatusCode>(answer.front()), std::string(answer.substr(1))}; }
 

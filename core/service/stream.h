@@ -13,7 +13,7 @@
 #include "core/node/request/linearizable_read.h"
 #include "core/service/call_context.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Stream : public rpc::StreamReceiver, private node::ReadIndexWait, private HeldCall {
  public:

@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/varint.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -23,7 +23,7 @@
 #include "lockstep/definition.h"
 #include "storage/sqlite/backend.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using lockstep::detail::TableId;
 

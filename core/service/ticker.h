@@ -14,7 +14,7 @@
 
 #include "core/service/call_context.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Ticker final : private io::Timer, private replica::Proposal {
  public:

@@ -10,7 +10,7 @@
 #include "core/service/schema.h"
 #include "core/service/store.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // A timer, from the table of deadlines.
 struct Deadline {

@@ -11,7 +11,7 @@
 
 #include "lockstep/cursor.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -4,7 +4,7 @@
 #include "core/base/result.h"
 #include "lockstep/service.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // `invalid` says what the service's author must change.
 base::Status validate(lockstep::Service& service);

@@ -24,7 +24,7 @@
 #include "core/service/read_set.h"
 #include "io/loop.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Waiters;
 struct WaitLine;

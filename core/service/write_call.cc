@@ -10,7 +10,7 @@
 #include "core/service/protocol.h"
 #include "core/service/sessions.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait) {
   ASSERT(call_ == nullptr);

@@ -18,7 +18,7 @@
 #include "core/node/request/log_write.h"
 #include "core/service/call_context.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class WriteCall final : private node::LogWrite,
                         private node::LargeResponseListener,

@@ -9,7 +9,7 @@
 
 #include "io/clock.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class RealClock final : public io::Clock {
  public:

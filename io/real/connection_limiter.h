@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Raises the soft limit on file descriptors to the hard limit, and returns the resulting limit.
 std::uint64_t raise_descriptor_limit();

@@ -16,7 +16,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 struct StackSample {
   static constexpr std::size_t kDepthMax = 61;

@@ -8,7 +8,7 @@
 
 #include "io/real/errors.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

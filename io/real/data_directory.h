@@ -9,7 +9,7 @@
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Of what a member creates: keys and values are nobody else's business.
 inline constexpr mode_t kDirectoryMode = 0700;

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Closes on destruction; -1 is none. A failed close() says nothing that a sync has not said before.
 class Descriptor {

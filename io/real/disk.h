@@ -11,7 +11,7 @@
 #include "io/real/sync_fate.h"
 #include "io/real/wal_thread.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Directories are created 0700, files 0600. Page files and directory operations may be used by jobs, off the loop;
 // log files belong to the loop. A failed sync condemns the whole disk (sync_fate.h). Directories that were synced or listed once stay open.

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kDnsResponseBytesMax = 65535;  // over TCP

@@ -8,7 +8,7 @@
 
 #include "core/base/result.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 enum class DnsType : std::uint8_t { ptr = 12, srv = 33 };
 

@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <system_error>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // The kernel's reason in lower case, as it stands after a colon: `address already in use`.
 std::string reason_text(int error_number);

@@ -14,7 +14,7 @@
 #include "io/real/errors.h"
 #include "io/real/shortage.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

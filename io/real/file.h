@@ -16,7 +16,7 @@
 #include "io/real/sync_fate.h"
 #include "io/real/writeback.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Interrupted calls are repeated and short ones continued, except for a sync, whose every failure is final. For memory that the kernel
 // lacks a read and a write wait for some seconds.

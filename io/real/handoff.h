@@ -21,7 +21,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/shortage.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Appends `from` to `into` and leaves `from` empty; a swap when it can be one.
 template <typename T>

@@ -10,7 +10,7 @@
 
 #include "io/real/errors.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 base::Result<std::shared_ptr<const Descriptor>> HeldDirectories::get(std::string_view path, std::string_view operation) {
   const std::lock_guard lock(mutex_);

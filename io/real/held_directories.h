@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // For the loop and for jobs. Paths as in io/disk.h.
 class HeldDirectories {

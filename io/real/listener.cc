@@ -13,7 +13,7 @@
 #include "io/real/errors.h"
 #include "io/real/stream.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

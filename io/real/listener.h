@@ -18,7 +18,7 @@
 #include "io/real/socket_address.h"
 #include "io/real/socket_file.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Listening sockets that stay open between two runs of a member. The kernel queues their connections meanwhile.
 struct KeptSockets {

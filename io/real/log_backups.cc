@@ -18,7 +18,7 @@
 #include "core/base/assert.h"
 #include "io/real/descriptor.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 
 #include "core/base/time.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // The keys of --log-rotation-config-json.
 struct LogRotation {

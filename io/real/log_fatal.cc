@@ -13,7 +13,7 @@
 #include "core/base/failed_assertion.h"
 #include "io/real/log_target.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

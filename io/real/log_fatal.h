@@ -11,7 +11,7 @@
 #include "io/real/log_line.h"
 #include "io/real/log_writer.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // While it exists, log_fatal() writes to this log, and so do failed assertions and uncaught exceptions.
 // A second one in the same process has no effect.

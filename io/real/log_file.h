@@ -16,7 +16,7 @@
 #include "io/real/log_backups.h"
 #include "io/real/log_target.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // The error for a log file that cannot be opened, with etcd's text.
 base::Error sink_error(const std::string& path, int error);

@@ -11,7 +11,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/log_target.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 inline constexpr std::string_view kJournalSocket = "/run/systemd/journal/socket";
 

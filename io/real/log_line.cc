@@ -9,7 +9,7 @@
 #include "core/base/log_text.h"
 #include "core/base/overloaded.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "core/base/time.h"
 #include "io/observer.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class LogSampler {
  public:

@@ -7,7 +7,7 @@
 #include <climits>
 #include <cstddef>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 bool write_whole(int descriptor, std::string_view text) {
   while (!text.empty()) {

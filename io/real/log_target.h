@@ -5,7 +5,7 @@
 
 #include "io/observer.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class LogTarget {
  public:

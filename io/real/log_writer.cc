@@ -7,7 +7,7 @@
 #include <mutex>
 #include <utility>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "io/real/log_target.h"
 #include "io/real/thread.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 struct LogWriterOptions {
   std::size_t waiting_bytes_max = 4U << 20U;

@@ -17,7 +17,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/turn_lengths.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Whoever receives inputs: a stream, a listener, the way back from a helper thread.
 class Source {

@@ -6,7 +6,7 @@
 #include "io/real/listener.h"
 #include "io/real/stream.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 base::Result<std::unique_ptr<Listener>> RealNetwork::listen(const Address& address, ListenHandler& handler) {
   if (address.security != Security::none) return base::fail(base::Code::invalid, "listen " + to_text(address) + ": no TLS certificates are configured");

@@ -10,7 +10,7 @@
 #include "io/real/loop.h"
 #include "io/real/resolver.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 struct KeptSockets;
 

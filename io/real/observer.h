@@ -11,7 +11,7 @@
 #include "io/real/log_sampler.h"
 #include "io/real/log_writer.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 struct ObserverOptions {
   Level level = Level::info;        // lines below it are not written

@@ -9,7 +9,7 @@
 
 #include "core/base/varint.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "io/real/cpu_profiler.h"
 #include "io/real/symbols.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 std::string pprof_bytes(const CpuProfile& profile, const Symbols& symbols);
 std::string folded_stacks(const CpuProfile& profile, const Symbols& symbols);

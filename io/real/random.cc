@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 std::uint64_t RealRandom::draw(std::string_view /*purpose*/, std::initializer_list<std::uint64_t> /*identity*/) {
   const std::lock_guard lock(mutex_);

@@ -7,7 +7,7 @@
 
 #include "io/random.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Fit for secrets, such as tokens. Jobs may draw too, hence the lock.
 class RealRandom final : public io::Random {

@@ -13,7 +13,7 @@
 #include "io/real/handoff.h"
 #include "io/real/thread.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

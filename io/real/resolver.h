@@ -13,7 +13,7 @@
 #include "io/real/loop.h"
 #include "io/real/socket_address.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Embedded in whoever waits. Its owner cancels it before destroying it.
 class Lookup {

@@ -8,7 +8,7 @@
 #include "io/real/log_fatal.h"
 #include "io/real/log_target.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <string_view>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Whether the error means a lack of file descriptors, kernel memory, threads or epoll watches. The same call may succeed later.
 constexpr bool is_shortage(int error_number) {

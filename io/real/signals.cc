@@ -7,7 +7,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

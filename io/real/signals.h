@@ -7,7 +7,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/loop.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class SignalHandler {
  public:

@@ -12,7 +12,7 @@
 #include "core/base/assert.h"
 #include "io/real/errors.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "io/network.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class SocketAddress {
  public:

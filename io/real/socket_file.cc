@@ -9,7 +9,7 @@
 
 #include "io/real/descriptor.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 SocketFile::SocketFile(const SocketAddress& bound) {
   struct stat status {};

@@ -9,7 +9,7 @@
 
 #include "io/real/socket_address.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class SocketFile {
  public:

@@ -17,7 +17,7 @@
 #include "io/real/resolver.h"
 #include "io/real/socket_address.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class RealStream final : public io::Stream, private Source, private Lookup, private Timer {
  public:

@@ -12,8 +12,9 @@
 #include <fstream>
 #include <memory>
 #include <string_view>
+#include <string_view>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 
@@ -39,10 +40,15 @@ std::vector<T> read_table(std::ifstream& file, std::uint64_t offset, std::uint64
   return table;
 }
 
+// The name as the sources spell it, without the inline namespace.
 std::string demangled(const char* name) {
   int status = 0;
   const std::unique_ptr<char, decltype(&std::free)> text(abi::__cxa_demangle(name, nullptr, nullptr, &status), std::free);
-  return status == 0 ? text.get() : name;
+  if (status != 0) return name;
+  constexpr std::string_view kInline = "lockstep_internal::";
+  std::string result = text.get();
+  for (std::size_t at = result.find(kInline); at != std::string::npos; at = result.find(kInline, at)) result.erase(at, kInline.size());
+  return result;
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class Symbols {
  public:

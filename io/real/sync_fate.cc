@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "io/real/errors.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 base::Status SyncFate::settle(int error_number, const std::string& what) {
   if (error_number != 0) sealed_.store(true, std::memory_order_release);

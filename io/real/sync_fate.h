@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Shared by the loop, the log thread and the workers.
 class SyncFate {

@@ -10,7 +10,7 @@
 #include "core/base/assert.h"
 #include "io/real/shortage.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

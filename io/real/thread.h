@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // Requires when destroyed: join() was called, or detach(), or it has no thread.
 class Thread {

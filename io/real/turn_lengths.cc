@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 void TurnLengths::add(base::Duration length) {
   longest_ = std::max(longest_, length);

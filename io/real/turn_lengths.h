@@ -10,7 +10,7 @@
 #include "io/budget.h"
 #include "io/observer.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class TurnLengths {
  public:

@@ -8,7 +8,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 WalThread::WalThread(RealLoop& loop) : loop_(loop), id_(loop.enroll(*this)) {
   loop_.watch(id_, answers_.descriptor(), EPOLLIN | EPOLLET);

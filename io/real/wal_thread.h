@@ -23,7 +23,7 @@
 #include "io/real/loop.h"
 #include "io/real/thread.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class RealLogFile;
 

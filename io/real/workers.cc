@@ -11,7 +11,7 @@
 #include "core/base/assert.h"
 #include "io/real/thread.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

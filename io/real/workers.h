@@ -15,7 +15,7 @@
 #include "io/real/loop.h"
 #include "io/workers.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class RealWorkQueue;
 

@@ -5,7 +5,7 @@
 #include "io/measure_list.h"
 #include "io/real/signals.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 namespace {
 

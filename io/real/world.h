@@ -21,7 +21,7 @@
 #include "io/real/workers.h"
 #include "io/world.h"
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 class RealWorld {
  public:

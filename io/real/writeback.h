@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <cstddef>
 
-namespace io::real {
+namespace io::real::inline lockstep_internal {
 
 // It makes nothing durable. Async-signal-safe.
 class Writeback {

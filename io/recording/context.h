@@ -8,7 +8,7 @@
 #include "io/redaction.h"
 #include "io/world.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 // Observes the stream traffic of a member during replay.
 class TrafficObserver {

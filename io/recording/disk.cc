@@ -9,7 +9,7 @@
 #include "core/base/hash.h"
 #include "core/base/overloaded.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "io/recording/context.h"
 #include "io/recording/loop.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 class Disk final : public io::Disk {
  public:

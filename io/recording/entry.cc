@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 std::string_view to_text(Entry entry) {
   switch (entry) {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 // The numbers are part of the format (docs/formats/flight.md).
 enum class Entry : std::uint8_t {

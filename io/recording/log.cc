@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/hash.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "io/recording/record.h"
 #include "io/recording/response_codec.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 // The records of the loop, or of one queue (medium.h). One thread uses it at a time.
 struct Strand {

@@ -4,7 +4,7 @@
 
 #include "io/work_list.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "io/recording/context.h"
 #include "io/recording/slots.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 class Loop final : public io::Loop, private io::EndOfTurn {
  public:

@@ -17,7 +17,7 @@
 
 #include "io/disk.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 inline constexpr std::uint64_t kLoopStrand = 0;
 

@@ -9,7 +9,7 @@
 #include "core/base/hash.h"
 #include "io/work_list.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 #include "io/recording/context.h"
 #include "io/recording/loop.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 class Network final : public io::Network {
  public:

@@ -2,7 +2,7 @@
 
 #include <array>
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 std::optional<Record> take_record(std::string_view& bytes) {
   if (bytes.size() < 2) return std::nullopt;

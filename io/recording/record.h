@@ -14,7 +14,7 @@
 #include "core/base/varint.h"
 #include "io/recording/entry.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 struct Record {
   Entry entry = Entry::end;

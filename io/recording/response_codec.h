@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "io/network.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 inline void put(base::ByteWriter& out, std::uint64_t value) { out.u64(value); }
 inline void put(base::ByteWriter& out, bool value) { out.u8(value ? 1 : 0); }

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 // A `Slot` is constructed from its owner and its number. The same sequence of calls yields the same numbers.
 template <typename Slot>

@@ -10,7 +10,7 @@
 #include "io/recording/response_codec.h"
 #include "io/results.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 namespace {
 

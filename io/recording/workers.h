@@ -14,7 +14,7 @@
 #include "io/recording/loop.h"
 #include "io/workers.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 class Workers final : public io::Workers {
  public:

@@ -8,7 +8,7 @@
 #include "core/base/overloaded.h"
 #include "io/measure_list.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 namespace {
 

@@ -26,7 +26,7 @@
 #include "io/recording/workers.h"
 #include "io/world.h"
 
-namespace io::recording {
+namespace io::recording::inline lockstep_internal {
 
 class Random final : public io::Random, private io::ReplayHook {
  public:

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 constexpr std::int64_t kMillion = 1'000'000;

@@ -11,7 +11,7 @@
 #include "io/clock.h"
 #include "io/sim/host.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Clock final : public io::Clock {
  public:

@@ -8,7 +8,7 @@
 #include "io/sim/dial.h"
 #include "io/sim/fabric.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 

@@ -17,7 +17,7 @@
 #include "io/network.h"
 #include "io/sim/host.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Connection;
 class Dial;

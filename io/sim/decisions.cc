@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "io/random.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 Identity& Identity::add(std::uint64_t part) {
   ASSERT(count_ < kPartsMax);

@@ -18,7 +18,7 @@
 #include "core/base/hash.h"
 #include "core/base/time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // Who or what is decided about: up to ten numbers. Parts that are names by nature go in as key().
 class Identity {

@@ -12,7 +12,7 @@
 #include "io/clock.h"
 #include "io/workers.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class DelayedCall final : public io::ExternalCall, private io::Timer {
  public:

@@ -5,7 +5,7 @@
 
 #include "io/sim/network.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 Dial::Dial(Fabric& fabric, Connection& connection, std::uint16_t port)
     : Event(TurnKind::action), fabric_(fabric), connection_(connection), port_(port), began_at_(connection.host(0).instant()) {

@@ -9,7 +9,7 @@
 #include "io/sim/events.h"
 #include "io/sim/fabric.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Dial final : public Event {
  public:

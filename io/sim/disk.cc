@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 

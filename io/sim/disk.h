@@ -17,7 +17,7 @@
 #include "io/sim/host.h"
 #include "io/sim/volume.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Disk final : public io::Disk {
  public:

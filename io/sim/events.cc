@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 std::string_view to_text(TurnKind kind) {
   switch (kind) {

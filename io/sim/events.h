@@ -11,7 +11,7 @@
 
 #include "io/sim/virtual_time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // What a turn handles; part of the digest.
 enum class TurnKind : std::uint8_t {

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 constexpr std::uint16_t kFirstFreePort = 49'152;

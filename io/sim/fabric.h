@@ -16,7 +16,7 @@
 #include "io/sim/host.h"
 #include "io/sim/wire.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Listener;
 

@@ -1,6 +1,6 @@
 #include "io/sim/faults.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 std::string_view to_text(FaultKind kind) {
   switch (kind) {

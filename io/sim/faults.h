@@ -12,7 +12,7 @@
 #include "core/base/time.h"
 #include "io/sim/virtual_time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // Uniform in [first, last), and now and then in [last, tail_last).
 struct Latency {

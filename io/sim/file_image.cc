@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 bool is_all_zero(std::span<const std::byte> data) {
   // Every byte equals the one before it, and the first is zero.

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class FileImage {
  public:

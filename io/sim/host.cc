@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 __extension__ using Wide = unsigned __int128;

@@ -17,7 +17,7 @@
 #include "io/sim/turns.h"
 #include "io/sim/virtual_time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // What all machines of a run share.
 struct Universe {

@@ -9,7 +9,7 @@
 #include "core/base/bytes.h"
 #include "io/disk.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 

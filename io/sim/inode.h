@@ -24,7 +24,7 @@
 #include "io/sim/file_image.h"
 #include "io/sim/virtual_time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // When a call happens, and which one it is: decisions about its fate are named by it.
 struct CallSpan {

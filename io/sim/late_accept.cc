@@ -3,7 +3,7 @@
 #include <deque>
 #include <utility>
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class LateAccept::Backlog final : public io::Listener, private ListenHandler, private Event {
  public:

@@ -9,7 +9,7 @@
 #include "io/network.h"
 #include "io/sim/host.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class LateAccept final : public io::Network {
  public:

@@ -1,6 +1,6 @@
 #include "io/sim/late_work.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 std::optional<VirtualTime> LateWork::postpone() {
   Host& host = life_.host;

@@ -14,7 +14,7 @@
 #include "io/sim/host.h"
 #include "io/sim/virtual_time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class LateWork {
  public:

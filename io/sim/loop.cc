@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 // Far above what any turn needs: beyond it two hooks ask for each other for ever.

@@ -8,7 +8,7 @@
 #include "io/sim/host.h"
 #include "io/sim/late_work.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Loop final : public io::Loop, public TurnEnd {
  public:

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "io/sim/fabric.h"
 #include "io/sim/host.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Network final : public io::Network {
  public:

@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 Node::Node(Universe& universe, Fabric& fabric, std::string_view name)
     : universe_(universe), fabric_(fabric), host_(universe, name), volume_(universe.decisions) {

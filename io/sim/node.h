@@ -15,7 +15,7 @@
 #include "io/sim/volume.h"
 #include "io/sim/world.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Node;
 

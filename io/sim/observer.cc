@@ -4,7 +4,7 @@
 
 #include "core/base/overloaded.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 void Observer::on_event(const io::Event& event) {
   if (life_.is_dead) return;

@@ -8,7 +8,7 @@
 #include "io/observer.h"
 #include "io/sim/host.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // Called in the turn, or in the job, in which the member emits the event.
 class ObserverListener {

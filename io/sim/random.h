@@ -4,7 +4,7 @@
 #include "io/random.h"
 #include "io/sim/host.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Random final : public io::Random {
  public:

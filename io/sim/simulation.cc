@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Simulation::Action final : public Event {
  public:

@@ -25,7 +25,7 @@
 #include "io/sim/node.h"
 #include "io/sim/turns.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Simulation final {
  public:

@@ -10,7 +10,7 @@
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "io/tls/session.h"
 #include "io/world.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 struct ModelCertificate {
   Certificate certificate;

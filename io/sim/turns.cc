@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 std::string to_text(const Turn& turn) {
   return "turn " + std::to_string(turn.number) + " at " + std::to_string(turn.at.since_start().count()) + " ns, node " +

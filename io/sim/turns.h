@@ -11,7 +11,7 @@
 #include "io/sim/events.h"
 #include "io/sim/virtual_time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 struct Turn {
   std::uint64_t number = 0;  // from 1

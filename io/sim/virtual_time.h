@@ -8,7 +8,7 @@
 
 #include "core/base/time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class VirtualTime {
  public:

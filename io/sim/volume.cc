@@ -8,7 +8,7 @@
 #include "core/base/bytes.h"
 #include "io/disk.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 namespace {
 base::Status check_path(std::string_view path) {

@@ -16,7 +16,7 @@
 #include "core/base/result.h"
 #include "io/sim/inode.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // A file as it is at one moment, for whoever tells of it.
 struct FileStanding {

@@ -9,7 +9,7 @@
 
 #include "io/sim/virtual_time.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 // One direction of a connection. The names are those of the nodes, and outlive it.
 struct Flow {

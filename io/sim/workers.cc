@@ -9,7 +9,7 @@
 #include "io/sim/delayed_call.h"
 #include "io/sim/late_work.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Workers::Queue final : public io::WorkQueue {
  public:

@@ -15,7 +15,7 @@
 #include "io/sim/host.h"
 #include "io/workers.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class Workers final : public io::Workers {
  public:

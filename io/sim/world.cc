@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 World::World(Host& host, Fabric& fabric, Volume& volume, const DiskFaults& faults, Observation& observation,
              base::Duration wall_skew, std::int32_t drift_ppm)

@@ -12,7 +12,7 @@
 #include "io/sim/workers.h"
 #include "io/world.h"
 
-namespace io::sim {
+namespace io::sim::inline lockstep_internal {
 
 class World final {
  public:

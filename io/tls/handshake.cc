@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "io/address.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "io/tls/handshake_queue.h"
 #include "io/tls/session.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 // The state shared by all client handshakes, or by all peer handshakes.
 struct Side {

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 namespace {
 

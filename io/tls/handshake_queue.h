@@ -12,7 +12,7 @@
 
 #include "io/workers.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 class HandshakeQueue;
 

@@ -9,7 +9,7 @@
 #include "io/loop.h"
 #include "io/network.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 class ReplayedStream final : public Stream, private EndOfTurn {
  public:

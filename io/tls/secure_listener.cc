@@ -9,7 +9,7 @@
 #include "io/tls/replayed_stream.h"
 #include "io/tls/secure_stream.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "io/tls/handshake.h"
 #include "io/world.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 class SecureListener final : public Listener, private ListenHandler {
  public:

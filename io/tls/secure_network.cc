@@ -6,7 +6,7 @@
 #include "io/tls/secure_listener.h"
 #include "io/tls/secure_stream.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 Side* SecureNetwork::side_of(Security security) const {
   switch (security) {

@@ -8,7 +8,7 @@
 #include "io/tls/session.h"
 #include "io/world.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 class SecureNetwork final : public Network {
  public:

@@ -8,7 +8,7 @@
 #include "core/base/release.h"
 #include "io/work_list.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "io/tls/handshake.h"
 #include "io/tls/session.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 class SecureStream final : public Stream, private StreamHandler, private HandshakeListener, private EndOfTurn {
  public:

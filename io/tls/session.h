@@ -18,7 +18,7 @@
 #include "io/certificate.h"
 #include "io/network.h"
 
-namespace io::tls {
+namespace io::tls::inline lockstep_internal {
 
 class Session {
  public:

@@ -6,7 +6,7 @@
 
 #include "core/base/time.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct ClientWait {
   std::uint32_t client = 0;

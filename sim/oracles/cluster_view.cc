@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 void ClusterView::on_event(std::uint32_t number, const io::Event& event, base::Duration now) {
   Member& member = members_[number];

@@ -9,7 +9,7 @@
 #include "io/observer.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class ClusterView {
  public:

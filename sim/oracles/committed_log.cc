@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 void CommittedLog::on_start(std::string_view name) { members_[std::string(name)] = base::LogIndex(); }
 

@@ -18,7 +18,7 @@
 #include "sim/oracles/group_log.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Hears of every entry once, in log order, in the turn in which the first member commits it.
 class CommittedListener {

@@ -4,7 +4,7 @@
 
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -17,7 +17,7 @@
 #include "sim/oracles/configurations.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class ConfigurationOracle final : public Oracle {
  public:

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

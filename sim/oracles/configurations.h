@@ -14,7 +14,7 @@
 #include "sim/oracles/group_log.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Those with whom a group begins.
 struct Founders {

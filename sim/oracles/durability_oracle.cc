@@ -7,7 +7,7 @@
 
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 DurabilityOracle::DurabilityOracle(const Truth& truth, const GroupLog& logs, const Configurations& configurations, Findings& findings)
     : truth_(truth), logs_(logs), configurations_(configurations), findings_(findings) {}

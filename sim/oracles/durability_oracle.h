@@ -26,7 +26,7 @@
 #include "sim/oracles/group_log.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class DurabilityOracle final : public Oracle {
  public:

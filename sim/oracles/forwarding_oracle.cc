@@ -5,7 +5,7 @@
 #include "core/base/hash.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 void ForwardingOracle::on_event(std::string_view member, const io::Event& event) {
   if (std::holds_alternative<io::Stopped>(event)) return on_crash(member);

@@ -11,7 +11,7 @@
 
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class ForwardingOracle final : public Oracle {
  public:

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 void GroupLog::on_event(std::string_view member, const io::Event& event) {
   const auto* appended = std::get_if<io::Appended>(&event);

@@ -18,7 +18,7 @@
 #include "core/base/log_entry.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class GroupLog final : public Oracle {
  public:

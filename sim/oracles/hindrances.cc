@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "sim/links.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

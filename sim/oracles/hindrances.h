@@ -14,7 +14,7 @@
 #include "core/base/time.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // After a hindrance, members need this long until their connections work: a dial may have to time out, after 2 s, and the next one follows
 // within 1 s (core/peer/options.h).

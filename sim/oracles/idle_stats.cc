@@ -5,7 +5,7 @@
 #include <iterator>
 #include <string>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -5,7 +5,7 @@
 
 #include "sim/oracles/member_stats.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // `page` is the body of /metrics.
 MemberStats idle_stats(std::string_view page);

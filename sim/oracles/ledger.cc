@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 std::string_view to_text(Loss loss) {
   switch (loss) {

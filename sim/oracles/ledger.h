@@ -33,7 +33,7 @@
 #include "sim/oracles/group_log.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Why a member's copies do not count any more.
 enum class Loss : std::uint8_t {

@@ -8,7 +8,7 @@
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class LeftLogListener {
  public:

@@ -1,6 +1,6 @@
 #include "sim/oracles/left_store.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 LeftStore::LeftStore(const io::World& world, sqlite::RowVisitor& rows, LeftStoreListener& listener)
     : listener_(listener), rows_(rows), backend_(world, sqlite::BackendOptions()), log_(world, *this) {}

@@ -6,7 +6,7 @@
 #include "sim/oracles/left_log.h"
 #include "storage/sqlite/backend.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class LeftStoreListener {
  public:

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct MemberStats {
   std::map<std::string, double> trouble;  // counters that only grow when something is wrong

@@ -25,7 +25,7 @@
 #include "sim/oracles/recovery_rules.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class NeedlessRecoveryOracle {
  public:

@@ -13,7 +13,7 @@
 #include "io/observer.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // What only the simulator knows, at the instant of the question.
 class Truth {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 Oracles::Oracles(const Truth& truth, Founders founders, base::Duration election_timeout, bool may_be_spoilt, Findings& findings,
                  CommittedListener* listener)

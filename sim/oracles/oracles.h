@@ -20,7 +20,7 @@
 #include "sim/oracles/timer_oracle.h"
 #include "sim/oracles/vote_oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // What came of the snapshots that members sent each other.
 struct SnapshotCounts {

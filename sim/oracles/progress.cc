@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 bool Progress::is_to_look(Milestone milestone) const {
   if (is_reached(milestone)) return false;

@@ -13,7 +13,7 @@
 #include "core/base/time.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class Milestone : std::uint8_t {
   leader,    // all who recovered follow the same one, and it serves

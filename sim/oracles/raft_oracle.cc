@@ -4,7 +4,7 @@
 
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 void RaftOracle::on_start(std::string_view name) {
   Member& member = members_[std::string(name)];

@@ -21,7 +21,7 @@
 #include "sim/oracles/group_log.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class RaftOracle final : public Oracle {
  public:

@@ -5,7 +5,7 @@
 
 #include "core/base/time.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct RecoveryRules {
   base::Duration heartbeat_interval{};

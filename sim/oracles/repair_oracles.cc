@@ -5,7 +5,7 @@
 
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 void PromiseOracle::accuse(std::string_view name, const std::string& what) {
   findings_.safety(kName, "member " + std::string(name) + " " + what);

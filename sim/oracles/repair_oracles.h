@@ -9,7 +9,7 @@
 #include "sim/oracles/ledger.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // No process runs Raft under an ID unless it has that ID's vote, and every entry that it has acknowledged. Entries that a leader has replaced
 // are excepted, and so are those that its store or a snapshot covers.

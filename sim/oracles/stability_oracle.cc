@@ -8,7 +8,7 @@
 
 #include "core/base/mark.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "sim/oracles/member_stats.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Whether the coverage probe is on a path that an idle, healthy member never takes.
 bool is_trouble(base::Mark mark);

@@ -4,7 +4,7 @@
 
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 StateOracle::Member& StateOracle::member(std::string_view name) {
   const auto found = members_.find(name);

@@ -13,7 +13,7 @@
 
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class StateOracle final : public Oracle {
  public:

@@ -6,7 +6,7 @@
 
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

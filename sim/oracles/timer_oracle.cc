@@ -1,6 +1,6 @@
 #include "sim/oracles/timer_oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kBeginning = std::chrono::seconds(8);

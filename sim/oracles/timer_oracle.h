@@ -13,7 +13,7 @@
 #include "sim/oracles/configurations.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class TimerOracle final : public Oracle {
  public:

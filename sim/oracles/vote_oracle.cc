@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 VoteOracle::VoteOracle(const Truth& truth, const Configurations& configurations, Findings& findings)
     : truth_(truth), configurations_(configurations), findings_(findings) {}

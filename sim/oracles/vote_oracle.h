@@ -13,7 +13,7 @@
 #include "sim/oracles/configurations.h"
 #include "sim/oracles/oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class VoteOracle final : public Oracle {
  public:

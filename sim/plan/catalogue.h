@@ -12,7 +12,7 @@
 #include "sim/plan/plan.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 std::string_view describe(io::sim::FaultKind kind);
 std::optional<io::sim::FaultKind> fault_named(std::string_view name);

@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "sim/plan/swarm.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

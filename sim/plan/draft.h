@@ -11,7 +11,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // What happens to a client's process, as a line: `!kill 300`, `!pause 2000`, in milliseconds.
 struct Disturbance {

@@ -6,7 +6,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Requires: the plan has its leader faults, and no workload yet.
 void draw_focused_fault(io::sim::Decisions& decisions, Plan& plan);

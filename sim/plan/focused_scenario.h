@@ -7,7 +7,7 @@
 
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class FocusedScenario final : public Scenario {
  public:

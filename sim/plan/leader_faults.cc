@@ -10,7 +10,7 @@
 #include "sim/plan/rates.h"
 #include "sim/plan/swarm.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

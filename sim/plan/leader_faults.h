@@ -12,7 +12,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 inline constexpr base::Duration kLeaderFaultsFor = std::chrono::seconds(25);
 

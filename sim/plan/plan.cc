@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "sim/plan/second_faults.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 constexpr std::uint64_t kBytesPerSecondMax = 1'000'000'000;

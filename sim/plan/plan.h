@@ -15,7 +15,7 @@
 
 #include "core/base/time.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class ActionKind : std::uint8_t {
   power_loss,    // of the member, and of `others` at the same instant: what was not synced may go

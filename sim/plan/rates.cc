@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "io/sim/faults.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct Faults {
   io::sim::DiskFaults disk;

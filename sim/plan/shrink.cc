@@ -10,7 +10,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

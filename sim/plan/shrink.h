@@ -12,7 +12,7 @@
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Runs a plan; the shrinker needs nothing else of the engine.
 class PlanRunner {

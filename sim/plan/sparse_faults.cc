@@ -7,7 +7,7 @@
 #include "sim/oracles/hindrances.h"
 #include "sim/plan/swarm.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

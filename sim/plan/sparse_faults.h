@@ -8,7 +8,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Requires: members and faults_until are set, and the plan has no faults yet.
 void draw_sparse_faults(io::sim::Decisions& decisions, base::Duration election_timeout, Plan& plan);

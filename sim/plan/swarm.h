@@ -10,7 +10,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // `within`: draw_faults() corrupts no disk, so all durable data stays intact and every member must recover. `beyond`: many bits flip in the
 // store's first files.

@@ -9,7 +9,7 @@
 #include "sim/plan/second_faults.h"
 #include "sim/plan/swarm.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -21,7 +21,7 @@
 #include "sim/run.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class Sweep final : public Scenario {
  public:

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

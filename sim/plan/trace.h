@@ -11,7 +11,7 @@
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct Trace {
   Plan plan;

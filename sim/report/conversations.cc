@@ -10,7 +10,7 @@
 #include "core/peer/hello.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include "sim/report/story.h"
 #include "sim/report/teller.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Who counts turns.
 class TurnCounter {

@@ -5,7 +5,7 @@
 
 #include "core/base/overloaded.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "io/observer.h"
 #include "sim/report/story.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // A StoryEvent without its time and its lanes.
 struct DescribedEvent {

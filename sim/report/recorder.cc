@@ -7,7 +7,7 @@
 #include "sim/report/described_event.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

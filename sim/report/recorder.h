@@ -15,7 +15,7 @@
 #include "sim/report/conversations.h"
 #include "sim/report/story.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class Recorder final : public OperationListener, private TurnCounter {
  public:

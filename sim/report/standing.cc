@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

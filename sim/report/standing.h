@@ -13,7 +13,7 @@
 #include "io/sim/node.h"
 #include "sim/report/story.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // A machine as its operator could never see it.
 struct MachineStanding {

@@ -13,7 +13,7 @@
 #include "sim/report/teller.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // A machine: members first, then clients.
 struct StoryLane {

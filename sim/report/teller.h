@@ -11,7 +11,7 @@
 #include "core/base/ids.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class OperationEnd : std::uint8_t {
   answered,  // with a result

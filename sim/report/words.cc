@@ -9,7 +9,7 @@
 #include "core/base/overloaded.h"
 #include "core/base/report_text.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 #include "sim/plan/plan.h"
 #include "sim/report/story.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 std::string seconds_text(base::Duration time);  // `3.201 s`, `12 ms`
 

@@ -22,7 +22,7 @@
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // Lasts over all actions of one client.
 struct ClientMemory {

@@ -14,7 +14,7 @@
 #include "sim/service/inspection.h"
 #include "storage/sqlite/snapshot_format.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class ServiceBackups final : public BackupChecker {
  public:

@@ -4,7 +4,7 @@
 #include "lockstep/encoding.h"
 #include "lockstep/text.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 const lockstep::detail::Method* find_method(const lockstep::detail::Definition& definition, std::string_view name) {
   for (const lockstep::detail::Method& method : definition.methods) {

@@ -13,7 +13,7 @@
 #include "core/service/client/metadata.h"
 #include "lockstep/definition.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 struct Call {
   const lockstep::detail::Method* method = nullptr;

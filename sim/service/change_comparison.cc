@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 void ChangeComparison::on_change(const std::string& member, const std::string& table, std::string_view key,
                                  std::optional<std::string_view> value) {

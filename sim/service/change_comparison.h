@@ -12,7 +12,7 @@
 #include "core/base/ids.h"
 #include "sim/service/rows.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class ChangeComparison {
  public:

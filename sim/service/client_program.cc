@@ -12,7 +12,7 @@
 #include "sim/addresses.h"
 #include "sim/disturbances.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -24,7 +24,7 @@
 #include "sim/service/oracle.h"
 #include "sim/tenant.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // Lasts over all processes of one client.
 struct ClientState {

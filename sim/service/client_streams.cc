@@ -9,7 +9,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/service/sizes.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 ClientStreams::~ClientStreams() {
   for (const Stream& stream : streams_) oracle_.streams().on_closed(stream.id);

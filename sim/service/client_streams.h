@@ -15,7 +15,7 @@
 #include "sim/service/oracle.h"
 #include "sim/service/stream_reader.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class ClientStreams {
  public:

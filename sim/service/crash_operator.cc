@@ -15,7 +15,7 @@
 #include "sim/alarms.h"
 #include "sim/node/client/caller.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/service/handler_bugs.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 bool has_crash_lines(const Plan& plan);
 // Appends the client.

@@ -4,7 +4,7 @@
 
 #include "sim/node/checks/node_command.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 void CrashOracle::on_committed(const base::Entry& entry) {
   using ::service::CommandKind;

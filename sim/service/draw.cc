@@ -10,7 +10,7 @@
 #include "sim/plan/swarm.h"
 #include "sim/service/action_run.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "sim/service/line.h"
 #include "sim/service/workload.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // The line with this number of a client, for any member and with a timeout of 20 ms to 6 s. Each seed has its own mix of actions: it scales
 // the weights, omits some actions, and may give each client another mix (swarm testing, see sim/plan/swarm.h).

@@ -12,7 +12,7 @@
 #include "lockstep/encoding.h"
 #include "lockstep/text.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "sim/service/call.h"
 #include "sim/service/rows.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // What a handler finds in `at`, apart from the caller.
 struct Moment {

@@ -7,7 +7,7 @@
 #include "lockstep/encoding.h"
 #include "lockstep/outbox.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 lockstep::Result<std::string> Fakes::deliver(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery) {
   const auto fake = std::find_if(workload_.fakes.begin(), workload_.fakes.end(), [&](const auto& one) { return one.outbox == outbox; });

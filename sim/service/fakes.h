@@ -13,7 +13,7 @@
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class Fakes final : public lockstep::TestContext {
  public:

@@ -4,7 +4,7 @@
 
 #include "core/base/hash.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // Now and then a fix is deployed just after a crash, and races with the cluster's decision.
 std::uint32_t HandlerBugs::start_process(std::uint32_t member) {

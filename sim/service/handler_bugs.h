@@ -23,7 +23,7 @@
 #include "sim/service/oracle.h"
 #include "sim/tenant.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 enum class BugKind : std::uint8_t {
   entry,    // one handler run of the log crashes on every member

@@ -5,7 +5,7 @@
 #include <optional>
 #include <variant>
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

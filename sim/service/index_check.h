@@ -5,7 +5,7 @@
 
 #include "sim/service/rows.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // Checks the indexes that the changes may affect, which are applied to `tables`. Returns what is wrong, or an empty string.
 std::string check_indexes(const Definition& definition, const Tables& tables, const Changes& changes);

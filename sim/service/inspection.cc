@@ -5,7 +5,7 @@
 
 #include "core/base/varint.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

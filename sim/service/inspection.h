@@ -15,7 +15,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // Collects the rows of a store or a backup. As in the reference, rows of sessions have no values.
 class StoredTables final : public sqlite::RowVisitor {

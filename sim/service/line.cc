@@ -10,7 +10,7 @@
 #include "core/api/short_text.h"
 #include "sim/plan/plan.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 std::string to_text(const Line& line) {
   const Call& call = line.call;

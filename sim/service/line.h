@@ -18,7 +18,7 @@
 #include "sim/service/call.h"
 #include "sim/service/workload.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 inline constexpr std::string_view kNoopLine = "$noop";
 

@@ -6,7 +6,7 @@
 #include "core/service/header.h"
 #include "sim/node/lineage/lineage_scenario.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include "sim/service/workload.h"
 #include "sim/tenant.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 std::unique_ptr<Scenario> make_lineage(const Workload& workload);
 

@@ -9,7 +9,7 @@
 #include "core/rpc/status.h"
 #include "lockstep/text.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "sim/node/scenario/simulated_tools.h"
 #include "sim/service/call.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "sim/service/sizes.h"
 #include "sim/service/workload.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // What one process reports to its run.
 struct MemberEvents {

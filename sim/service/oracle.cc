@@ -13,7 +13,7 @@
 #include "sim/service/action_run.h"
 #include "sim/service/crash_oracle.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -40,7 +40,7 @@
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // Every `now` is the true time.
 class ServiceOracle {

@@ -5,7 +5,7 @@
 
 #include "lockstep/outbox.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 void OutboxOracle::on_committed(base::LogIndex index, const Replay::Effect& effect, base::Duration now) {
   const std::string entry = "entry " + base::to_text(index);

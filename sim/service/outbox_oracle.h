@@ -20,7 +20,7 @@
 #include "sim/service/replay.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class OutboxOracle {
  public:

@@ -8,7 +8,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/service/sizes.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "sim/plan/plan.h"
 #include "sim/service/oracle.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class Outside final : private io::Workers {
  public:

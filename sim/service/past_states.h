@@ -9,7 +9,7 @@
 #include "sim/service/execution.h"
 #include "sim/service/rows.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // It only moves forward.
 struct PastState {

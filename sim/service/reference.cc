@@ -9,7 +9,7 @@
 #include "lockstep/text.h"
 #include "sim/service/index_check.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

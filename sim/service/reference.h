@@ -31,7 +31,7 @@
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class Reference {
  public:

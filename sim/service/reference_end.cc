@@ -7,7 +7,7 @@
 
 #include "sim/service/reference.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

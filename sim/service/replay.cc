@@ -12,7 +12,7 @@
 #include "core/replica/command.h"
 #include "lockstep/encoding.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

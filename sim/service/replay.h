@@ -21,7 +21,7 @@
 #include "sim/service/reference.h"
 #include "sim/service/rows.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class Replay {
  public:

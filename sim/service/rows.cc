@@ -6,7 +6,7 @@
 
 #include "lockstep/text.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 
 #include "lockstep/definition.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 using lockstep::detail::Definition;
 

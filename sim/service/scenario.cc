@@ -27,7 +27,7 @@
 #include "sim/service/service_run.h"
 #include "sim/service/sizes.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

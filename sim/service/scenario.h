@@ -7,7 +7,7 @@
 #include "sim/service/workload.h"
 #include "sim/tenant.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // `mixed`, which is the default and draws one of the others for each seed, then those of sim/node/scenario/shapes.h, and `lineage`.
 std::vector<std::unique_ptr<Scenario>> make_scenarios(const Workload& workload);

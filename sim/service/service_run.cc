@@ -29,7 +29,7 @@
 #include "sim/service/oracle.h"
 #include "sim/service/teller.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

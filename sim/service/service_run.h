@@ -10,7 +10,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 // The end of a `traced` line (sim/node/spans/span_clients.h). The members' own sampling traces the service's methods.
 inline constexpr std::string_view kTracedCall = "status";

@@ -11,7 +11,7 @@
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/sizes/sizes.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

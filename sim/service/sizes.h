@@ -11,7 +11,7 @@
 #include "lockstep/definition.h"
 #include "sim/plan/plan.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 inline constexpr std::string_view kStreamWindowSize = "stream_window_bytes";  // of the clients
 inline constexpr std::string_view kOutboxInFlightSize = "outbox_in_flight_max";

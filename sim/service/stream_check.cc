@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "sim/service/call.h"
 #include "sim/service/reference.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class StreamCheck {
  public:

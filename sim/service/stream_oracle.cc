@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 StreamOracle::Id StreamOracle::on_opened(OperationName name, const Call& call, base::Duration now) {
   ++counts_["streams_opened"];

@@ -16,7 +16,7 @@
 #include "sim/service/stream_check.h"
 #include "sim/verdict.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class StreamOracle {
  public:

@@ -14,7 +14,7 @@
 #include "io/world.h"
 #include "sim/service/call.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class StreamReader final : private io::Timer {
  public:

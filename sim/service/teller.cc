@@ -9,7 +9,7 @@
 #include "sim/node/scenario/node_run.h"
 #include "sim/service/inspection.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 std::string ServiceTeller::message_words(std::string_view path, bool is_answer, std::string_view message) const {
   std::string name(path.substr(std::min<std::size_t>(path.size(), 1)));

@@ -8,7 +8,7 @@
 #include "sim/report/teller.h"
 #include "sim/service/oracle.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 class ServiceTeller final : public Teller {
  public:

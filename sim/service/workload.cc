@@ -9,7 +9,7 @@
 #include "sim/probes.h"
 #include "sim/service/call.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 namespace {
 

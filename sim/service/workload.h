@@ -13,7 +13,7 @@
 #include "sim/service/call.h"
 #include "sim/service/rows.h"
 
-namespace sim::service {
+namespace sim::service::inline lockstep_internal {
 
 using Counts = std::map<std::string, std::uint64_t>;
 

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 namespace {
 

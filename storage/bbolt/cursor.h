@@ -17,7 +17,7 @@
 #include "storage/bbolt/source.h"
 #include "storage/bbolt/window.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 // The pages visited so far, for checking that no two trees share a page.
 class PageSet {

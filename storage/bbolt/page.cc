@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 inline constexpr std::size_t kPageBytes = 4096;  // for files written here; other files state theirs in the meta page
 inline constexpr std::size_t kHeaderBytes = 16;

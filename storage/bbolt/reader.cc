@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "storage/bbolt/page.h"
 #include "storage/bbolt/source.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 class Reader {
  public:

@@ -3,7 +3,7 @@
 
 #include "core/base/source.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 using base::MemorySource;
 using base::Source;

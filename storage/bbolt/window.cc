@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 namespace {
 constexpr std::size_t kReadAheadBytes = 64U << 10U;

@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "storage/bbolt/source.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 class Window {
  public:

@@ -16,7 +16,7 @@
 
 #include "storage/bbolt/page.h"
 
-namespace bbolt {
+namespace bbolt::inline lockstep_internal {
 
 struct FileShape {
   std::uint64_t root = 0;        // page of the tree of buckets

@@ -9,7 +9,7 @@
 #include "storage/mvcc/revision.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 inline constexpr std::uint64_t kCompactedRowId = 1;
 

@@ -9,7 +9,7 @@
 #include "core/base/mark.h"
 #include "storage/mvcc/row_key.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 namespace {
 

@@ -22,7 +22,7 @@
 #include "storage/mvcc/row_runs.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // A compaction's hash is that of its revision in the store that the previous compaction left.
 struct CompactionMark {

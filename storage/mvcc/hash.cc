@@ -8,7 +8,7 @@
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/row_key.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 HashScan::HashScan(const Store& store, sqlite::Backend& backend, std::int64_t requested)
     : store_(store), backend_(backend), requested_(requested) {}

@@ -16,7 +16,7 @@
 #include "storage/mvcc/store.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 struct KvHash {
   std::uint32_t hash = 0;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // Rows lie in the order of change, so the first one is found by halving; where rows are missing the next one stands for them.
 base::Result<bool> HistoryScan::begin(sqlite::Backend& backend, RowId last_row, Revision from, const io::Slice& slice) {

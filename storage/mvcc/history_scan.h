@@ -14,7 +14,7 @@
 #include "storage/mvcc/rows.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 struct HistoryRow {
   Revision main;

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 const KeyVersion* KeyHistory::live_at(Revision at) const {
   const KeyVersion* version = &versions_.back();  // nearly every read wants the newest

@@ -8,7 +8,7 @@
 
 #include "storage/mvcc/revision.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // A put or a delete of one key. The generation that a delete ends began at the create revision of the puts before it.
 struct KeyVersion {

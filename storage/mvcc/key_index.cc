@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 template <typename Change>
 void KeyIndex::change_leaf(const KeyLeaf& leaf, const Change& change) {

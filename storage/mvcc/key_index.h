@@ -22,7 +22,7 @@
 #include "storage/mvcc/key_range.h"
 #include "storage/mvcc/revision.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // Keys in a leaf, and rows in a block of checksums, at most. The simulator makes it small.
 inline constexpr std::size_t kBlockSize = 64;

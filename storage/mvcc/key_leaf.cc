@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/varint.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // Varints: 2 × history + 1; or 2 × version, modified, modified − created (not in a tombstone), row.
 class KeyLeaf::PackedSlot {

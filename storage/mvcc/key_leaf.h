@@ -15,7 +15,7 @@
 #include "core/base/key_block.h"
 #include "storage/mvcc/key_history.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 class KeyLeaf {
  public:

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 inline constexpr std::string_view kOpenEnd{"\0", 1};
 

@@ -11,7 +11,7 @@
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/rows.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "storage/mvcc/row_checksums.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 struct Loaded {
   KeyIndex index;

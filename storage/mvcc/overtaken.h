@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // How many steps a slice may have is multiplied by this: by four each time that the scan began anew. Whoever compacts faster than small slices
 // get on cannot keep it at work for ever, as long as its steps fit into overtaken_shares(). Requires: begun_count > 0, the first beginning

@@ -6,7 +6,7 @@
 #include "io/work_list.h"
 #include "storage/mvcc/row_key.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 QuickHash::QuickHash(const Store& store, Revision revision, Revision marker)
     : store_(store),

@@ -12,7 +12,7 @@
 #include "storage/mvcc/row_runs.h"
 #include "storage/mvcc/store.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 class QuickHash {
  public:

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "storage/mvcc/store.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 const RecentCounts::Count* RecentCounts::nearest(const KeyRange& range, Revision at) const {
   const Count* best = nullptr;

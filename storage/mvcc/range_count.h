@@ -12,7 +12,7 @@
 #include "storage/mvcc/key_range.h"
 #include "storage/mvcc/revision.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 class Store;
 

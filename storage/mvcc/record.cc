@@ -6,7 +6,7 @@
 #include "core/base/varint.h"
 #include "core/base/proto_wire.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 namespace {
 

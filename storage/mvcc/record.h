@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 struct Record {
   std::string_view key = {};

@@ -9,7 +9,7 @@
 #include "core/base/assert.h"
 #include "core/base/ids.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 using Revision = base::Ordinal<struct RevisionTag>;     // main; the empty store stands at 1
 using SubRevision = base::Ordinal<struct SubRevisionTag>;

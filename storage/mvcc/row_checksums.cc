@@ -8,7 +8,7 @@
 #include "core/base/varint.h"
 #include "storage/mvcc/row_key.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 void RowChecksums::Block::append(const Entry& entry) {
   ASSERT(entry.row > last_row);

@@ -17,7 +17,7 @@
 #include "storage/mvcc/revision.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // What a compaction does with a row at or below its revision.
 enum class RowFate : std::uint8_t { kept, removed, hashed_and_removed };

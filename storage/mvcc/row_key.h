@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 inline void append_big_endian(std::string& out, std::uint64_t value) {
   for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(value >> static_cast<unsigned>(shift)));

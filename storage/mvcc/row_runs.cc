@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 void RowRuns::add(std::vector<RowId> run) {
   if (run.empty()) return;

@@ -10,7 +10,7 @@
 
 #include "storage/mvcc/revision.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 class RowRuns {
  public:

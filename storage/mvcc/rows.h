@@ -9,7 +9,7 @@
 #include "storage/mvcc/revision.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 enum class RowKind : std::uint8_t { put = 0, tombstone = 1 };
 

@@ -9,7 +9,7 @@
 #include "storage/mvcc/compacted_row.h"
 #include "storage/mvcc/record.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 void Store::adopt(Loaded loaded) {
   ASSERT(last_row_ == RowId());

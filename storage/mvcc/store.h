@@ -30,7 +30,7 @@
 #include "storage/mvcc/rows.h"
 #include "storage/sqlite/backend.h"
 
-namespace mvcc {
+namespace mvcc::inline lockstep_internal {
 
 // Why a revision cannot be read (behaviour reference §2.2).
 enum class RevisionError : std::uint8_t {

@@ -20,7 +20,7 @@
 #include "storage/sqlite/tail.h"
 #include "storage/sqlite/vfs.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include "core/base/time.h"
 #include "io/world.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 enum class Bucket : std::uint8_t { key = 0, lease = 1, auth = 2, members = 3, alarm = 4, compaction = 5 };
 inline constexpr int kBucketCount = 6;

@@ -8,7 +8,7 @@
 #include "storage/sqlite/reader.h"
 #include "storage/sqlite/vfs.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 constexpr std::uint64_t kPageCacheBytes = 256U << 10U;  // for the inner pages; the kernel has the rest

@@ -13,7 +13,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class ColdRows {
  public:

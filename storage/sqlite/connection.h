@@ -14,7 +14,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 struct CloseConnection {
   void operator()(sqlite3* connection) const;

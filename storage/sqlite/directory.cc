@@ -16,7 +16,7 @@
 #include "storage/sqlite/vfs.h"
 #include "storage/sqlite/writer.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

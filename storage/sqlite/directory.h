@@ -13,7 +13,7 @@
 #include "io/disk.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 std::string directory_of(std::string_view prefix, base::StoreGeneration generation);
 

@@ -1,6 +1,6 @@
 #include "storage/sqlite/file_format.h"
 
-namespace sqlite::format {
+namespace sqlite::format::inline lockstep_internal {
 
 std::optional<StoredRow> parse_row(Bucket bucket, std::uint64_t id, Bytes record) {
   std::size_t at = 0;

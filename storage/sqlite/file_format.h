@@ -10,7 +10,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/page.h"
 
-namespace sqlite::format {
+namespace sqlite::format::inline lockstep_internal {
 
 using Bytes = std::span<const char>;
 

@@ -9,7 +9,7 @@
 #include "core/base/hash.h"
 #include "io/confirmed_read.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // Every call fails once a sync of the store has failed.
 class StoreFile {

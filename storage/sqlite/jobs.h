@@ -17,7 +17,7 @@
 #include "storage/sqlite/tail.h"
 #include "storage/sqlite/writer.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // Hears of the end of each job, on the loop.
 class JobListener {

@@ -7,7 +7,7 @@
 #include "core/base/crc32c.h"
 #include "storage/sqlite/schema.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 constexpr std::size_t kRowsPerInsert = 16;  // SQLite then starts and ends fewer statements

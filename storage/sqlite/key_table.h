@@ -14,7 +14,7 @@
 #include "storage/sqlite/value_reader.h"
 #include "storage/sqlite/volumes.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class KeyTable {
  public:

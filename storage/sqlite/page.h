@@ -7,7 +7,7 @@
 
 #include "core/base/ids.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 inline constexpr std::size_t kPageBytes = 8192;
 inline constexpr std::size_t kPageReservedBytes = 16;  // a u64 checksum, then eight zeros

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

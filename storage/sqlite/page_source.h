@@ -10,7 +10,7 @@
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class PageSource {
  public:

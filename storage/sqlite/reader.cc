@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "storage/sqlite/schema.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 constexpr std::size_t kBlockBytes = 64U << 10U;

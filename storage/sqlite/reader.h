@@ -17,7 +17,7 @@
 #include "storage/sqlite/connection.h"
 #include "storage/sqlite/value_reader.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // Bytes that live until the turn ends.
 class TurnBytes {

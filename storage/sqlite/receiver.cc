@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 Receiver::Receiver(const io::World& world, BackendOptions options)
     : world_(world), options_(std::move(options)), queue_(world.workers.open_queue("receive")) {}

@@ -16,7 +16,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/snapshot_builder.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class Receiver final : private io::EndOfTurn {
  public:

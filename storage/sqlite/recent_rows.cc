@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 std::optional<RowView> RecentRows::find(std::uint64_t id) {
   if (places_.empty()) return std::nullopt;

@@ -11,7 +11,7 @@
 
 #include "storage/sqlite/backend.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // This cache's share of the page cache size. SQLite gets the rest.
 inline std::uint64_t recent_bytes_max(const BackendOptions& options) { return options.page_cache_bytes / 4; }

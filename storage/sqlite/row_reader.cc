@@ -7,7 +7,7 @@
 #include "storage/sqlite/schema.h"
 #include "storage/sqlite/writer.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 constexpr std::uint64_t kRowCacheBytes = 1U << 20U;  // every page is read once, or twice with a long time between

@@ -12,7 +12,7 @@
 #include "storage/sqlite/connection.h"
 #include "storage/sqlite/value_reader.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class RowReader final : public Rows {
  public:

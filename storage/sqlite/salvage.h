@@ -11,7 +11,7 @@
 #include "io/random.h"
 #include "storage/sqlite/backend.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // Corrects each page of the database in which one bit has flipped. Then puts `placeholder` in the place of each bulk that is damaged or
 // missing in its volume. Other damage remains, and Backend::open() or this function reports it.

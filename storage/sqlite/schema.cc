@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "storage/sqlite/volume_format.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 inline constexpr std::string_view kDatabaseFile = "db";
 

@@ -9,7 +9,7 @@
 #include "storage/sqlite/schema.h"
 #include "storage/sqlite/vfs.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 constexpr std::uint64_t kPagesPerRead = 8;

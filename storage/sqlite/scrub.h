@@ -19,7 +19,7 @@
 #include "storage/sqlite/shm.h"
 #include "storage/sqlite/writer.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class ScrubJobListener {
  public:

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

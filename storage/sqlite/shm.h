@@ -25,7 +25,7 @@
 #include "io/retrying_disk.h"
 #include "storage/sqlite/page.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 inline constexpr int kIndexLockCount = 8;               // SQLITE_SHM_NLOCK
 inline constexpr std::size_t kIndexRegionBytes = 32768;  // what SQLite asks for

@@ -18,7 +18,7 @@
 #include "storage/sqlite/snapshot_format.h"
 #include "storage/sqlite/writer.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class SnapshotBuilder {
  public:

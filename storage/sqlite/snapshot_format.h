@@ -14,7 +14,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 inline constexpr std::uint32_t kSnapshotVersion = 2;
 inline constexpr std::size_t kRowValueBytesMax = 1'000'000'000;  // SQLite's own bound

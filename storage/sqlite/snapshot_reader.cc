@@ -8,7 +8,7 @@
 #include "storage/sqlite/vfs.h"
 #include "storage/sqlite/writer.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 constexpr std::uint64_t kCacheBytes = 1U << 20U;  // every page is read once

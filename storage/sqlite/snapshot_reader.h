@@ -15,7 +15,7 @@
 #include "storage/sqlite/snapshot_format.h"
 #include "storage/sqlite/value_reader.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class SnapshotReader {
  public:

@@ -8,7 +8,7 @@
 #include "storage/sqlite/snapshot_reader.h"
 #include "storage/sqlite/vfs.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // Whoever keeps checkpoints from getting further, and how long he may.
 class Sources::Pin : public base::ListNode<Pin> {

@@ -17,7 +17,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 class Sources {
  public:

@@ -5,7 +5,7 @@
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/writer.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 std::uint64_t beyond(std::uint64_t wanted, std::uint64_t there) { return wanted - std::min(wanted, there); }

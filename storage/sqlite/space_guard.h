@@ -8,7 +8,7 @@
 
 #include "storage/sqlite/backend.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 struct Sizes;
 

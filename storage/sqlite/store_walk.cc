@@ -11,7 +11,7 @@
 #include "storage/sqlite/page_source.h"
 #include "storage/sqlite/schema.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

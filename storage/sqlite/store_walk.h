@@ -13,7 +13,7 @@
 #include "storage/sqlite/connection.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // `is_reference`: the row's value is one (volume_format.h). An error ends the walk.
 using StoredRowVisitor = std::function<base::Status(const RowView& row, bool is_reference)>;

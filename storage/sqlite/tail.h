@@ -19,7 +19,7 @@
 #include "core/base/ids.h"
 #include "storage/sqlite/backend.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 enum class ChangeKind : std::uint8_t {
   put,

@@ -16,7 +16,7 @@
 #include "storage/sqlite/shm.h"
 #include "storage/sqlite/volume_format.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // The loop cannot wait for a file descriptor, so it uses the handles that the Store keeps. A job opens its own.
 enum class ReadsIn : bool { loop, job };

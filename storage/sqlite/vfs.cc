@@ -16,7 +16,7 @@
 #include "storage/sqlite/files.h"
 #include "storage/sqlite/page.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/shm.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // What this thread does with SQLite at the moment. Everything that may reach the disk happens within one:
 // it supplies chance to SQLite and keeps the first error of the disk, of which SQLite passes on only a number.

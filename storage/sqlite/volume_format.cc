@@ -6,7 +6,7 @@
 #include "core/base/varint.h"
 #include "storage/sqlite/snapshot_format.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 constexpr std::string_view kVolumePrefix = "volume-";

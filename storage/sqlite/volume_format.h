@@ -14,7 +14,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 struct BulkReference {
   static constexpr std::size_t kChecksumBytes = 20;  // `hash` and `crc`, which come first

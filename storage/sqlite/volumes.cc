@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

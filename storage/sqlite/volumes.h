@@ -32,7 +32,7 @@
 #include "storage/sqlite/shm.h"
 #include "storage/sqlite/volume_format.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 struct Volume {
   std::uint64_t bytes = 0;

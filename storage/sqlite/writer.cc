@@ -8,7 +8,7 @@
 #include "storage/sqlite/schema.h"
 #include "storage/sqlite/vfs.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "storage/sqlite/space_guard.h"
 #include "storage/sqlite/tail.h"
 
-namespace sqlite {
+namespace sqlite::inline lockstep_internal {
 
 // The one row of `meta` (docs/formats/store.md).
 struct Meta {

@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "storage/wal/scan.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 Archive::Archive(const io::World& world, const Options& options, base::LogIndex lost_through, Housekeeping& housekeeping)
     : observer_(world.observer),

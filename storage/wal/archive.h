@@ -16,7 +16,7 @@
 #include "storage/wal/housekeeping.h"
 #include "storage/wal/segments.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 class Archive {
  public:

@@ -6,7 +6,7 @@
 #include "core/base/codec.h"
 #include "core/base/hash.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 constexpr std::uint32_t kBatchMagic = 0x3142534c;  // `LSB1`

@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "storage/wal/format.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 inline constexpr std::size_t kBatchHeaderBytes = 56;
 

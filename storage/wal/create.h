@@ -4,7 +4,7 @@
 #include "core/base/result.h"
 #include "storage/wal/wal.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 // In a job. Makes all of `state` durable, and closes the files. Fails with `invalid` if `options.directory` holds a log.
 base::Status create(io::Disk& disk, io::Random& random, const Options& options, const State& state);

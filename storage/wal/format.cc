@@ -6,7 +6,7 @@
 #include "core/base/text.h"
 #include "io/disk.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kMagic("LockWAL\0", 8);

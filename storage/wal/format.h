@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "storage/wal/wal.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 inline constexpr std::uint32_t kFormatVersion = 1;
 inline constexpr std::uint64_t kSectorBytes = 512;       // no batch shares one with another

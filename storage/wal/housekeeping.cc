@@ -8,7 +8,7 @@
 #include "core/base/mark.h"
 #include "io/results.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 constexpr std::size_t kSparesMax = 2;
 constexpr std::uint64_t kTightSegments = 8;  // a disk with room for fewer is nearly full

@@ -12,7 +12,7 @@
 #include "io/world.h"
 #include "storage/wal/segments.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 // On turns of their own.
 class HousekeepingListener {

@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 // The newest statement about which segments are needed. A segment that cannot be read hides what it says: then there is

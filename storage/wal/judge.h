@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "storage/wal/scan.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 struct FoundSegment {
   SegmentNumber number;

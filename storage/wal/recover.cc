@@ -17,7 +17,7 @@
 #include "storage/wal/segments.h"
 #include "storage/wal/wal.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 struct Listing {

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 // Everything but the entries: the last word counts.

@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "storage/wal/scan.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 // Where an entry that still counts was read.
 struct Origin {

@@ -5,7 +5,7 @@
 
 #include "storage/wal/replay.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 // Returns false if the store is behind the anchor, or a later batch replaced the anchor's entry.

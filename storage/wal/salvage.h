@@ -11,7 +11,7 @@
 #include "io/random.h"
 #include "storage/wal/judge.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 struct Salvage {
   Identity identity;                 // none if no header is readable

@@ -9,7 +9,7 @@
 #include "core/base/bytes.h"
 #include "io/confirmed_read.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 // `front` is what lies before the first batch of a file of `file_bytes`.

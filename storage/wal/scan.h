@@ -11,7 +11,7 @@
 #include "io/disk.h"
 #include "storage/wal/batch.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 struct ScannedBatch {
   SegmentNumber segment;

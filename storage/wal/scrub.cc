@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 void Scrub::start(io::WorkQueue& queue) {
   queue_ = &queue;

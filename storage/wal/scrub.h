@@ -7,7 +7,7 @@
 #include "storage/wal/scan.h"
 #include "storage/wal/segments.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 class ScrubListener {
  public:

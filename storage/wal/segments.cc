@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 namespace {
 
 constexpr std::uint64_t kFillBytes = 1U << 20U;  // zeros are written in pieces of this size

@@ -13,7 +13,7 @@
 #include "storage/wal/format.h"
 #include "storage/wal/wal.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 // A segment that batches are appended to.
 struct OpenSegment {

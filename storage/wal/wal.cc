@@ -14,7 +14,7 @@
 #include "storage/wal/segments.h"
 #include "storage/wal/write_operation.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 // An append is encoded at once. It then waits for the empty batch in flight, if there is one, and for the next segment, if
 // it does not fit the current one; is written; and completes when it is durable.

@@ -24,7 +24,7 @@
 #include "core/base/result.h"
 #include "io/world.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 // Written into every segment, so that a log is never taken for another member's.
 struct Identity {

@@ -10,7 +10,7 @@
 #include "io/completion.h"
 #include "io/disk.h"
 
-namespace wal {
+namespace wal::inline lockstep_internal {
 
 class WriteListener {
  public:

@@ -10,7 +10,7 @@
 #include "apps/daemon/directory/volume_names.h"
 #include "core/node/restore/restore.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;

@@ -10,7 +10,7 @@
 #include "apps/daemon/settings/options.h"
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Creates the parents of the data directory where they lack. Refuses, with what to do, a directory that holds another program's data, a new one that holds
 // something else, and a WAL directory that cannot be used. Returns warnings for the log: of what belongs to the volume and stays where it is

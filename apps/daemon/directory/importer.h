@@ -8,7 +8,7 @@
 #include "apps/daemon/settings/program.h"
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class Importer {
  public:

@@ -25,7 +25,7 @@
 #include "io/real/errors.h"
 #include "storage/wal/format.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;

@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Whether a member creates this name in its data directory, besides `wal` and the markers (markers.h).
 bool is_made_by_member(std::string_view name);

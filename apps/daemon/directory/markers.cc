@@ -13,7 +13,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;

@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/real/data_directory.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Holds the service's full name and a newline. lockstepd's directories do not have it.
 inline constexpr std::string_view kServiceFile = "service";

@@ -9,7 +9,7 @@
 
 #include "io/real/errors.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;

@@ -7,7 +7,7 @@
 
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Absolute, without `.`, `..` and a trailing slash. Links stay as they are.
 std::filesystem::path normal_path(const std::filesystem::path& path);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

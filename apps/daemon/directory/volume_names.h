@@ -10,7 +10,7 @@
 
 #include "io/forwarding_disk.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Whether a storage system or a chart creates this name. Dot files that indicate a home directory or a source tree do not count, because
 // they suggest a wrong --data-dir.

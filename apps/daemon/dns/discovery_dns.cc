@@ -13,7 +13,7 @@
 #include "io/real/socket_address.h"
 #include "io/real/thread.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 std::vector<std::string> system_addresses(const std::string& host) {

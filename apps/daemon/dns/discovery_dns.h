@@ -13,7 +13,7 @@
 #include "io/real/loop.h"
 #include "io/world.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct DnsDiscovery {
   std::string domain;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 SystemHostNames::~SystemHostNames() {
   for (const std::unique_ptr<Waiting>& one : waiting_) resolver_.cancel(*one);

@@ -9,7 +9,7 @@
 #include "io/real/loop.h"
 #include "io/real/resolver.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class SystemHostNames final : public node::HostNames {
  public:

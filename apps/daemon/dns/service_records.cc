@@ -5,7 +5,7 @@
 
 #include "io/real/dns_query.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 base::Result<std::vector<ServiceRecord>> sorted_services(const base::Result<std::vector<io::real::DnsRecord>>& found) {

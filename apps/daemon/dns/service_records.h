@@ -8,7 +8,7 @@
 
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct ServiceRecord {
   std::string target;  // a host name, without the dot at its end

@@ -13,7 +13,7 @@
 #include "io/real/data_directory.h"
 #include "io/real/log_target.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

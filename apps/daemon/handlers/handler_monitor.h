@@ -21,7 +21,7 @@
 #include "core/service/observers.h"
 #include "io/real/descriptor.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Only one may exist at a time. The thread that creates it runs all handlers that may not block.
 class HandlerMonitor final : public service::HandlerWatch, private flight::CrashListener {

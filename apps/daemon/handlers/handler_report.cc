@@ -5,7 +5,7 @@
 #include "core/base/text.h"
 #include "io/real/log_fatal.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "apps/daemon/handlers/stack_trace.h"
 #include "core/service/observers.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // A signal handler fills it without allocating, and it stays valid after the service's handler has returned.
 class HandlerReport {

@@ -12,7 +12,7 @@
 
 #include "core/base/text.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

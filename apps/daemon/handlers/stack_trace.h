@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class StackTrace {
  public:

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Holds the first 4 KiB of the process lifetime and drops the rest.
 class AllocatorMessages {

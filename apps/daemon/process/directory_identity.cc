@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <system_error>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/real/data_directory.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct DirectoryIdentity {
   flight::FileId data;

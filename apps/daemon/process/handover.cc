@@ -12,7 +12,7 @@
 #include "apps/flight/file_calls.h"
 #include "core/base/assert.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "io/real/listener.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct Handover {
   std::uint64_t renewals = 0;

@@ -5,7 +5,7 @@
 #include <optional>
 #include <system_error>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "apps/flight/file_calls.h"
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class LoadedLibraries {
  public:

@@ -21,7 +21,7 @@ extern const char* malloc_conf;
 const char* malloc_conf = "background_thread:true,max_background_threads:1";
 }
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 std::string default_host() {
   // A datagram socket that is connected has an address of its own, and no packet has left.

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // The address of the interface that the default route leaves by, empty without one. Sends nothing.
 std::string default_host();

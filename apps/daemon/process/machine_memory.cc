@@ -6,7 +6,7 @@
 
 #include "apps/daemon/settings/values.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 // `MemTotal:  16384 kB`, in bytes; UINT64_MAX without it.

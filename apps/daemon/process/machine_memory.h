@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Returns the machine's memory, or the cgroup limit if that is lower (v1 or v2, including parent cgroups). Reads /proc and /sys below
 // `root`. Returns 0 if the amount is unknown.

@@ -12,7 +12,7 @@
 
 #include "io/real/errors.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 // A process with CAP_IPC_LOCK is exempt from RLIMIT_MEMLOCK.

@@ -3,7 +3,7 @@
 
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Locks all current and future memory of the process (keys, caches and code), so that it is never swapped out. Fails with `invalid` if the
 // amount of locked memory is limited, because the process would later run out of memory.

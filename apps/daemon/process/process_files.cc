@@ -16,7 +16,7 @@
 
 #include "apps/daemon/settings/release.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 // Linux 6.2 and later report the count as the size of the directory. Otherwise count the entries, at about a microsecond each.

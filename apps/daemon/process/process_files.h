@@ -7,7 +7,7 @@
 
 #include "core/node/metrics/process_stats.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class ProcessFiles final : public node::ProcessMonitor {
  public:

@@ -10,7 +10,7 @@
 #include "io/real/profile_text.h"
 #include "io/real/symbols.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 void ProcessTools::set_log_level(io::Level level) {
   io::real::RealObserver& observer = world_.observer();

@@ -9,7 +9,7 @@
 #include "io/real/cpu_profiler.h"
 #include "io/real/world.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class ProcessTools final : public node::ProcessTools {
  public:

@@ -5,7 +5,7 @@
 #include "apps/daemon/process/machine.h"
 #include "core/base/time.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 
 #include "io/clock.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class Supervisor final : private io::Timer {
  public:

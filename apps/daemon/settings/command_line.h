@@ -16,7 +16,7 @@
 #include "apps/daemon/settings/program.h"
 #include "apps/daemon/settings/refusal.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // What was set and where, every value checked by check_value(). What is not here has its default.
 struct Settings {

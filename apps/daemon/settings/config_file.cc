@@ -20,7 +20,7 @@
 #include "apps/daemon/settings/yaml_document.h"
 #include "core/base/text.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kGuessesMax = 50;  // each takes about a millisecond

@@ -7,7 +7,7 @@
 #include "apps/daemon/settings/command_line.h"
 #include "apps/daemon/settings/refusal.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Reads the settings from the file at `path`. An invalid value is an error that names the file and line. An unknown key is a warning.
 //

@@ -16,7 +16,7 @@
 #include "apps/daemon/settings/flags.h"
 #include "apps/daemon/settings/program.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Returns the flag for a key, or null. `section` is the path of the enclosing map, such as `discovery-config.client`, and is empty at the
 // top level. Keys are case-insensitive.

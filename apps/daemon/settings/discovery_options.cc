@@ -11,7 +11,7 @@
 #include "core/base/utf8.h"
 #include "io/address.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 tl::unexpected<Refusal> no_discovery(std::string text) { return refuse(ExitCode::failed, std::move(text)); }

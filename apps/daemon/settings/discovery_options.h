@@ -11,7 +11,7 @@
 #include "core/node/discovery/register_client.h"
 #include "io/real/tls/settings.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 inline constexpr std::string_view kDefaultInitialCluster = "default=http://localhost:2380";  // etcd's
 

@@ -7,7 +7,7 @@
 
 #include "core/base/utf8.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 constexpr char32_t kNoCharacter = 0xFFFFFFFF;  // no character

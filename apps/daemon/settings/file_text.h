@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Returns UTF-8 without a byte-order mark and with `\n` line endings. Recognizes UTF-16 by its byte-order mark or by the zero bytes between
 // its letters. For any other encoding it fails with `invalid` and the line number.

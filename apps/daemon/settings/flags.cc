@@ -7,7 +7,7 @@
 #include "apps/daemon/settings/values.h"
 #include "core/base/assert.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 constexpr Flag kFlags[] = {

@@ -8,7 +8,7 @@
 
 #include "apps/daemon/settings/refusal.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 enum class Kind : std::uint8_t {
   boolean,   // `--flag` alone means true; `--flag value` is not understood, by etcd's rule

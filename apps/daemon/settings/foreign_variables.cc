@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 // An empty value means that the variable is not set.

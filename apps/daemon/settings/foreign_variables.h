@@ -11,7 +11,7 @@
 #include "apps/daemon/settings/command_line.h"
 #include "apps/daemon/settings/refusal.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Returns a warning for each such variable that names a flag which `settings` leave at its default. Refuses if the variables say to join a
 // cluster, but a member without a WAL would found one. `environment` has lines `NAME=value`.

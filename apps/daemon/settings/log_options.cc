@@ -18,7 +18,7 @@
 #include "io/real/log_journal.h"
 #include "io/real/log_target.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kDefault = "default";

@@ -12,7 +12,7 @@
 #include "io/real/log_line.h"
 #include "io/real/log_writer.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct LogOptions {
   std::vector<std::string> outputs = {"default"};  // without duplicates

@@ -7,7 +7,7 @@
 
 #include "io/address.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 // The host of a listener is an IP address, `localhost`, or empty for all interfaces.

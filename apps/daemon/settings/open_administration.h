@@ -7,7 +7,7 @@
 #include "apps/daemon/settings/command_line.h"
 #include "apps/daemon/settings/options.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Returns nullopt if administration is restricted, or only this machine can reach it. lockstepd's store says whether authentication is
 // enabled, so a running lockstepd logs its warning later, and a check can only report it for a new cluster.

@@ -12,7 +12,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 constexpr std::uint64_t kRecommendedRequestBytes = 10U << 20U;

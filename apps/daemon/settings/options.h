@@ -16,11 +16,11 @@
 #include "io/observer.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 class Application;
 }
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // The settings that concern the process rather than the node in it.
 struct ProcessOptions {

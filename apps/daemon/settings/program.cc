@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 Program::Program(std::string name, std::string service)
     : name_(std::move(name)), service_(std::move(service)), flags_(shared_flags().begin(), shared_flags().end()) {}

@@ -22,7 +22,7 @@
 #include "core/base/result.h"
 #include "io/redaction.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct Member;
 struct Settings;

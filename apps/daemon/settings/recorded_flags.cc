@@ -6,7 +6,7 @@
 
 #include "apps/daemon/settings/release.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 flight::Head head_of(const Settings& settings, const Host& host) {
   const Program& program = *settings.program;

@@ -5,7 +5,7 @@
 #include "apps/flight/recording.h"
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Omits passwords, and key files that a replay would have to read.
 flight::Head head_of(const Settings& settings, const Host& host);

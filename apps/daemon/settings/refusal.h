@@ -5,7 +5,7 @@
 #include <tl/expected.hpp>
 #include <utility>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 enum class ExitCode : int {
   success = 0,

@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // The contents of the file VERSION, such as `0.4.0`.
 std::string release_version();

@@ -12,7 +12,7 @@
 
 #include "io/real/descriptor.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 base::Result<std::string> read_small_file(const std::string& path) {
   constexpr std::size_t kBytesMax = 1U << 20U;

@@ -5,7 +5,7 @@
 
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Reads at most 1 MiB. Pipes work, as in `--config-file <(command)`, if their writer finishes within a few seconds. The error gives the
 // reason without the path.

@@ -11,7 +11,7 @@
 #include "io/address.h"
 #include "io/real/tls/suites.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 using TlsSettings = io::real::tls::Settings;

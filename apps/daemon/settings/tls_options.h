@@ -9,7 +9,7 @@
 #include "core/node/config.h"
 #include "io/real/tls/settings.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // A certificate that the member generates at its first start.
 struct SelfSigned {

@@ -10,7 +10,7 @@
 #include "core/base/utf8.h"
 #include "io/address.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 constexpr std::int64_t kMillion = 1'000'000;

@@ -5,7 +5,7 @@
 #include "core/node/config.h"
 #include "io/observer.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 Parsed<bool> fill_insight(const Settings& settings, io::Level log_level, node::Config& config);
 

@@ -9,7 +9,7 @@
 #include "apps/daemon/settings/values.h"
 #include "core/base/text.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 using base::Code;
 

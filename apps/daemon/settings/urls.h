@@ -7,7 +7,7 @@
 #include "core/base/url.h"
 #include "io/network.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // As etcd reads it: blanks around it count nothing, and `HTTP://` is `http://`.
 base::Result<base::Url> read_url(std::string_view text);

@@ -4,7 +4,7 @@
 
 #include "apps/daemon/settings/flags.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 void add_section(const Program& program, std::string& text, Support support, std::string_view title) {

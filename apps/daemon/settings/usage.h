@@ -5,7 +5,7 @@
 
 #include "apps/daemon/settings/program.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 std::string help_text(const Program& program);
 

@@ -8,7 +8,7 @@
 #include "core/base/byte_size.h"
 #include "core/base/text.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {

@@ -9,7 +9,7 @@
 #include "core/base/time.h"
 #include "io/observer.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Each: nothing when the text is not of that kind, or too large for it.
 std::optional<bool> parse_boolean(std::string_view text);  // Go's strconv.ParseBool

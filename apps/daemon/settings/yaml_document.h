@@ -9,7 +9,7 @@
 
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct Setting {
   enum class Kind : std::uint8_t { nothing, text, list, map };

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // A tab in the indentation becomes eight spaces.
 std::string with_spaces_for_tabs(std::string_view text);

@@ -9,7 +9,7 @@
 
 #include "apps/flight/recording_directory.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 std::string recording_directory_at(const std::string& path) {
   const std::filesystem::path directory = std::filesystem::path(path) / flight::kShelfName;

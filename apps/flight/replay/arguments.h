@@ -9,7 +9,7 @@
 #include "apps/flight/recording.h"
 #include "apps/runs/flags.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Opens the recordings that the positional arguments name; fails if there is none. A data directory means its current recording.
 base::Result<std::vector<flight::Recording>> recordings_named(const runs::Flags& flags);

@@ -11,7 +11,7 @@
 
 #include "apps/runs/stderr_tap.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 struct CloseFile {

@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Returns the result of `work`. If the child dies instead, the error describes how, and includes its last output on stderr.
 base::Result<std::string> text_from_child(const std::function<std::string()>& work);

@@ -10,7 +10,7 @@
 
 #include "io/recording/medium.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // Must live until the process exits, because a recording may end in the middle of a job.
 class JobThreads final : public io::recording::JobStacks {

@@ -23,7 +23,7 @@
 #include "core/node/server/server.h"
 #include "io/real/log_line.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Played, end, words, turn, nanoseconds, standing, state, last_lines, findings)
 

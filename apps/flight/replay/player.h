@@ -8,7 +8,7 @@
 #include "apps/flight/recording.h"
 #include "apps/flight/replay/replay_listener.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 struct PlayOptions {
   std::uint64_t until_turn = 0;  // stop after this turn; 0: at the end of the recording

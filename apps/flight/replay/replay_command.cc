@@ -13,7 +13,7 @@
 #include "core/base/report_text.h"
 #include "io/real/log_line.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 namespace {
 
 base::Result<int> debug(const Program& program, const runs::Flags& flags, const flight::Recording& recording, const PlayOptions& options) {

@@ -5,7 +5,7 @@
 #include "apps/flight/replay/replay_listener.h"
 #include "apps/runs/command_table.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // `program` must outlive the command.
 runs::Command replay_command(const Program& program);

@@ -10,7 +10,7 @@
 #include "io/observer.h"
 #include "io/recording/context.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 // A listener runs in the replay's child process. Only the result of findings() reaches the parent.
 class ReplayListener : public io::recording::TrafficObserver {

@@ -6,7 +6,7 @@
 #include "core/base/overloaded.h"
 #include "core/base/report_text.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 void ReplayedState::on_event(const io::Event& event) {
   const auto take_store = [this](const base::StoreMark& store, const base::Hash128& state) {

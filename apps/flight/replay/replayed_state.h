@@ -5,7 +5,7 @@
 
 #include "io/observer.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class ReplayedState {
  public:

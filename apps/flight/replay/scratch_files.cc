@@ -7,7 +7,7 @@
 
 #include "io/real/file.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "apps/flight/recording.h"
 #include "io/recording/medium.h"
 
-namespace shell {
+namespace shell::inline lockstep_internal {
 
 class ScratchFiles final : public io::recording::FileCopies {
  public:

@@ -25,7 +25,7 @@
 #include "apps/runs/commands.h"
 #include "core/base/hash.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 
 #include "core/base/hash.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

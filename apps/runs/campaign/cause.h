@@ -9,7 +9,7 @@
 #include "apps/runs/campaign/results.h"
 #include "sim/verdict.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 struct Cause {
   std::string id;  // the same in every shard, and usable as a file name

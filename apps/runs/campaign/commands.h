@@ -4,7 +4,7 @@
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 // `program` must outlive the command.
 Command campaign_command(const Program& program);

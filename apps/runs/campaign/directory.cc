@@ -10,7 +10,7 @@
 #include <sstream>
 #include <system_error>
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace fs = std::filesystem;
 

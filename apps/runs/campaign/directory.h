@@ -12,7 +12,7 @@
 #include "apps/runs/campaign/results.h"
 #include "core/base/result.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 inline constexpr std::string_view kResultsFile = "campaign.json";
 

@@ -13,7 +13,7 @@
 #include "sim/plan/trace.h"
 #include "sim/tenant.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 // A scenario that has the trace's plan for every seed, so that a RunPool can replay it.
 class EarlierTrace final : public sim::Scenario {

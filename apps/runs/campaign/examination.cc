@@ -5,7 +5,7 @@
 #include "apps/runs/campaign/directory.h"
 #include "apps/runs/commands.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 void examine(const Program& program, const std::filesystem::path& directory, const std::string& id, const ShrinkLimits& limits) {
   Arguments report;

@@ -8,7 +8,7 @@
 #include "apps/runs/isolated_shrink.h"
 #include "apps/runs/program.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 // The oracle in the verdict of a seed whose two runs differ.
 inline constexpr std::string_view kDigestOracle = "digest";

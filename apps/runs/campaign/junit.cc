@@ -6,7 +6,7 @@
 #include "apps/runs/campaign/summary.h"
 #include "apps/runs/report_page.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "apps/runs/campaign/merged.h"
 #include "apps/runs/campaign/summary.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

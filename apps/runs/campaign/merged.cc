@@ -8,7 +8,7 @@
 #include "apps/runs/campaign/directory.h"
 #include "apps/runs/campaign/summary.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

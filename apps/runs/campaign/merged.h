@@ -9,7 +9,7 @@
 
 #include "apps/runs/campaign/results.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 struct ShardResults {
   std::filesystem::path directory;

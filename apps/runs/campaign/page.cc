@@ -12,7 +12,7 @@
 #include "apps/runs/report_page.h"
 #include "sim/probes.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

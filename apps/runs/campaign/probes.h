@@ -9,7 +9,7 @@
 #include "apps/runs/program.h"
 #include "sim/run.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 // Adds the probes of Lockstep's code that these scenarios can reach.
 void list_probes(const Program& program, const std::vector<const sim::Scenario*>& scenarios, std::map<std::string, Probe>& probes);

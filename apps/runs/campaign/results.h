@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 inline constexpr std::uint64_t kShardsMax = 100'000;
 

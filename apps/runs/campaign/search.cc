@@ -7,7 +7,7 @@
 #include "core/base/hash.h"
 #include "sim/plan/focused_scenario.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

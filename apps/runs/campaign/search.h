@@ -14,7 +14,7 @@
 #include "apps/runs/run_pool.h"
 #include "sim/plan/sweep.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 class Search {
  public:

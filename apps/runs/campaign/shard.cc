@@ -18,7 +18,7 @@
 #include "apps/runs/progress_line.h"
 #include "apps/runs/run_pool.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

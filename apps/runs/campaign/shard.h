@@ -16,7 +16,7 @@
 #include "apps/runs/program.h"
 #include "core/base/result.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 // For all processes of a shard together. 0 means no limit.
 struct Budget {

@@ -6,7 +6,7 @@
 #include "apps/runs/campaign/directory.h"
 #include "apps/runs/shell_word.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 
 #include "apps/runs/campaign/merged.h"
 
-namespace runs::campaign {
+namespace runs::campaign::inline lockstep_internal {
 
 // "1 run", "2 runs"
 std::string count_text(std::uint64_t count, std::string_view noun);

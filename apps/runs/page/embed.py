@@ -20,7 +20,7 @@ def literal(data):
 with open(sys.argv[1], 'w', encoding='ascii') as out:
     out.write('#include "apps/runs/report_page.h"\n\n')
     # The standard promises literals of 64 KiB. GCC and Clang take any length.
-    out.write('#pragma GCC diagnostic ignored "-Woverlength-strings"\n\nnamespace runs::page_assets {\n\n')
+    out.write('#pragma GCC diagnostic ignored "-Woverlength-strings"\n\nnamespace runs::inline lockstep_internal::page_assets {\n\n')
     for argument in sys.argv[2:]:
         name, files = argument.split('=')
         content = b''

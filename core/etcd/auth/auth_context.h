@@ -8,7 +8,7 @@
 #include "core/node/pool.h"
 #include "core/node/request/write_operation.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct AuthContext {
   ServiceContext& context;

@@ -2,7 +2,7 @@
 
 #include "storage/mvcc/key_range.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 Refusal fill_response(const Users& users, const Access& /*asker*/, const etcdserverpb::AuthStatusRequest& /*request*/,
                       etcdserverpb::AuthStatusResponse& response) {

@@ -13,7 +13,7 @@
 #include "core/etcd/request/operations.h"
 #include "core/node/pool.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Each fills in `response`, except for its header, or returns the error.
 Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthStatusRequest& request,

@@ -6,7 +6,7 @@
 #include "core/etcd/errors.h"
 #include "storage/bbolt/page.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "core/etcd/auth/password_change.h"
 #include "core/etcd/request/operations.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class AuthService {
  public:

@@ -8,7 +8,7 @@
 #include "core/etcd/token_provider.h"
 #include "core/node/jwt/jwt_claims.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using node::from_url_base64;
 using node::url_base64;

@@ -10,7 +10,7 @@
 #include "core/base/time.h"
 #include "core/node/jwt/jwt_keys.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using node::JwtKeyFile;
 

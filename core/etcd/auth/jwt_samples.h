@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-namespace etcd::samples {
+namespace etcd::samples::inline lockstep_internal {
 
 constexpr std::string_view kRsaKey = R"(-----BEGIN RSA PRIVATE KEY-----
 MIIEowIBAAKCAQEAnu++rLOZHsuKkGhdJr1CCnBJndtVNzs0L4ikc/fSBUdg+xli

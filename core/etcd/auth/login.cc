@@ -11,7 +11,7 @@
 #include "core/etcd/command.h"
 #include "io/random.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The login waits for this task even if the call has ended.
 class Login::Check final : public CallWorkerTask {

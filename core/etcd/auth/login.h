@@ -17,7 +17,7 @@
 #include "core/etcd/request/operations.h"
 #include "core/node/pool.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class Login final : private LinearizableRead {
  public:

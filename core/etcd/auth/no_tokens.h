@@ -4,7 +4,7 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/token_provider.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class NoTokens final : public TokenProvider {
  public:

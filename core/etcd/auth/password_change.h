@@ -21,7 +21,7 @@
 #include "core/etcd/request/operations.h"
 #include "core/rpc/base64.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // `Request` has a name, a password, and a field for the hash that replaces the password.
 template <typename Request>

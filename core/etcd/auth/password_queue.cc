@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "io/completion.h"
 #include "io/workers.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class PasswordQueue {
  public:

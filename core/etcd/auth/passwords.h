@@ -10,7 +10,7 @@
 
 #include "core/etcd/errors.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr unsigned kBcryptCostMin = 4;
 inline constexpr unsigned kBcryptCostMax = 31;

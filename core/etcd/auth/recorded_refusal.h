@@ -11,7 +11,7 @@
 #include "core/etcd/errors.h"
 #include "io/replay_hook.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline std::optional<ErrorId> recorded_refusal(io::ReplayHook& replay_hook, std::optional<ErrorId> refused) {
   const std::span<const WireError> errors = all_errors();

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class Secret {
  public:

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "core/node/backup/sha256.h"
 #include "storage/bbolt/writer.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class BackupWriter final : public node::BackupSource {
  public:

@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // With its quotes. `text` is UTF-8. Go escapes what could end a script in a page, too.
 std::string json_text(std::string_view text);

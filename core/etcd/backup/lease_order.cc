@@ -6,7 +6,7 @@
 #include "core/api/lease_record.pb.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 bool has_lower_id(const StoredLease& left, const StoredLease& right) { return left.id < right.id; }

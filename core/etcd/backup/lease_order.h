@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct StoredLease {
   std::uint64_t id = 0;  // negative ones come last

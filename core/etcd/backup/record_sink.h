@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class RecordSink {
  public:

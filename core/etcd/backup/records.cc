@@ -8,7 +8,7 @@
 #include "storage/bbolt/page.h"
 #include "storage/mvcc/row_key.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include "storage/mvcc/revision.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // What was taken of a store, and what the rows do not say.
 struct BackupMoment {

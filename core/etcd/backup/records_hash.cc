@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 // Members that hold the same may differ in these.

@@ -7,7 +7,7 @@
 #include "core/base/crc32c.h"
 #include "core/etcd/backup/record_sink.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class RecordsHash final : public RecordSink {
  public:

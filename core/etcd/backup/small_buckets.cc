@@ -16,7 +16,7 @@
 #include "storage/mvcc/compacted_row.h"
 #include "storage/mvcc/row_key.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

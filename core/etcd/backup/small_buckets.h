@@ -15,7 +15,7 @@
 #include "storage/mvcc/revision.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using OwnedRecords = std::vector<std::pair<std::string, std::string>>;  // by key, ascending
 

@@ -9,7 +9,7 @@
 #include "core/node/cluster/agreement.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class DowngradeMonitor final : public node::Agreement {
  public:

@@ -8,7 +8,7 @@
 #include "core/etcd/peer_paths.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "core/etcd/request/service_context.h"
 #include "core/node/cluster/agreement.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class VersionMonitor final : public node::Agreement {
  public:

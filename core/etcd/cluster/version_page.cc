@@ -5,7 +5,7 @@
 
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::string version_page(const std::string& cluster_version) {
   const std::optional<node::Version> cluster = node::parse_version(cluster_version);

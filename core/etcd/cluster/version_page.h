@@ -8,7 +8,7 @@
 #include "core/etcd/request/service_context.h"
 #include "core/rpc/http.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Empty while the cluster has not decided.
 std::string version_page(const std::string& cluster_version);

@@ -9,7 +9,7 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

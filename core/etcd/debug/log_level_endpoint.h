@@ -11,7 +11,7 @@
 #include "core/node/debug/process_tools.h"
 #include "core/rpc/http.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class LogLevelEndpoint final : public rpc::HttpHandler {
  public:

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 constexpr node::GatewayRoute kRoutes[] = {

@@ -5,7 +5,7 @@
 
 #include "core/node/gateway/gateway_method.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::span<const node::GatewayRoute> gateway_routes();
 

@@ -22,7 +22,7 @@
 #include "core/replica/command.h"
 #include "core/rpc/base64.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

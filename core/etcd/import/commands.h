@@ -16,7 +16,7 @@
 #include "core/etcd/restore/backup_file.h"
 #include "io/random.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct EtcdRequest {
   CommandKind kind = CommandKind::put;

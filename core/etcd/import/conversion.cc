@@ -17,7 +17,7 @@
 #include "core/node/parse.h"
 #include "core/node/server/options.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

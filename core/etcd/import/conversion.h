@@ -12,7 +12,7 @@
 #include "io/random.h"
 #include "storage/wal/wal.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Reads the whole database. `damaged` and `invalid` mean that it cannot be imported.
 base::Result<DatabaseDigest> read_digest(io::Disk& disk, const EtcdDirectory& directory, node::RestoreTimeouts* timeouts);

@@ -17,7 +17,7 @@
 #include "core/node/parse.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Hashes the rows on their way to another consumer. It ignores row IDs, which depend on how far a member's compaction has got.
 class DatabaseDigest::RowHasher final : public node::RowConsumer {

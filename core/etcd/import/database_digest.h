@@ -19,7 +19,7 @@
 #include "core/etcd/import/etcd_directory.h"
 #include "core/node/restore/restore.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using DatabaseReport = lockstep::etcd_files::DatabaseReport;
 using ImportReport = lockstep::etcd_files::ImportReport;

@@ -16,7 +16,7 @@
 #include "storage/wal/create.h"
 #include "storage/wal/format.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "io/random.h"
 #include "storage/wal/wal.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr std::string_view kUnfinishedImport = "unfinished-import";
 // Holds etcd's WAL files if they were in the directory of --wal-dir. ImportDisks::wal must omit this name from listings.

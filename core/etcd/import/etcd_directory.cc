@@ -12,7 +12,7 @@
 #include "core/etcd/restore/revision_key.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

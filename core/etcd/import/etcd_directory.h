@@ -16,7 +16,7 @@
 #include "io/confirmed_read.h"
 #include "io/disk.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr std::string_view kEtcdMemberDirectory = "member";
 inline constexpr std::string_view kEtcdDatabase = "member/snap/db";

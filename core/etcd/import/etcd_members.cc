@@ -12,7 +12,7 @@
 #include "core/base/crc32c.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "core/node/config.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct EtcdMembers {
   std::map<base::MemberId, node::InitialMember> current;  // without names

@@ -15,7 +15,7 @@
 #include "core/peer/options.h"
 #include "core/peer/sealed.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -42,7 +42,7 @@
 #include "io/completion.h"
 #include "io/world.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Reads etcd's directory and applies --force-new-cluster to its membership. Changes nothing. In jobs only.
 base::Result<EtcdDirectory> read_for_import(const ImportDisks& disks, const ServerConfig& config);

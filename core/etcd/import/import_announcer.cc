@@ -14,7 +14,7 @@
 #include "core/node/request/background_task.h"
 #include "core/peer/seen_peers.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/peer/sealed.h"
 #include "core/peer/seen_peers.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

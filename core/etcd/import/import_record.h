@@ -12,7 +12,7 @@
 #include "core/rpc/server.h"
 #include "io/disk.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // In the data directory. It holds etcd's files and the record.
 inline constexpr std::string_view kBeforeImport = "before-import";

@@ -8,7 +8,7 @@
 
 #include "core/base/assert.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

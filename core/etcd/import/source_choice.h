@@ -19,7 +19,7 @@
 #include "core/etcd/import/etcd_directory.h"
 #include "core/etcd/import/import_record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using ImportReports = std::map<base::MemberId, ImportReport>;
 

@@ -11,7 +11,7 @@
 #include "core/node/parse.h"
 #include "io/disk.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

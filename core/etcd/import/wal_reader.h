@@ -15,7 +15,7 @@
 #include "core/base/result.h"
 #include "storage/wal/wal.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Of terms and log indices. The peer protocol carries up to 2^62.
 inline constexpr std::uint64_t kEtcdCounterMax = std::uint64_t{1} << 60U;

@@ -7,7 +7,7 @@
 #include "core/etcd/command.h"
 #include "core/etcd/errors.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

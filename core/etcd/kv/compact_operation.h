@@ -12,7 +12,7 @@
 #include "core/etcd/request/operations.h"
 #include "core/etcd/state/compactor.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class CompactOperation final : private LogWrite {
  public:

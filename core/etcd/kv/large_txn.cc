@@ -8,7 +8,7 @@
 #include "core/etcd/state/txn.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void LargeTxn::run() {
   // A parsed request is up to 50 times larger than its bytes, so keep it local: the task is freed only after all queued tasks have run.

@@ -14,7 +14,7 @@
 #include "core/node/state/off_loop.h"
 #include "core/rpc/server.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct CheckedTxn {
   std::optional<ErrorId> refused;

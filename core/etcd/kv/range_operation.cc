@@ -10,7 +10,7 @@
 #include "core/etcd/request/timed_reads.h"
 #include "storage/mvcc/overtaken.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::RangeRequest;
 

@@ -19,7 +19,7 @@
 #include "core/node/pool.h"
 #include "core/node/request/slice_queue.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 ScanBudget slice_budget(const Tuning& tuning);
 

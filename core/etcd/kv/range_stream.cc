@@ -11,7 +11,7 @@
 #include "core/etcd/validation.h"
 #include "core/base/proto_wire.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::RangeRequest;
 

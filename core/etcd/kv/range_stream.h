@@ -22,7 +22,7 @@
 #include "core/node/pool.h"
 #include "core/node/request/slice_queue.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Rejects requests that cannot be streamed in key order. The order NONE is accepted with any target. The errors are not in the table of
 // errors.h.

@@ -11,7 +11,7 @@
 #include "core/etcd/request/timed_reads.h"
 #include "storage/mvcc/overtaken.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void TxnRead::start(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request) {
   ASSERT(call_ == nullptr);

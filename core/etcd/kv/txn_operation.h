@@ -15,7 +15,7 @@
 #include "core/node/pool.h"
 #include "core/node/request/slice_queue.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Executes one read-only transaction.
 class TxnRead final : private node::Sliced, private io::MemoryWaiter, private rpc::CallCancelled {

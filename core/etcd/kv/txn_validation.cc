@@ -10,7 +10,7 @@
 #include "core/etcd/validation.h"
 #include "storage/mvcc/key_range.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::RequestOp;
 using etcdserverpb::TxnRequest;

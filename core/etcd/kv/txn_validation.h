@@ -8,7 +8,7 @@
 #include "core/api/kv.pb.h"
 #include "core/etcd/errors.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // First the whole tree: how many operations, and each by itself. Then whether puts collide, with each other or
 // with deletes, in what a branch may do: in `success`, then in `failure`.

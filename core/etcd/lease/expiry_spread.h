@@ -8,7 +8,7 @@
 #include <map>
 #include <utility>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class ExpirySpread {
  public:

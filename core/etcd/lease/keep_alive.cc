@@ -10,7 +10,7 @@
 #include "core/etcd/request/callers.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::uint32_t kKeptId = 2, kKeptTtl = 3;  // etcdserverpb.LeaseKeepAliveResponse

@@ -13,7 +13,7 @@
 #include "core/node/pool.h"
 #include "core/node/request/led_streams.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class KeepAliveOperation;
 

@@ -10,7 +10,7 @@
 #include "core/peer/sealed.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::size_t kOnePieceBytes = 64U << 10U;  // a response up to this size needs no memory reservation

@@ -9,7 +9,7 @@
 #include "core/etcd/request/callers.h"
 #include "core/node/pool.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
  public:

@@ -9,7 +9,7 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/work.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::uint32_t kListedLease = 2;    // etcdserverpb.LeaseLeasesResponse

@@ -19,7 +19,7 @@
 #include "core/node/request/slice_queue.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class LeaseList final : private LeaseFollower, private node::Sliced, private rpc::CallCancelled {
  public:

@@ -13,7 +13,7 @@
 #include "storage/mvcc/overtaken.h"
 #include "core/base/proto_wire.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kLeaderLookInterval = std::chrono::milliseconds(50);

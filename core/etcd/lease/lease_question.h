@@ -25,7 +25,7 @@
 #include "core/node/request/slice_queue.h"
 #include "io/memory_ledger.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // What the leader's side and the follower's side of it share.
 struct LeaseContext {

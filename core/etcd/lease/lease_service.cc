@@ -6,7 +6,7 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/request/quota_cost.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 LeaseService::LeaseService(LeaseContext& context)
     : grant_(context.context, writes_), revoke_(context.context, writes_), keep_alive_(context), time_to_live_(context), list_(context) {}

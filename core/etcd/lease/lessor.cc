@@ -12,7 +12,7 @@
 #include "core/etcd/measures.h"
 #include "core/etcd/work.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -38,7 +38,7 @@
 #include "io/loop.h"
 #include "io/world.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct Renewal {
   enum class Kind : std::uint8_t { renewed, not_found, not_primary, forbidden };

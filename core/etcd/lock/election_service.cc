@@ -8,7 +8,7 @@
 #include "core/etcd/lock/observe_operation.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using v3electionpb::LeaderKey;
 

@@ -13,7 +13,7 @@
 #include "core/etcd/request/local_handler.h"
 #include "core/etcd/request/service_context.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // One Campaign: until its caller leads, or has gone and his key with him.
 class CampaignOperation final : private rpc::CallCancelled, private QueueRecipeListener {

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void LockService::add_to(rpc::Server& server) {
   server.add_unary("/v3lockpb.Lock/Lock", lock_);

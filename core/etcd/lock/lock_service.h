@@ -11,7 +11,7 @@
 #include "core/etcd/request/local_handler.h"
 #include "core/etcd/request/service_context.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // One Lock: until its caller has the lock, or has gone and his key with him.
 class LockOperation final : private rpc::CallCancelled, private QueueRecipeListener {

@@ -10,7 +10,7 @@
 #include "core/etcd/lock/queue_recipe.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void ObserveOperation::start(rpc::StreamCall& call) {
   ASSERT(client_ == nullptr);

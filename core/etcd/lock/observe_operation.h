@@ -15,7 +15,7 @@
 #include "core/etcd/request/local_call.h"
 #include "io/world.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class ObserveOperation final : public rpc::StreamReceiver, private LocalCallListener, private LocalStreamListener {
  public:

@@ -9,7 +9,7 @@
 #include "core/base/text.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::Compare;
 using etcdserverpb::RangeRequest;

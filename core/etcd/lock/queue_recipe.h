@@ -16,7 +16,7 @@
 #include "core/api/kv.pb.h"
 #include "core/etcd/request/local_call.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Of whatever went wrong inside, clients see the text with the code Unknown (behaviour reference §1.3).
 rpc::Status as_unknown(const rpc::Status& status);

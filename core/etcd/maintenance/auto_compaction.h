@@ -17,7 +17,7 @@
 #include "core/replica/replica.h"
 #include "io/clock.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class AutoCompactor final : public node::BackgroundTask, private io::Timer, private replica::Proposal, private node::Expiring {
  public:

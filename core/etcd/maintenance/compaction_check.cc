@@ -8,7 +8,7 @@
 #include "core/etcd/maintenance/hash_comparison.h"
 #include "core/etcd/peer_paths.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::unique_ptr<node::BackgroundTask> make_compaction_check(ServiceContext& context) { return std::make_unique<CompactionCheck>(context); }
 

@@ -12,7 +12,7 @@
 #include "core/node/maintenance/leader_check.h"
 #include "storage/mvcc/hash.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class CompactionCheck final : public node::LeaderCheck {
  public:

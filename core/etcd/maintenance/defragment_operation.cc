@@ -8,7 +8,7 @@
 #include "core/etcd/measures.h"
 #include "core/node/state/store_size.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kDefragmentTimeout = std::chrono::seconds(4);  // etcdctl times out after 5 s

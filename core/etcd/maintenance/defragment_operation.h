@@ -13,7 +13,7 @@
 #include "io/clock.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWait, private io::Timer, private rpc::CallCancelled {
  public:

@@ -9,7 +9,7 @@
 #include "core/etcd/command.h"
 #include "core/etcd/state/downgrade_job.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::optional<node::Version> parse_downgrade_target(std::string_view text) {
   const std::string_view numbers = text.substr(0, std::min(text.find_first_of("-+"), text.size()));

@@ -9,7 +9,7 @@
 #include "core/node/request/write_operation.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class DowngradeOperation final : private LinearizableRead {
  public:

@@ -6,7 +6,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/peer_paths.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::unique_ptr<node::BackgroundTask> make_hash_check(ServiceContext& context) { return std::make_unique<HashCheck>(context); }
 

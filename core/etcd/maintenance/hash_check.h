@@ -15,7 +15,7 @@
 #include "core/etcd/request/service_context.h"
 #include "core/node/maintenance/leader_check.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class HashCheck final : public node::LeaderCheck, private HashRunListener {
  public:

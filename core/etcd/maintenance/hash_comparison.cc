@@ -7,7 +7,7 @@
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::vector<PeerHash> read_hashes(const std::vector<node::PeerResponse>& answers) {
   std::vector<PeerHash> hashes;

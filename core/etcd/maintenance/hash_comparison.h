@@ -10,7 +10,7 @@
 #include "core/node/forwarding/peer_round.h"
 #include "storage/mvcc/hash.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Another member's response to HashKV.
 struct PeerHash {

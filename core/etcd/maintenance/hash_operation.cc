@@ -9,7 +9,7 @@
 #include "core/etcd/peer_paths.h"
 #include "core/peer/sealed.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 // Field numbers of etcdserverpb.HashKVResponse.

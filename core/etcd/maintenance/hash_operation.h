@@ -11,7 +11,7 @@
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/node/pool.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 enum class HashRequester : std::uint8_t {
   client,

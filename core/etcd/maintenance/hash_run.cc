@@ -3,7 +3,7 @@
 #include "core/base/mark.h"
 #include "core/etcd/measures.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void HashRun::start(std::int64_t revision) {
   revision_ = revision;

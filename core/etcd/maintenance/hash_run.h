@@ -15,7 +15,7 @@
 #include "storage/mvcc/hash.h"
 #include "storage/mvcc/quick_hash.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The compact revision as responses report it: -1 if the store was never compacted.
 inline std::int64_t compact_revision_of(const mvcc::KvHash& hash) { return hash.compacted ? to_signed(*hash.compacted) : -1; }

@@ -7,7 +7,7 @@
 #include "core/etcd/peer_paths.h"
 #include "core/node/group.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 InitialCheck::InitialCheck(ServiceContext& context, InitialCheckListener& listener)
     : context_(context), listener_(listener), slices_(context.loop), run_(context, slices_, *this), round_(context.world, *this) {

@@ -14,7 +14,7 @@
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/node/forwarding/peer_round.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class InitialCheckListener {
  public:

@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void MaintenanceService::add_to(rpc::Server& server) {
   server.add_unary("/etcdserverpb.Maintenance/Defragment", defragment_);

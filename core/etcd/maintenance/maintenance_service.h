@@ -11,7 +11,7 @@
 #include "core/etcd/request/operations.h"
 #include "core/node/request/write_operation.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class MaintenanceService {
  public:

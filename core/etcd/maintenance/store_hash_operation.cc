@@ -8,7 +8,7 @@
 #include "core/etcd/answer.h"
 #include "core/etcd/measures.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::uint32_t kStoreHash = 2;  // field number of etcdserverpb.HashResponse

@@ -14,7 +14,7 @@
 #include "core/node/maintenance/store_reading.h"
 #include "core/node/pool.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class StoreHashOperation final : private node::StoreReading, private rpc::CallCancelled {
  public:

@@ -5,7 +5,7 @@
 #include "core/etcd/measures.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

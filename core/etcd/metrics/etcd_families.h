@@ -4,7 +4,7 @@
 #include "core/etcd/request/service_context.h"
 #include "core/node/metrics/metrics_text.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void add_store_families(node::MetricsText& text, const ServiceContext& context);  // keys and compaction
 void add_watch_families(node::MetricsText& text, const ServiceContext& context);  // watchers and leases

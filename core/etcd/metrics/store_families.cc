@@ -5,7 +5,7 @@
 #include "core/etcd/metrics/etcd_families.h"
 #include "io/measure_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

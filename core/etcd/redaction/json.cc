@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 namespace {
 

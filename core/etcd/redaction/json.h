@@ -8,7 +8,7 @@
 #include "core/etcd/redaction/message.h"
 #include "io/redaction.h"
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 // If the body stops being valid JSON, for example because a shell removed the quotes, the rest of it is redacted.
 class JsonRedactor final : public io::Redactor {

@@ -6,7 +6,7 @@
 #include "core/etcd/command.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include "core/node/redaction/placeholder.h"
 #include "core/node/redaction/redaction.h"
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 using node::redaction::Fill;
 using node::redaction::MessagesRedactor;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 void SnapshotRedactor::feed(std::span<char> bytes) {
   while (!bytes.empty()) {

@@ -6,7 +6,7 @@
 
 #include "core/etcd/redaction/message.h"
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 class SnapshotRedactor final : public io::Redactor {
  public:

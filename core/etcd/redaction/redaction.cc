@@ -4,7 +4,7 @@
 #include "core/etcd/redaction/packets.h"
 #include "core/peer/hello.h"
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 namespace {
 

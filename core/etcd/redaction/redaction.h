@@ -10,7 +10,7 @@
 #include "core/etcd/redaction/message.h"
 #include "core/node/redaction/redaction.h"
 
-namespace etcd::redaction {
+namespace etcd::redaction::inline lockstep_internal {
 
 class Redaction final : public node::redaction::Redaction {
  public:

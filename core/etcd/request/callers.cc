@@ -7,7 +7,7 @@
 #include "core/base/mark.h"
 #include "core/etcd/work.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

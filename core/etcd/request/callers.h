@@ -20,7 +20,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class Callers final : public node::Authenticator, private LoginListener {
  public:

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 RememberedCaller::RememberedCaller(const rpc::CallContext& caller) : peer_(caller.peer_text()), identity_(caller.verified_identity()), connection_(caller.connection()) {
   for (const std::string_view name : {"token", "authorization", "client-api-version", "grpcgateway-accept"}) {

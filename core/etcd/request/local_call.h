@@ -14,7 +14,7 @@
 #include "io/loop.h"
 #include "io/world.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The services that the recipes are made of.
 struct LocalServices {

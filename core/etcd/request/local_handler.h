@@ -5,7 +5,7 @@
 #include "core/etcd/request/local_call.h"
 #include "core/etcd/request/operations.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Operation: made of a context, the services and its pool; start(call, request) begins it.
 template <typename Request, typename Operation>

@@ -6,7 +6,7 @@
 #include "core/node/request/log_write.h"
 #include "core/node/request/typed_handler.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 template <typename Request>
 class TypedHandler : public node::TypedHandler<Request> {

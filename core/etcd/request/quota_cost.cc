@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::uint64_t quota_cost(const etcdserverpb::PutRequest& request);
 // The cost of the more expensive branch. Nested transactions are counted in the same way.

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::uint64_t read_response_bytes_max(const ServerConfig& config) {
   if (config.memory_limit_bytes == 0) return rpc::kSendBytesMax;

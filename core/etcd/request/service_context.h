@@ -9,7 +9,7 @@
 #include "core/etcd/state/state_machine.h"
 #include "core/node/request/context.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct StandbyLag {
   std::int64_t revisions = 0;

@@ -4,7 +4,7 @@
 
 #include "core/base/mark.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kExpiryScanInterval = std::chrono::seconds(1);

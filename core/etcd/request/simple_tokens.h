@@ -16,7 +16,7 @@
 #include "core/etcd/limits.h"
 #include "io/world.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class SimpleTokens final : private io::Timer {
  public:

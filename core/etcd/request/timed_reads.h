@@ -7,7 +7,7 @@
 #include "core/etcd/request/service_context.h"
 #include "io/measure_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Records the time since the request arrived. As in etcd, slow reads count as slow applies.
 inline void note_read(const ServiceContext& context, TimedRead what, bool is_good, base::Instant asked_at) {

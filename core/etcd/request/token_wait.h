@@ -10,7 +10,7 @@
 #include "core/etcd/request/callers.h"
 #include "core/etcd/request/operations.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class TokenWaitListener {
  public:

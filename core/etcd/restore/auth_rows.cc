@@ -13,7 +13,7 @@
 #include "core/base/varint.h"
 #include "core/etcd/restore/revision_key.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/key_rows.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class AuthRows {
  public:

@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "storage/bbolt/reader.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class BackupFile {
  public:

@@ -5,7 +5,7 @@
 #include "core/node/backup/sha256.h"
 #include "core/node/restore/checksum.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 base::Status check_checksum(bbolt::Source& source) {
   const base::Result<std::uint64_t> size = source.size();

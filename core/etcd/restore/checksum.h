@@ -4,7 +4,7 @@
 #include "core/base/result.h"
 #include "storage/bbolt/source.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // `damaged`, in etcd's words: there is no checksum, as in a file that was copied from a data directory, or it is that of other bytes.
 base::Status check_checksum(bbolt::Source& source);

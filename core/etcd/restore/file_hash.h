@@ -8,7 +8,7 @@
 #include "core/base/result.h"
 #include "core/etcd/restore/backup_file.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct FileStatus {
   std::uint32_t hash = 0;       // over all buckets

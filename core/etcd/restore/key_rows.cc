@@ -7,7 +7,7 @@
 #include "core/etcd/restore/revision_key.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

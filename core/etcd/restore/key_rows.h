@@ -16,7 +16,7 @@
 #include "core/node/restore/row_consumer.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The highest revision, version or auth revision in a backup. It leaves the restored member 2^60 changes before a counter overflows.
 inline constexpr std::int64_t kCounterMax = std::int64_t{7} << 60U;

@@ -6,7 +6,7 @@
 
 #include "core/etcd/state/leases.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 base::Status LeaseRows::add(std::string_view /*key*/, std::string_view value) {
   leasepb::Lease lease;

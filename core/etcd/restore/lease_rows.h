@@ -9,7 +9,7 @@
 #include "core/base/result.h"
 #include "core/etcd/restore/key_rows.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class LeaseRows {
  public:

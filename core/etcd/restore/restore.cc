@@ -1,6 +1,6 @@
 #include "core/etcd/restore/restore.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

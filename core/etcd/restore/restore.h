@@ -13,7 +13,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/wal/wal.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct RestorePlan {
   node::InitialIds ids;

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct RevisionKey {
   std::int64_t main = 0;

@@ -18,7 +18,7 @@
 #include "core/node/version.h"
 #include "storage/mvcc/compacted_row.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

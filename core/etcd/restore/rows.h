@@ -13,7 +13,7 @@
 #include "core/etcd/restore/key_rows.h"
 #include "core/node/level.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct RestoredRows {
   std::int64_t revision = 1;   // the newest

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 CompactionPace compaction_pace(const ServerConfig& config) {
   constexpr std::uint64_t kKeysPerVersion = 4;    // visiting a key costs less than dropping a version

@@ -5,7 +5,7 @@
 #include "core/etcd/state/compactor.h"
 #include "core/node/server/options.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 CompactionPace compaction_pace(const ServerConfig& config);
 

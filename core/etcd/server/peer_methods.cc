@@ -9,7 +9,7 @@
 #include "core/node/version.h"
 #include "core/peer/sealed.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void PeerMethods::add_to(node::PeerService& peers, node::Level understood) {
   peers.add_constant(kPeerVersionPath, node::kEtcdVersion);

@@ -16,7 +16,7 @@
 #include "core/etcd/maintenance/hash_operation.h"
 #include "core/node/server/peer_service.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class PeerMethods {
  public:

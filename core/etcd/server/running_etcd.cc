@@ -26,7 +26,7 @@
 #include "core/node/server/client_port.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "core/node/forwarding/leader_channel.h"
 #include "core/node/request/running_application.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class Follower;
 

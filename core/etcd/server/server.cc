@@ -13,7 +13,7 @@
 #include "core/node/server/application.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

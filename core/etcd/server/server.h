@@ -8,7 +8,7 @@
 #include "core/node/server/server.h"
 #include "io/world.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Requires: validate(config) succeeded.
 std::unique_ptr<node::Application> make_application(const io::World& world, ServerConfig config);

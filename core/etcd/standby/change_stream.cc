@@ -7,7 +7,7 @@
 #include "core/base/proto_wire.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 constexpr const char* kMalformedWatch = "the source sent a malformed watch response";
 }

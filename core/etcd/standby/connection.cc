@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/proto_wire.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 etcdserverpb::ResponseHeader header_of_response(std::string_view response) {
   etcdserverpb::ResponseHeader header;

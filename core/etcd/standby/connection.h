@@ -12,7 +12,7 @@
 #include "core/node/parse.h"
 #include "core/rpc/client.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using Then = std::function<void()>;
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 constexpr base::Duration kProbeConnectTimeout = std::chrono::seconds(1);

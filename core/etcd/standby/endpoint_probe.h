@@ -11,7 +11,7 @@
 
 #include "core/etcd/standby/session.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class EndpointProbe final : private io::StreamHandler {
  public:

@@ -8,7 +8,7 @@
 #include "core/etcd/standby/status.h"
 #include "core/node/level_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 constexpr base::Duration kFollowerTick = std::chrono::milliseconds(50);
 }

@@ -39,7 +39,7 @@
 #include "core/etcd/standby/source_link.h"
 #include "core/node/request/background_task.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class Follower final : public node::BackgroundTask, private io::EndOfTurn, private io::Timer {
  public:

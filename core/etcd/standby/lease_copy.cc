@@ -7,7 +7,7 @@
 #include "core/etcd/work.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void LeaseCopy::run(bool is_final, Then then) {
   is_final_ = is_final;

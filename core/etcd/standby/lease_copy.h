@@ -6,7 +6,7 @@
 
 #include "core/etcd/standby/session.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class LeaseCopy {
  public:

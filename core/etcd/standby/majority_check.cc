@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "io/address.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 MajorityCheck::MajorityCheck(Session& session, Connection& member, const io::Address& address, std::optional<SourceHash> hash,
                              OnPassed on_passed)

@@ -17,7 +17,7 @@
 #include "core/etcd/standby/session.h"
 #include "core/etcd/standby/source_member.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class MajorityCheck {
  public:

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 // It follows all rows that the source can have at that revision.

@@ -9,7 +9,7 @@
 
 #include "core/etcd/standby/session.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // A read at this revision sees staged rows too.
 inline constexpr mvcc::Revision kStagedRevision{UINT64_MAX};

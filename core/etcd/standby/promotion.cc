@@ -7,7 +7,7 @@
 #include "core/etcd/standby/standby_service.h"
 #include "io/address.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 // Why it is pointless to fence the source; empty if it is not.

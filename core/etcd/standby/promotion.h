@@ -10,7 +10,7 @@
 #include "core/etcd/standby/connection.h"
 #include "core/etcd/state/standby.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct PromotionOptions {
   enum class Goal : std::uint8_t { promote, force, abort };

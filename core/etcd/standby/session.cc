@@ -8,7 +8,7 @@
 #include "core/etcd/state/apply_standby.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 struct SessionJob final : node::WorkerTask {

@@ -12,7 +12,7 @@
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/standby/connection.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class Session {
  public:

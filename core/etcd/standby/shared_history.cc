@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/etcd/standby/own_rows.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 bool check_shared_row(Session& session, const mvcc::Record& row, const OnOtherHistory& on_other_history) {
   const mvcc::Store& store = session.context.machine.store();

@@ -10,7 +10,7 @@
 #include "core/etcd/standby/session.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // It must end the session.
 using OnOtherHistory = std::function<void(const std::string& evidence)>;

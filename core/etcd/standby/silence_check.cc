@@ -8,7 +8,7 @@
 #include "core/etcd/standby/source_member.h"
 #include "io/address.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 SilenceCheck::SilenceCheck(Session& session)
     : session_(session),

@@ -8,7 +8,7 @@
 
 #include "core/etcd/standby/endpoint_probe.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Tries each endpoint once, proposes the result, and ends the session.
 class SilenceCheck {

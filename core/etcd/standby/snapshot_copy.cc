@@ -8,7 +8,7 @@
 #include "core/etcd/standby/snapshot_file.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 SnapshotCopy::SnapshotCopy(Session& session, Connection& source, Scope scope, OnOtherHistory on_other_history,
                            Connection::OnStatus on_error, Then then)

@@ -12,7 +12,7 @@
 #include "core/etcd/standby/session.h"
 #include "core/etcd/standby/shared_history.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class SnapshotFile;
 

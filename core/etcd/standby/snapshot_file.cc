@@ -9,7 +9,7 @@
 #include "core/etcd/restore/revision_key.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 base::Status SnapshotFile::append(std::string_view bytes) {
   if (file_ == nullptr) {

@@ -16,7 +16,7 @@
 #include "io/confirmed_read.h"
 #include "io/disk.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The loop may use it between two jobs.
 class SnapshotFile final : private base::Source {

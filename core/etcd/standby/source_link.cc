@@ -14,7 +14,7 @@
 #include "core/node/request/quota.h"
 #include "io/address.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kSourceAlarmPath = "/etcdserverpb.Maintenance/Alarm";

@@ -24,7 +24,7 @@
 #include "core/etcd/standby/snapshot_copy.h"
 #include "storage/mvcc/quick_hash.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // In these phases the source is fenced, or about to be.
 inline bool is_fencing_phase(standby::Phase phase) { return phase >= standby::FENCING && phase <= standby::WAITING; }

@@ -6,7 +6,7 @@
 #include "core/base/url.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 SourceHash source_hash_of(const etcdserverpb::HashKVResponse& response, std::int64_t requested) {
   // etcd 3.5 does not say which revision it has hashed.

@@ -11,7 +11,7 @@
 #include "core/base/time.h"
 #include "io/network.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr std::string_view kSourceMembersPath = "/etcdserverpb.Cluster/MemberList";
 inline constexpr std::string_view kSourceHashPath = "/etcdserverpb.Maintenance/HashKV";

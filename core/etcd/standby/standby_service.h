@@ -5,7 +5,7 @@
 #include "core/etcd/request/operations.h"
 #include "core/node/request/write_operation.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr std::string_view kStandbyControlPath = "/lockstep.standby.Standby/Control";
 

@@ -5,7 +5,7 @@
 #include "core/base/text.h"
 #include "core/base/utf8.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 // The most severe one. Both are empty if there is none.

@@ -7,7 +7,7 @@
 #include "core/etcd/request/service_context.h"
 #include "core/node/metrics/metrics_text.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 std::string name_of(standby::Phase phase);
 

@@ -18,7 +18,7 @@
 #include "core/etcd/state/users.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class Access {
  public:

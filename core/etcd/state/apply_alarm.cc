@@ -4,7 +4,7 @@
 
 #include "core/etcd/errors.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

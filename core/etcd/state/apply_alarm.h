@@ -10,7 +10,7 @@
 #include "core/etcd/state/kv_changes.h"
 #include "core/node/state/alarms.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // CORRUPT rejects every change to keys or leases. NOSPACE rejects those that add data.
 Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::PutRequest& request);

@@ -7,7 +7,7 @@
 #include "core/rpc/base64.h"
 #include "storage/mvcc/key_range.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // --- enable and disable ---------------------------------------------------------------------------------
 

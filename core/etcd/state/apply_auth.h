@@ -16,7 +16,7 @@
 #include "core/etcd/state/open_store.h"
 #include "core/etcd/state/users.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 Refusal change(Users& users, const etcdserverpb::AuthEnableRequest& request);
 Refusal change(Users& users, const etcdserverpb::AuthDisableRequest& request);

@@ -19,7 +19,7 @@
 #include "core/node/state/node_commands.h"
 #include "core/node/version.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

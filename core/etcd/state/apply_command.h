@@ -11,7 +11,7 @@
 #include "core/node/level.h"
 #include "core/replica/command.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Applies one entry to `store`; apply_kv.h describes `answer` and `header`. An error stops the member. It is a disk error, or `invalid` for
 // an unknown command, which includes those above the level `understood`. A command that may change any number of keys has only started when

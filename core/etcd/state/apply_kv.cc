@@ -11,7 +11,7 @@
 #include "core/etcd/state/txn.h"
 #include "core/etcd/txn_decoder.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

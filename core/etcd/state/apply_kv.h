@@ -17,7 +17,7 @@
 #include "core/etcd/state/response_limit.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 base::Result<Refusal> apply(mvcc::Store& store, const Leases& leases, const etcdserverpb::PutRequest& request, const Header& header,
                             std::string* answer);

@@ -5,7 +5,7 @@
 #include "core/base/proto_wire.h"
 #include "core/etcd/errors.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/etcd/state/leases.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 base::Result<Refusal> apply(mvcc::Store& store, Leases& leases, const etcdserverpb::LeaseGrantRequest& request, Header header,
                             std::string* answer);

@@ -10,7 +10,7 @@
 #include "core/etcd/work.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 // In seconds, of a lease that a key names before the leader has read its TTL from the source.

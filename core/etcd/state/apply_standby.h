@@ -6,7 +6,7 @@
 #include "core/etcd/state/entry_run.h"
 #include "core/etcd/state/open_store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // A step is applied in one turn, so it has at most this many rows and leases together.
 inline constexpr int kStepItemsMax = 256;

@@ -17,7 +17,7 @@
 #include "core/node/version.h"
 #include "io/observer.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class ChangeLog : private node::ClusterChangeLog {
  public:

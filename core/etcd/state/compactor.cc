@@ -8,7 +8,7 @@
 #include "core/etcd/measures.h"
 #include "core/node/state/store_size.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::size_t kHashesMax = 10;  // as in etcd

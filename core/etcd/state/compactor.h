@@ -20,7 +20,7 @@
 #include "storage/mvcc/store.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct CompactionPace {
   mvcc::CompactionBudget slice;                              // etcd's --compaction-batch-limit

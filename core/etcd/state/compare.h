@@ -9,7 +9,7 @@
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Checks whether a condition holds for every key in its range, over several turns if needed. A missing key or an empty range has version,
 // revisions and lease 0, and fails every value comparison, even NOT_EQUAL. Only comparisons of values and leases read the disk.

@@ -14,7 +14,7 @@
 #include "core/node/version.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class DowngradeJob {
  public:

@@ -8,7 +8,7 @@
 #include "io/fresh_memory.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void EntryRun::begin(mvcc::Store& store, std::unique_ptr<KeyEntry> entry) {
   ASSERT(!is_open());

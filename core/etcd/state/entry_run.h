@@ -20,7 +20,7 @@
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The work of such an entry.
 class KeyEntry {

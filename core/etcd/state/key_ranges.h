@@ -9,7 +9,7 @@
 
 #include "core/etcd/state/leases.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class KeyRanges {
  public:

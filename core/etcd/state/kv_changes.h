@@ -19,7 +19,7 @@
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The error with which the store's state rejects an otherwise valid request, or nullopt.
 using Refusal = std::optional<ErrorId>;

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // --- opening ------------------------------------------------------------------------------------------
 

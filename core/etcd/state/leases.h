@@ -18,7 +18,7 @@
 #include "storage/mvcc/store.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 enum class LeaseId : std::int64_t { none = 0 };  // a client's may be negative
 

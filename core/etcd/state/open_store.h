@@ -18,7 +18,7 @@
 #include "storage/mvcc/store.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class OpenStore final : public node::Store, private mvcc::ChangeListener {
  public:

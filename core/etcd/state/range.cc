@@ -6,7 +6,7 @@
 #include "core/etcd/errors.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::RangeRequest;
 

@@ -8,7 +8,7 @@
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Returns the error if the Range's revision cannot be read. `newest` is the revision that the transaction sees. Unlike in a standalone
 // Range, a negative revision does not mean the current one. It counts as compacted, except for -1 in a store that was never compacted.

@@ -11,7 +11,7 @@
 #include "io/work_list.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::RangeRequest;
 

@@ -20,7 +20,7 @@
 #include "core/etcd/state/kv_changes.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // What one slice may cost; it ends with the first of these.
 struct ScanBudget {

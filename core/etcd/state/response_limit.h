@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <limits>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct ResponseLimit {
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();

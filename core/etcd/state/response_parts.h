@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class ResponseParts {
  public:

@@ -10,7 +10,7 @@
 #include "core/node/parse.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace standby = ::lockstep::standby;
 

@@ -8,7 +8,7 @@
 #include "core/etcd/state/change_log.h"
 #include "core/etcd/state/range_scan.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 StateMachine::StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace, node::Level understood,
                            std::uint64_t slice_steps_max, const Limits& limits)

@@ -26,7 +26,7 @@
 #include "storage/mvcc/store.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Notified of changes in the store, and when another store replaces it.
 class StoreFollower : public mvcc::ChangeListener {

@@ -12,7 +12,7 @@
 #include "core/etcd/validation.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::RequestOp;
 using etcdserverpb::TxnRequest;

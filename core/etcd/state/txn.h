@@ -22,7 +22,7 @@
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Whether both branches contain only Ranges, so that the transaction needs no log entry. As in etcd, a nested transaction always counts as
 // a write.

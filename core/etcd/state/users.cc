@@ -8,7 +8,7 @@
 #include "core/node/parse.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // --- from the store -------------------------------------------------------------------------------------
 

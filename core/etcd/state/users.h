@@ -24,7 +24,7 @@
 #include "io/slice.h"
 #include "storage/sqlite/backend.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr std::string_view kRoot = "root";  // the user, and the role that may do everything
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 constexpr base::Duration kHalfLife = std::chrono::minutes(10);

@@ -16,7 +16,7 @@
 #include "core/base/time.h"
 #include "core/etcd/tracing/key_groups.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class BusyGroups {
  public:

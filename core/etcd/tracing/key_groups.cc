@@ -2,7 +2,7 @@
 
 #include "storage/mvcc/key_range.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 GroupNames groups_of(std::string_view key) {
   GroupNames names;

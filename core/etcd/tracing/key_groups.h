@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline constexpr std::size_t kGroupLevels = 3;
 inline constexpr std::size_t kGroupBytesMax = 200;  // longer names make no group

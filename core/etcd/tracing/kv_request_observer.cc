@@ -6,7 +6,7 @@
 #include "core/etcd/tracing/request_key.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

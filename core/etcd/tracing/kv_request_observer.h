@@ -7,7 +7,7 @@
 #include "core/etcd/tracing/request_text.h"
 #include "core/node/tracing/request_observer.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class KvRequestObserver final : public node::RequestObserver {
  public:

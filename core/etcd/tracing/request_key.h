@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct RequestKey {
   std::string name;  // for a range, its first key

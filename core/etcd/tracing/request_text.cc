@@ -8,7 +8,7 @@
 #include "core/etcd/state/txn.h"
 #include "core/node/parse.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

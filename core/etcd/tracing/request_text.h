@@ -13,7 +13,7 @@
 #include "core/node/tracing/request_describer.h"
 #include "core/node/tracing/request_steps.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // `bytes` is a prefix of a request of `size` bytes, and a truncated request gives a shorter summary. `answer` is empty if it is unknown.
 node::RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer);

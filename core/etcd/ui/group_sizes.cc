@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 // Keeps only the groups with the most bytes and the groups with the most keys.

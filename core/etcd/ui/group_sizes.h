@@ -13,7 +13,7 @@
 
 #include "core/etcd/tracing/key_groups.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class GroupSizes {
  public:

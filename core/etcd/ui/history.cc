@@ -10,7 +10,7 @@
 #include "core/node/state/store_size.h"
 #include "io/measure_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kWrites[] = {"/etcdserverpb.KV/Put", "/etcdserverpb.KV/Txn", "/etcdserverpb.KV/DeleteRange"};

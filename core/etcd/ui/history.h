@@ -17,7 +17,7 @@
 #include "io/clock.h"
 #include "io/histogram.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The sum of any number of latency histograms that have the same bucket bounds.
 class Durations {

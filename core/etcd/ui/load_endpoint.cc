@@ -13,7 +13,7 @@
 #include "core/node/ui/json_endpoint.h"
 #include "core/rpc/base64.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kRequestsShown = 20;

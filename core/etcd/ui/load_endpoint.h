@@ -9,7 +9,7 @@
 #include "core/etcd/watch/watch_service.h"
 #include "core/rpc/http.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class LoadEndpoint final : public rpc::HttpHandler {
  public:

@@ -14,7 +14,7 @@
 #include "core/rpc/base64.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 constexpr std::uint64_t kKeysPerStep = 50;  // about 0.25 ms at the costs in io/budget.h
 }

@@ -14,7 +14,7 @@
 #include "core/rpc/http.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // One scan. States: idle -> reading (any number of turns) -> idle.
 class SizesWalk final : private node::Sliced, private rpc::CallCancelled {

@@ -12,7 +12,7 @@
 #include "core/node/ui/json_endpoint.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 namespace {
 
 std::int64_t milliseconds(base::Duration duration) { return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count(); }

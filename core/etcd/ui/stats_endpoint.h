@@ -7,7 +7,7 @@
 #include "core/etcd/ui/history.h"
 #include "core/rpc/http.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class StatsEndpoint final : public rpc::HttpHandler {
  public:

@@ -5,7 +5,7 @@
 
 #include "core/node/ui/ui_page.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // core/node/ui/assemble.py generates these from the files in this directory.
 extern const std::string_view kUiPage;

@@ -8,7 +8,7 @@
 #include "core/etcd/work.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void CatchUp::begin(base::IntrusiveList<WatchTurn>& watchers) {
   ASSERT(joining_.is_empty());

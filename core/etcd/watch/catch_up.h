@@ -24,7 +24,7 @@
 #include "io/slice.h"
 #include "storage/mvcc/history_scan.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class CatchUp;
 

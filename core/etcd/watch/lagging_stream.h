@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct LaggingStream {
   std::string client;  // its address

@@ -7,7 +7,7 @@
 #include "core/etcd/work.h"
 #include "io/work_list.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 void PendingEvents::add(mvcc::RowKind kind, mvcc::Revision revision, const mvcc::Record& fields, std::string_view record) {
   Change& change = changes_.emplace_back();

@@ -24,7 +24,7 @@
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class PendingEvents {
  public:

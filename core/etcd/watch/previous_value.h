@@ -9,7 +9,7 @@
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 inline bool is_creation(const mvcc::Record& record, mvcc::Revision revision) { return record.create_revision == to_signed(revision); }
 

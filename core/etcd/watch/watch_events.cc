@@ -4,7 +4,7 @@
 #include "core/base/proto_wire.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 namespace {
 

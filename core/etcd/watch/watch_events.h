@@ -15,7 +15,7 @@
 #include "storage/mvcc/revision.h"
 #include "storage/mvcc/rows.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // Events as fields of a WatchResponse.
 class EventBatch {

@@ -8,7 +8,7 @@
 #include "core/etcd/measures.h"
 #include "core/etcd/work.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 WatchHub::WatchHub(ServiceContext& context) : context_(context), slices_(context.loop) { context_.machine.set_follower(this); }
 

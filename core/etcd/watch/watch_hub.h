@@ -34,7 +34,7 @@
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class WatchHub final : public StoreFollower, private CatchUpListener, private io::EndOfTurn, private io::Timer {
  public:

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 WatchIndex::~WatchIndex() {
   ASSERT(is_empty());  // or watchers would point to nodes that are gone

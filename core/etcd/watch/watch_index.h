@@ -23,7 +23,7 @@
 #include "core/node/range_index.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 // The number of concurrent history scans, so that a watcher slightly behind does not wait for one that starts a million revisions back.
 inline constexpr std::size_t kWalksMax = 4;

@@ -7,7 +7,7 @@
 #include "core/etcd/work.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 rpc::StreamReceiver* WatchService::open(rpc::StreamCall& call) {
   std::optional<ErrorId> refused = context_.is_learner ? ErrorId::not_supported_for_learner : node::check_gates(context_, call);

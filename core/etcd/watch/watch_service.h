@@ -11,7 +11,7 @@
 #include "core/etcd/watch/watch_hub.h"
 #include "core/etcd/watch/watch_stream.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class WatchService final : private rpc::StreamHandler, private WatchStreamOwner {
  public:

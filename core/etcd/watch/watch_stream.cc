@@ -11,7 +11,7 @@
 #include "io/work_list.h"
 #include "storage/mvcc/key_range.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 using etcdserverpb::WatchCreateRequest;
 

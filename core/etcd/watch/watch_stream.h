@@ -28,7 +28,7 @@
 #include "io/clock.h"
 #include "io/slice.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 class WatchStreamOwner {
  public:

@@ -13,7 +13,7 @@
 #include "storage/mvcc/revision.h"
 #include "storage/mvcc/rows.h"
 
-namespace etcd {
+namespace etcd::inline lockstep_internal {
 
 struct Watcher;
 

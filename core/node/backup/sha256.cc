@@ -6,7 +6,7 @@
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 static_assert(kChecksumBytes == SHA256_DIGEST_LENGTH);
 

@@ -8,7 +8,7 @@
 
 #include <openssl/sha.h>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::size_t kChecksumBytes = 32;
 // A backup is whole pages, and its checksum: so its size tells whether there is one.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 StoreSnapshot::StoreSnapshot(base::EntryId applied, const base::Hash128& state) : header_{applied, {}, state}, has_state_(true) {
   for (int bucket = 0; bucket < sqlite::kBucketCount; ++bucket) buckets_.push_back(static_cast<sqlite::Bucket>(bucket));

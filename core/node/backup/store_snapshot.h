@@ -10,7 +10,7 @@
 #include "core/node/backup/backup_source.h"
 #include "storage/sqlite/snapshot_format.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The snapshot has no padding and no checksum. Its header has the hash of its rows.
 class StoreSnapshot final : public BackupSource {

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kAnswerTimeout = std::chrono::seconds(2);

@@ -17,7 +17,7 @@
 #include "core/replica/replica.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQuestionListener, private replica::Proposal {
  public:

@@ -6,7 +6,7 @@
 
 #include "core/node/cluster/member_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "core/node/request/linearizable_read.h"
 #include "core/node/request/typed_handler.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 MemberChange change_of(const etcdserverpb::MemberAddRequest& request);
 MemberChange change_of(const etcdserverpb::MemberRemoveRequest& request);

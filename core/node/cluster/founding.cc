@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

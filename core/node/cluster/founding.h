@@ -14,7 +14,7 @@
 #include "core/node/request/context.h"
 #include "core/peer/member.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class FoundingListener {
  public:

@@ -5,7 +5,7 @@
 #include "core/base/mark.h"
 #include "core/node/forwarding/paths.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "core/replica/replica.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class GroupWatchListener {
  public:

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class ResolvedHost {
  public:

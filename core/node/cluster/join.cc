@@ -9,7 +9,7 @@
 #include "core/node/group.h"
 #include "core/peer/bootstrap_check.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

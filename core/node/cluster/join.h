@@ -26,7 +26,7 @@
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct Joined {
   wal::Identity identity;

@@ -8,7 +8,7 @@
 #include "core/node/forwarding/paths.h"
 #include "core/node/level_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 AgreedLevel feature_level(const Context& context) {
   const auto current = [&context] { return to_number(context.machine.members().level()); };

@@ -12,7 +12,7 @@
 
 #include "core/node/cluster/agreement.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // A number that the whole cluster agrees on, and that only rises.
 struct AgreedLevel {

@@ -10,7 +10,7 @@
 #include "core/node/ids.h"
 #include "core/node/level_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "core/node/level.h"
 #include "core/raft/configuration.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 enum class ChangeKind : std::uint8_t { add = 1, remove = 2, update = 3, promote = 4 };  // the numbers travel between members
 

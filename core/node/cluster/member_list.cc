@@ -5,7 +5,7 @@
 #include "core/node/group.h"
 #include "core/node/state/response_header.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 google::protobuf::RepeatedPtrField<etcdserverpb::Member> members_of(const Machine& machine, const raft::Configuration& configuration) {
   google::protobuf::RepeatedPtrField<etcdserverpb::Member> members;

@@ -7,7 +7,7 @@
 #include "core/node/state/machine.h"
 #include "core/raft/configuration.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Returns the members sorted by ID. Membership comes from the Raft configuration, and names and client URLs from the store. A member that
 // has not published itself has neither.

@@ -12,7 +12,7 @@
 #include "core/peer/sealed.h"
 #include "io/measure_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kLookForLeaderEvery = std::chrono::milliseconds(50);

@@ -16,7 +16,7 @@
 #include "core/node/request/context.h"
 #include "core/replica/reads.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 enum class AskedBy : std::uint8_t {
   client,

@@ -9,7 +9,7 @@
 #include "core/node/request/context.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::string members_page(const google::protobuf::RepeatedPtrField<etcdserverpb::Member>& members);
 

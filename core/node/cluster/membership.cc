@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "core/replica/replica.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Embedded in whoever waits. To stop waiting: MembershipWait::unlink(); a change that was proposed goes on.
 class MembershipWait : public base::ListNode<MembershipWait> {

@@ -21,7 +21,7 @@
 #include "core/peer/member.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::HelloListener {
  public:

@@ -11,7 +11,7 @@
 #include "core/node/state/machine.h"
 #include "core/peer/bootstrap_check.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class PublishedMembers final : public peer::MemberHistory {
  public:

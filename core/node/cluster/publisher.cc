@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/node/command.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 Publisher::Publisher(const io::World& world, const Config& config, replica::Replica& replica, PublisherListener& listener)
     : world_(world), config_(config), replica_(replica), listener_(listener) {}

@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/url.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "io/clock.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 using PeerUrls = std::vector<std::string>;
 

@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/observer.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class ProcessTools {
  public:

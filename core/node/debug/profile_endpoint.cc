@@ -11,7 +11,7 @@
 
 #include "core/node/state/off_loop.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

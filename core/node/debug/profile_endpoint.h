@@ -13,7 +13,7 @@
 #include "core/rpc/server.h"
 #include "io/clock.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // idle -> noting -> finding names -> idle. A caller who goes away ends it early.
 class ProfileEndpoint final : public rpc::HttpHandler, private io::Timer, private rpc::CallCancelled {

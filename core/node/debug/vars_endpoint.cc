@@ -9,7 +9,7 @@
 #include "core/node/debug/process_tools.h"
 #include "core/node/metrics/process_stats.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "core/node/request/context.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class VarsEndpoint final : public rpc::HttpHandler {
  public:

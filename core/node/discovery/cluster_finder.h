@@ -9,7 +9,7 @@
 #include "core/base/result.h"
 #include "core/node/config.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Both take the place of what the flags say.
 struct FoundCluster {

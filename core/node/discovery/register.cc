@@ -9,7 +9,7 @@
 #include "core/base/text.h"
 #include "core/base/url.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include "core/base/result.h"
 #include "core/node/config.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::string register_size_key(std::string_view token);
 std::string register_members_key(std::string_view token);  // what the keys of all members begin with

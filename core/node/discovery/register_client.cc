@@ -12,7 +12,7 @@
 #include "core/node/parse.h"
 #include "io/address.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

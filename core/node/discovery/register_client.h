@@ -22,7 +22,7 @@
 #include "core/rpc/client.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct RegisterConfig {
   std::string token;                   // of the cluster that begins, and part of the ids of its members

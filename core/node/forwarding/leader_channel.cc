@@ -9,7 +9,7 @@
 #include "core/peer/lineage_guard.h"
 #include "core/peer/sealed.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kLeaderConnectTimeout = std::chrono::seconds(1);

@@ -16,7 +16,7 @@
 #include "core/rpc/client.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // A request to the leader, embedded in its caller. Request and response are sealed (core/peer/sealed.h).
 class LeaderAsk : public base::ListNode<LeaderAsk> {

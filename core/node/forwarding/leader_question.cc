@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/peer/lineage_guard.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kConnectTimeout = std::chrono::seconds(1);

@@ -13,7 +13,7 @@
 #include "core/rpc/client.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class LeaderQuestionListener {
  public:

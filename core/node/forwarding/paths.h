@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::string_view kPeerLevelPath = "/lockstep.etcd.Peers/Level";
 inline constexpr std::string_view kPeerMembersPath = "/lockstep.etcd.Peers/Members";

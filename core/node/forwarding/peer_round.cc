@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void PeerRound::follow(PeerAddresses others) {
   ASSERT(open_count_ == 0);

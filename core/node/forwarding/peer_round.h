@@ -13,7 +13,7 @@
 #include "core/peer/peer_question.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct PeerResponse {
   base::MemberId member;

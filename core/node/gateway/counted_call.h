@@ -11,7 +11,7 @@
 #include "core/node/request/context.h"
 #include "core/rpc/call_counts.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class CountedCall {
  public:

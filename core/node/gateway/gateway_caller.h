@@ -12,7 +12,7 @@
 #include "core/rpc/http.h"
 #include "core/rpc/server.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // `Call` is rpc::CallContext, or a kind of call.
 template <typename Call>

@@ -7,7 +7,7 @@
 #include "core/node/request/slice_queue.h"
 #include "core/rpc/server.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct GatewayStyle {
   // Protobuf's own JSON mapping instead of etcd's (json.h), and metadata in headers of the same name.

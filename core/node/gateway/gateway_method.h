@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct GatewayRoute {
   std::string_view path;          // below the gateway's folder

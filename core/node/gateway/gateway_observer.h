@@ -6,7 +6,7 @@
 
 #include "core/rpc/status.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class GatewayObserver {
  public:

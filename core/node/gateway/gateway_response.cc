@@ -7,7 +7,7 @@
 #include "core/node/gateway/json.h"
 #include "core/rpc/http_syntax.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 // A handler's message may hold anything. Clients reject a header with control characters, with spaces at either end, or of a great length.

@@ -6,7 +6,7 @@
 #include "core/rpc/http.h"
 #include "core/rpc/status.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // 404 for NOT_FOUND, and so on.
 int http_status_of(rpc::StatusCode code);

@@ -11,7 +11,7 @@
 #include "core/node/gateway/json_syntax.h"
 #include "core/node/gateway/json_writer.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 using google::protobuf::Descriptor;

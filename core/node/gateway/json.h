@@ -8,7 +8,7 @@
 
 #include "core/base/result.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The first value in `text`, from its first byte that is no blank to its last; empty: there is none. It need not be well-formed.
 std::string_view first_json(std::string_view text);

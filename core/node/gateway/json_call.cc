@@ -8,7 +8,7 @@
 #include "core/node/gateway/gateway_response.h"
 #include "core/rpc/timeout.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::UnaryHandler& handler, rpc::CallCounts& counts) {
   ASSERT(call_ == nullptr);

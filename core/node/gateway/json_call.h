@@ -19,7 +19,7 @@
 #include "core/rpc/http.h"
 #include "io/clock.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class JsonCall final : private HttpCaller<rpc::UnaryCall>,
                        private JsonInput::Listener,

@@ -4,7 +4,7 @@
 
 #include "core/node/gateway/gateway_response.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 constexpr std::string_view kFolders[] = {"/v3/", "/v3beta/"};
 }

@@ -17,7 +17,7 @@
 #include "core/node/pool.h"
 #include "core/rpc/server.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class JsonGateway final : public rpc::HttpHandler, private WebSocketCall::Gateway {
  public:

@@ -11,7 +11,7 @@
 #include "io/slice.h"
 #include "io/work_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kConvertedOnLoopBytes = 16U << 10U;

@@ -16,7 +16,7 @@
 #include "core/node/state/off_loop.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct GatewayContext;
 class JsonInput;

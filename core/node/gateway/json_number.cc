@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::optional<std::string> whole_number(std::string_view number) {
   constexpr std::ptrdiff_t kDigitsMax = 20;  // of 2^64

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Without point and exponent; nullopt: it is not whole, or has more than 20 digits. Requires: a number of JSON.
 std::optional<std::string> whole_number(std::string_view number);

@@ -12,7 +12,7 @@
 #include "io/slice.h"
 #include "io/work_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kJsonPieceBytes = 32U << 10U;

@@ -20,7 +20,7 @@
 #include "core/node/request/slice_queue.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Everything is sent on a later turn than it was queued, and the listener is called only from there.
 class JsonOutput final : private Sliced, private rpc::HttpRoom {

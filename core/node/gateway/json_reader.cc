@@ -16,7 +16,7 @@
 #include "core/node/parse.h"
 #include "core/rpc/base64.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 using google::protobuf::Descriptor;

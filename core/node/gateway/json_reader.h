@@ -8,7 +8,7 @@
 
 #include <google/protobuf/message.h>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // What is wrong, and where; empty: nothing. Requires: well_formed_json(), and an empty message.
 std::string read_json(std::string_view json, google::protobuf::Message& message);

@@ -7,7 +7,7 @@
 #include "core/base/mark.h"
 #include "core/node/gateway/gateway_response.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void JsonStream::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::StreamHandler& handler, rpc::CallCounts& counts) {
   open(call, method, handler, counts);

@@ -17,7 +17,7 @@
 #include "core/node/pool.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class JsonStream final : private HttpCaller<rpc::StreamCall>,
                          private JsonInput::Listener,

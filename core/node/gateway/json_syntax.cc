@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kNestingMax = 10'000;  // Go's

@@ -5,7 +5,7 @@
 
 #include "core/base/result.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Past the blanks in front of it.
 std::string_view without_blanks_before(std::string_view text);

@@ -9,7 +9,7 @@
 #include "core/base/utf8.h"
 #include "core/rpc/base64.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 using google::protobuf::EnumValueDescriptor;

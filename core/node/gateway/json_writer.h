@@ -13,7 +13,7 @@
 
 #include <google/protobuf/descriptor.h>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Appends `text` in quotes.
 void append_json_text(std::string& out, std::string_view text);

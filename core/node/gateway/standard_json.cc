@@ -18,7 +18,7 @@
 #include "core/node/gateway/json_syntax.h"
 #include "core/node/parse.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 using google::protobuf::DescriptorPool;

@@ -11,7 +11,7 @@
 
 #include "core/base/result.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::size_t kStandardJsonOnLoopBytes = 4U << 10U;  // a worker converts larger messages
 

@@ -11,7 +11,7 @@
 #include "core/base/text.h"
 #include "core/rpc/base64.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 constexpr std::uint16_t kGoodbye = 1000;

@@ -16,7 +16,7 @@
 #include "core/rpc/http.h"
 #include "core/rpc/web_socket.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, private rpc::WebSocketListener, private rpc::CallCancelled {
  public:

@@ -7,7 +7,7 @@
 
 #include "core/rpc/base64.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "core/base/time.h"
 #include "core/node/jwt/jwt_signature.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Unpadded base64url, as used for the parts of a token (RFC 7515 §2). Decoding returns nullopt for malformed text.
 std::string url_base64(std::string_view bytes);

@@ -10,7 +10,7 @@
 
 #include "core/base/pem_text.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include "core/base/result.h"
 #include "core/node/jwt/jwt_signature.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct JwtKeyFile {
   std::string name;   // for error messages; empty if no file was given

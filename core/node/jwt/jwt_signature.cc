@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

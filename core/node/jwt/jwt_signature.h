@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 enum class JwtFamily : std::uint8_t { secret, rsa, rsa_pss, curve, edwards };
 

@@ -6,7 +6,7 @@
 #include "core/base/hash.h"
 #include "core/base/text.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 
 #include "core/base/ids.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The origin of a history that began without data. That of any other is derived from the hash of its first state.
 inline constexpr std::uint64_t kEmptyOrigin = 1;

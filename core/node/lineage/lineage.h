@@ -32,7 +32,7 @@
 #include "core/peer/lineage_guard.h"
 #include "core/peer/member.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Both are called on a turn of the lineage's own, or from within Lineage::prepare_publication().
 class LineageListener {

@@ -8,7 +8,7 @@
 
 #include "core/base/text.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

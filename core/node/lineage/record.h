@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/disk.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::string_view kLineageDirectory = "lineage";
 

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kLineageRetryInterval = std::chrono::milliseconds(200);

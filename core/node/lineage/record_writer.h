@@ -11,7 +11,7 @@
 #include "io/completion.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class LineageWriter final : private io::Job, private io::Timer {
  public:

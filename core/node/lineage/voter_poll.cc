@@ -6,7 +6,7 @@
 #include "core/base/codec.h"
 #include "core/node/forwarding/paths.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/node/forwarding/peer_round.h"
 #include "core/replica/replica.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The response to kPeerLineagePath.
 std::string encode_lineage_report(const wal::Identity& identity, std::uint64_t lineage);

@@ -10,7 +10,7 @@
 #include "core/node/request/running_application.h"
 #include "io/work_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

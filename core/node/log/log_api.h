@@ -15,7 +15,7 @@
 #include "core/node/maintenance/snapshot_operation.h"
 #include "core/node/request/typed_handler.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // FollowRequest -> FollowResponse (core/api/log.proto)
 inline constexpr std::string_view kFollowLogPath = "/lockstep.Log/Follow";

@@ -9,7 +9,7 @@
 #include "core/node/state/store_size.h"
 #include "core/node/version.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void AdminService::add_to(rpc::Server& server) {
   server.add_unary("/etcdserverpb.Maintenance/Alarm", alarm_);

@@ -8,7 +8,7 @@
 #include "core/node/request/typed_handler.h"
 #include "core/node/request/write_operation.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class AdminService {
  public:

@@ -4,7 +4,7 @@
 
 #include "core/node/state/response_header.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void AlarmList::start(rpc::UnaryCall& call, etcdserverpb::AlarmType type) {
   type_ = type;

@@ -8,7 +8,7 @@
 #include "core/node/pool.h"
 #include "core/node/request/linearizable_read.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class AlarmList final : private LinearizableRead {
  public:

@@ -6,7 +6,7 @@
 #include "core/node/command.h"
 #include "core/node/level_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 bool has_corrupt_alarm(const Machine& machine, base::MemberId member) {
   return machine.alarms().all().count({etcdserverpb::CORRUPT, member}) > 0;

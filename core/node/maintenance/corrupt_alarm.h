@@ -10,7 +10,7 @@
 #include "core/base/ids.h"
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Whether the alarm is active for `member`. MemberId::none stands for the whole cluster.
 bool has_corrupt_alarm(const Machine& machine, base::MemberId member);

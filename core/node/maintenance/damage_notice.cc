@@ -7,7 +7,7 @@
 #include "core/api/checks.pb.h"
 #include "core/node/forwarding/paths.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kDamageHeardWithin = std::chrono::seconds(1);

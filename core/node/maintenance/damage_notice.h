@@ -16,7 +16,7 @@
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class DamageNoticeListener {
  public:

@@ -13,7 +13,7 @@
 #include "core/node/request/linearizable_read.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Empty `reason`: it is well.
 rpc::HttpResponse health_answer(std::string_view reason);

@@ -2,7 +2,7 @@
 
 #include "core/node/group.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 LeaderCheck::LeaderCheck(Context& context, base::Duration interval)
     : context_(context), interval_(interval), round_(context.world, *this) {}

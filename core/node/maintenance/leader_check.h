@@ -10,7 +10,7 @@
 #include "core/node/request/background_task.h"
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io::Timer {
  public:

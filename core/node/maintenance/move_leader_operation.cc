@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void MoveLeaderOperation::start(rpc::UnaryCall& call, base::MemberId target) {
   ASSERT(call_ == nullptr);

@@ -7,7 +7,7 @@
 #include "core/node/request/leadership.h"
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class MoveLeaderOperation final : private LeaderWait, private Expiring, private rpc::CallCancelled {
  public:

@@ -1,6 +1,6 @@
 #include "core/node/maintenance/read_check.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::string read_something(Context& context) {
   const base::Result<std::optional<ErrorId>> refused = context.machine.check_read();

@@ -5,7 +5,7 @@
 
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Returns the error's text, or an empty string on success.
 std::string read_something(Context& context);

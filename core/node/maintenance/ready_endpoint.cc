@@ -8,7 +8,7 @@
 #include "core/node/maintenance/read_check.h"
 #include "io/measure_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

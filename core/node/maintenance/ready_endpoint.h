@@ -18,7 +18,7 @@
 #include "core/node/request/linearizable_read.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class ReadyEndpoint final : public rpc::HttpHandler {
  public:

@@ -14,7 +14,7 @@
 #include "core/node/request/running_application.h"
 #include "io/measure_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "core/node/request/linearizable_read.h"
 #include "core/node/request/slice_queue.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 enum class SnapshotContent : std::uint8_t {
   backup,

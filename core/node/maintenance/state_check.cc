@@ -11,7 +11,7 @@
 #include "core/node/parse.h"
 #include "core/node/request/running_application.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "core/node/maintenance/leader_check.h"
 #include "core/node/maintenance/state_comparison.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // This member's recent state hashes.
 lockstep::records::StateMarks state_hashes(const Context& context);

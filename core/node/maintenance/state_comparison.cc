@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "core/base/ids.h"
 #include "io/replay_hook.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 using MemberStates = std::map<base::MemberId, std::map<base::LogIndex, base::Hash128>>;
 

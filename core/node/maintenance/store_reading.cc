@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr std::size_t kReaderBytes = 3U << 20U;  // a SQLite connection, its page cache, and one job's output

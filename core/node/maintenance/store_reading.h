@@ -13,7 +13,7 @@
 #include "core/rpc/status.h"
 #include "io/memory_ledger.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Shared by all store readers of a member.
 struct StoreReaderPool {

@@ -8,7 +8,7 @@
 #include "core/node/metrics/families.h"
 #include "core/rpc/status.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

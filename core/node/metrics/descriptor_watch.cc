@@ -9,7 +9,7 @@
 #include "core/node/metrics/process_sample.h"
 #include "io/clock.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include "core/node/request/background_task.h"
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::unique_ptr<BackgroundTask> make_descriptor_watch(Context& context);
 

@@ -3,7 +3,7 @@
 #include "core/node/state/store_size.h"
 #include "io/measure_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 void add_disk(MetricsText& text, const Context& context) {

@@ -9,7 +9,7 @@
 #include "core/node/request/context.h"
 #include "core/rpc/server.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void add_member_families(MetricsText& text, const Context& context);                           // etcd_server_, etcd_cluster_
 void add_disk_families(MetricsText& text, const Context& context);                             // etcd_disk_, etcd_mvcc_, etcd_snap_

@@ -9,7 +9,7 @@
 #include "core/node/request/running_application.h"
 #include "io/work_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 MetricsText all_families(const Context& context, const rpc::Server& server, const ProcessStats* process) {
   MetricsText text;

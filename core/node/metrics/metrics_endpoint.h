@@ -16,7 +16,7 @@
 #include "core/rpc/server.h"
 #include "io/loop.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleListener, private io::EndOfTurn {
  public:

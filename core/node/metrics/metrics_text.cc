@@ -6,7 +6,7 @@
 #include <cmath>
 #include <cstdlib>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

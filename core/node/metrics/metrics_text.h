@@ -17,7 +17,7 @@
 #include "core/rpc/call_counts.h"
 #include "io/histogram.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 using MetricLabels = std::vector<std::pair<std::string_view, std::string>>;  // sorted by name
 

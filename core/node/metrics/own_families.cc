@@ -8,7 +8,7 @@
 #include "io/measure_list.h"
 #include "io/memory_ledger.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void add_repair_families(MetricsText& text, const Repairs& repairs, bool is_in_progress) {
   const std::vector<RepairRecord>& records = repairs.records();

@@ -2,7 +2,7 @@
 
 #include "core/node/metrics/families.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -3,7 +3,7 @@
 
 #include "core/node/metrics/families.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void add_process_families(MetricsText& text, const ProcessStats& process) {
   text.add(MetricsText::Kind::counter, "process_cpu_seconds_total", "CPU time used by the process, in seconds.", process.cpu_seconds);

@@ -7,7 +7,7 @@
 #include "core/node/metrics/process_stats.h"
 #include "core/node/state/off_loop.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class ProcessSampleListener {
  public:

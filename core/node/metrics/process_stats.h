@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct ProcessStats {
   double cpu_seconds = 0;  // of all threads, in user mode and in the kernel

@@ -7,7 +7,7 @@
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 namespace {
 

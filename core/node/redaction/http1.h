@@ -9,7 +9,7 @@
 #include "core/node/redaction/query.h"
 #include "core/node/redaction/redaction.h"
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 class WebSocketRedactor final : public io::Redactor {
  public:

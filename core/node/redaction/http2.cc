@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "core/node/redaction/hpack.h"
 #include "core/node/redaction/redaction.h"
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 class Http2Redactor final : public io::Redactor {
  public:

@@ -10,7 +10,7 @@
 
 #include "core/base/hash.h"
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 enum class Scope : bool { secrets, secrets_and_values };
 

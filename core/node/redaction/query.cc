@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 namespace {
 

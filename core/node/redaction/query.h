@@ -8,7 +8,7 @@
 
 #include "core/node/redaction/placeholder.h"
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 // For one request line, or one `:path`.
 class QueryRedactor {

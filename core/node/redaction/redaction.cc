@@ -7,7 +7,7 @@
 #include "core/node/redaction/http2.h"
 #include "core/rpc/protocol.h"
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 namespace {
 

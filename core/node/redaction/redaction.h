@@ -11,7 +11,7 @@
 #include "core/node/redaction/placeholder.h"
 #include "io/redaction.h"
 
-namespace node::redaction {
+namespace node::redaction::inline lockstep_internal {
 
 // Is fed one message after the other.
 class MessagesRedactor : public io::Redactor {

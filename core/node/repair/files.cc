@@ -10,7 +10,7 @@
 #include "io/confirmed_read.h"
 #include "storage/sqlite/schema.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

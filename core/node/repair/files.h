@@ -12,7 +12,7 @@
 #include "core/node/repairs.h"
 #include "io/disk.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::string_view kRepairsDirectory = "repairs";
 inline constexpr std::string_view kQuarantineDirectory = "quarantine";

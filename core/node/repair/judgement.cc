@@ -10,7 +10,7 @@
 #include "core/node/maintenance/state_comparison.h"
 #include "core/node/parse.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 using lockstep::records::RepairReport;
 

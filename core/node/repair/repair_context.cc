@@ -8,7 +8,7 @@
 #include "core/node/repair/files.h"
 #include "io/retrying_disk.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "core/node/repairs.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The server. Each call takes effect on a later turn.
 class RepairHost {

@@ -10,7 +10,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/wal/create.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

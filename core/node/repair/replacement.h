@@ -12,7 +12,7 @@
 #include "core/node/repair/survey.h"
 #include "storage/wal/wal.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class Replacement final : private SurveyListener {
  public:

@@ -12,7 +12,7 @@
 #include "core/peer/bootstrap_check.h"
 #include "storage/wal/salvage.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

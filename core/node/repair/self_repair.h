@@ -37,7 +37,7 @@
 #include "core/node/repair/successors.h"
 #include "core/replica/repair.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class SelfRepair final : public Repairs, private replica::RepairListener, private io::Timer, private io::Completion {
  public:

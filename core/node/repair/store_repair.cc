@@ -8,7 +8,7 @@
 #include "core/node/state/machine.h"
 #include "storage/sqlite/directory.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 StoreRepair::StoreRepair(RepairContext& context, peer::Member& member, sqlite::BackendOptions options, base::Error damage)
     : context_(context),

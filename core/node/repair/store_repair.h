@@ -14,7 +14,7 @@
 #include "core/peer/member.h"
 #include "storage/sqlite/receiver.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class StoreRepair final : private SurveyListener, private io::Workers {
  public:

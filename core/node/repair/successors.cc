@@ -13,7 +13,7 @@
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

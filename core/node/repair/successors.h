@@ -10,7 +10,7 @@
 #include "core/node/request/context.h"
 #include "core/peer/peer_question.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class Successors final : private peer::PeerQuestionListener, private PeerRoundListener, private io::Timer {
  public:

@@ -12,7 +12,7 @@
 #include "core/node/repair/judgement.h"
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // What a running member responds.
 RepairReport sound_report(const Context& context);

@@ -11,7 +11,7 @@
 #include "core/rpc/http.h"
 #include "core/rpc/server.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class Authenticator {
  public:

@@ -5,7 +5,7 @@
 
 #include "core/base/ids.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class BackgroundTask {
  public:

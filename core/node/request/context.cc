@@ -6,7 +6,7 @@
 #include "core/base/utf8.h"
 #include "io/measure_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Notified when a read found the store's files failing: the member must stop.
 class ReadFailure {

@@ -11,7 +11,7 @@
 #include "core/node/request/authenticator.h"
 #include "core/node/request/linearizable_read.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class HeldCallHandler {
  public:

@@ -9,7 +9,7 @@
 #include "io/fresh_memory.h"
 #include "io/slice.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void LargeResponse::begin(rpc::UnaryCall& call, std::string answer) {
   ASSERT(call_ == nullptr);

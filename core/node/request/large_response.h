@@ -9,7 +9,7 @@
 #include "io/loop.h"
 #include "io/memory_ledger.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class LargeResponseListener {
  public:

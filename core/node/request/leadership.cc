@@ -1,6 +1,6 @@
 #include "core/node/request/leadership.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void Leadership::on_leader(base::MemberId leader, base::Instant now) {
   leader_ = leader;

@@ -5,7 +5,7 @@
 #include "core/base/intrusive_list.h"
 #include "core/base/time.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // To stop waiting: LeaderWait::unlink().
 class LeaderWait : public base::ListNode<LeaderWait> {

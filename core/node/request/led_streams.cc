@@ -1,6 +1,6 @@
 #include "core/node/request/led_streams.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr int kLooksWithoutLeaderMax = 3;

@@ -7,7 +7,7 @@
 #include "core/node/request/leadership.h"
 #include "io/clock.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // To leave: LedStream::unlink().
 class LedStream : public base::ListNode<LedStream> {

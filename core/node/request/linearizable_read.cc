@@ -7,7 +7,7 @@
 #include "core/base/mark.h"
 #include "io/measure_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // --- the wait ---------------------------------------------------------------------------------------
 

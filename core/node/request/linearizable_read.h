@@ -6,7 +6,7 @@
 
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The wait alone, for any kind of call.
 class ReadIndexWait : private replica::ReadWait, private Expiring {

@@ -15,7 +15,7 @@
 #include "core/node/request/context.h"
 #include "core/node/request/quota.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class LogWrite : private replica::Proposal, private rpc::CallCancelled, private Expiring, private QuotaWait {
  protected:

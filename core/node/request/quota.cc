@@ -9,7 +9,7 @@
 #include "core/node/state/store_size.h"
 #include "io/work_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "core/replica/replica.h"
 #include "io/loop.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Base class of a refused write that waits for the alarm. QuotaWait::unlink() cancels the wait.
 class QuotaWait : public base::ListNode<QuotaWait> {

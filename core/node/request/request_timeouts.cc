@@ -1,6 +1,6 @@
 #include "core/node/request/request_timeouts.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void RequestTimeouts::begin(Expiring& waiting) {
   waiting.expires_at = clock_.now() + timeout_;

@@ -7,7 +7,7 @@
 #include "core/base/time.h"
 #include "io/clock.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Embedded in an operation that waits. To stop the clock: Expiring::unlink().
 class Expiring : public base::ListNode<Expiring> {

@@ -11,7 +11,7 @@
 #include "core/node/request/context.h"
 #include "io/completion.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct AgreedLevel;
 class BackupSource;

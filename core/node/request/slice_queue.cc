@@ -6,7 +6,7 @@
 #include "io/budget.h"
 #include "io/work_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 // What a share spends before the next share runs: about one slice of a long read.

@@ -17,7 +17,7 @@
 #include "core/base/time.h"
 #include "io/loop.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The queue's bookkeeping for one operation.
 class SliceNote {

@@ -9,7 +9,7 @@
 #include "core/node/request/context.h"
 #include "core/node/request/held_call.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Which clients may call a method while authentication is enabled (§6.5).
 enum class For : std::uint8_t {

@@ -4,7 +4,7 @@
 
 #include "core/node/answer.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void WriteOperation::applied(rpc::UnaryCall& call, std::string answer) {
   if (large_.is_large(answer)) return large_.begin(call, std::move(answer));

@@ -9,7 +9,7 @@
 #include "core/node/request/large_response.h"
 #include "core/node/request/log_write.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class WriteOperation final : private LogWrite, private LargeResponseListener {
  public:

@@ -11,7 +11,7 @@
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

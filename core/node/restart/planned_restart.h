@@ -30,7 +30,7 @@
 #include "core/node/forwarding/peer_round.h"
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class PlannedRestart final : private PeerRoundListener, private io::Timer {
  public:

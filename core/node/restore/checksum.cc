@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/node/backup/sha256.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include "core/base/result.h"
 #include "core/base/source.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Replaces `into` with exactly `size` bytes. `damaged`: the file ends before them.
 base::Status read_whole(base::Source& source, std::uint64_t offset, std::size_t size, std::string& into);

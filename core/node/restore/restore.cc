@@ -10,7 +10,7 @@
 #include "storage/sqlite/snapshot_builder.h"
 #include "storage/sqlite/snapshot_format.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -20,7 +20,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/wal/wal.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 inline constexpr std::string_view kUnfinishedRestore = "unfinished-restore";
 // To store the WAL elsewhere, make this a symbolic link before calling restore_rows().

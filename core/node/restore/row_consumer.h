@@ -4,7 +4,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class RowConsumer {
  public:

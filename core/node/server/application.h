@@ -12,7 +12,7 @@
 #include "core/node/state/machine.h"
 #include "io/completion.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class PeerService;
 

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "io/clock.h"
 #include "io/memory_ledger.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The memory available for clients, in bytes. Requires: a memory limit is set.
 std::uint64_t lent_bytes_max(const Config& config, const Tuning& tuning, std::uint64_t keys, std::uint64_t connections);

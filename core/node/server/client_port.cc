@@ -17,7 +17,7 @@
 #include "io/address.h"
 #include "io/with_network.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "core/rpc/server.h"
 #include "io/completion.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The gRPC addresses that a member binds at its start.
 inline const std::vector<io::Address>& first_client_addresses(const Config& config) {

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // An accepted connection that has not been read yet.
 class EarlyClientListener::Waiting final : private io::StreamHandler {

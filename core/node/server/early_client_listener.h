@@ -16,7 +16,7 @@
 #include "io/network.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class EarlyClientListener final : public io::Network {
  public:

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 constexpr base::Duration kTimeBetweenLines = std::chrono::seconds(1);

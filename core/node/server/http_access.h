@@ -16,7 +16,7 @@
 #include "core/node/request/context.h"
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class HttpAccess final : public rpc::HttpAccess {
  public:

@@ -5,7 +5,7 @@
 
 #include "core/base/time.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kRemovedDelay = std::chrono::seconds(1);  // etcd server.go

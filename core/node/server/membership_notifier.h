@@ -7,7 +7,7 @@
 #include "io/loop.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class MembershipListener {
  public:

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 constexpr std::size_t kRequestOverheadBytes = 512U << 10U;  // what a message may exceed a proposal by (behaviour reference §14)

@@ -7,7 +7,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/wal/wal.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The options of the client-facing server.
 rpc::ServerOptions client_options(const Config& config, const Tuning& tuning, io::MemoryLedger& memory, io::MemoryLedger& http_memory,

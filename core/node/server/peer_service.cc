@@ -11,7 +11,7 @@
 #include "core/node/state/response_header.h"
 #include "core/peer/sealed.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void PeerService::add_to(rpc::Server& server) {
   server_ = &server;

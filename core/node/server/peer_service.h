@@ -31,7 +31,7 @@
 #include "core/node/request/context.h"
 #include "core/rpc/server.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class PeerService {
  public:

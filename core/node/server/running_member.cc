@@ -6,7 +6,7 @@
 #include "core/node/maintenance/state_check.h"
 #include "core/node/metrics/descriptor_watch.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

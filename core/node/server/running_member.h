@@ -17,7 +17,7 @@
 #include "core/peer/member.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class RunningMember final : private GroupWatchListener {
  public:

@@ -27,7 +27,7 @@
 #include "core/node/server/startup.h"
 #include "core/peer/member.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // The stage only moves forward, and any stage can go to stopping:
 //   idle -> starting (startup.h) -> booting (the files are opened) -> publishing -> serving -> stopping -> stopped

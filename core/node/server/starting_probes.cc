@@ -9,7 +9,7 @@
 #include "core/node/metrics/metrics_text.h"
 #include "io/with_network.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& early_listener, std::vector<io::Address> addresses,
                                const Repairs* repairs)

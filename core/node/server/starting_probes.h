@@ -13,7 +13,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class StartingProbes final : private io::Timer, private rpc::HttpHandler {
  public:

@@ -8,7 +8,7 @@
 #include "io/retrying_disk.h"
 #include "storage/wal/wal.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

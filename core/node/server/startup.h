@@ -19,7 +19,7 @@
 #include "io/completion.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class StartupListener {
  public:

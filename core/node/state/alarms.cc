@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void add(google::protobuf::RepeatedPtrField<etcdserverpb::AlarmMember>& list, const Alarms::Alarm& alarm) {
   etcdserverpb::AlarmMember& one = *list.Add();

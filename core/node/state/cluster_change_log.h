@@ -11,7 +11,7 @@
 #include "core/node/state/store.h"
 #include "io/observer.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class ClusterChangeLog {
  public:

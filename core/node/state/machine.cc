@@ -6,7 +6,7 @@
 #include "core/node/state/cluster_change_log.h"
 #include "io/measure_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -20,7 +20,7 @@
 #include "io/world.h"
 #include "storage/sqlite/backend.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class AppliedGroupListener {
  public:

@@ -7,7 +7,7 @@
 #include "core/node/level_list.h"
 #include "core/node/version.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void Members::on_row(const sqlite::RowView& row) {
   ASSERT(row.bucket == sqlite::Bucket::members);

@@ -22,7 +22,7 @@
 #include "core/raft/configuration.h"
 #include "storage/sqlite/backend.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class Members {
  public:

@@ -9,7 +9,7 @@
 #include "core/node/level.h"
 #include "core/node/state/store.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Call it within an entry. Appends the result to `answer` (answer.h), unless that is null. Returns false if `kind` is not a node's, or if
 // the message does not match it.

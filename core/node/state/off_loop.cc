@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void OffLoop::free(std::vector<std::string>& parts) {
   constexpr std::size_t kFewParts = 8;

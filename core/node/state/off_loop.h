@@ -14,7 +14,7 @@
 #include "io/completion.h"
 #include "io/workers.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class WorkerTask {
  public:

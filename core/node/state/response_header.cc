@@ -1,6 +1,6 @@
 #include "core/node/state/response_header.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void fill_header(const Machine& machine, etcdserverpb::ResponseHeader& out) {
   out.set_cluster_id(machine.cluster().value());

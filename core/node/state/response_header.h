@@ -4,7 +4,7 @@
 #include "core/api/header.pb.h"
 #include "core/node/state/machine.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Leaves out the revision, which membership responses do not carry (behaviour reference §2.6).
 void fill_header(const Machine& machine, etcdserverpb::ResponseHeader& header);

@@ -1,6 +1,6 @@
 #include "core/node/state/state_hashes.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void StateHashes::note(base::LogIndex applied, const base::Hash128& state) {
   std::uint64_t count = applied.value();

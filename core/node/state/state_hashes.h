@@ -13,7 +13,7 @@
 #include "core/base/hash.h"
 #include "core/base/ids.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class StateHashes {
  public:

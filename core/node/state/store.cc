@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/node/level_list.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void Store::open(const base::StoreMark& mark, base::LogIndex first_kept, sqlite::BackendListener& listener, io::Completion& done) {
   ASSERT(opening_ == nullptr);

@@ -13,7 +13,7 @@
 #include "io/world.h"
 #include "storage/sqlite/backend.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class Store : private io::Completion, protected sqlite::RowVisitor {
  public:

@@ -9,7 +9,7 @@
 
 #include "storage/sqlite/backend.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 constexpr std::int64_t as_etcd_counts(std::uint64_t store_bytes) {
   constexpr std::uint64_t kEmptyBytes = std::uint64_t{9} * 8192;

@@ -5,7 +5,7 @@
 
 #include "core/base/mark.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void StoreSwitch::open(const base::StoreMark& mark, base::LogIndex first_kept, io::Completion& done) {
   ASSERT(open_ == nullptr);

@@ -19,7 +19,7 @@
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/receiver.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class StoreSwitchListener {
  public:

@@ -8,7 +8,7 @@
 
 #include "core/api/trace.pb.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct RequestSummary {
   std::string text;       // empty if the request may contain secrets

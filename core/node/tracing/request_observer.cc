@@ -8,7 +8,7 @@
 #include "core/base/log_text.h"
 #include "core/node/tracing/request_steps.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "core/node/tracing/tracer.h"
 #include "core/rpc/call_observer.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // An application derives from it to describe its requests.
 class RequestObserver : public rpc::CallObserver, protected RequestDescriber {

@@ -9,7 +9,7 @@
 
 #include "core/base/log_text.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 std::vector<RequestStep> steps_of(const rpc::EndedCall& call, const replica::Timeline& log) {
   using replica::Milestone;

@@ -15,7 +15,7 @@
 #include "core/replica/timeline.h"
 #include "core/rpc/call_observer.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct RequestStep {
   std::string_view name;

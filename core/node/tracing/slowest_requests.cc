@@ -5,7 +5,7 @@
 
 #include "core/base/log_text.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 namespace {
 
 // Finds the request that ended in the same second, or returns end().

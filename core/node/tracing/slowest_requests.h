@@ -14,7 +14,7 @@
 
 #include "core/base/time.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct SlowRequest {
   base::Instant ended;

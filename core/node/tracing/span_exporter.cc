@@ -6,7 +6,7 @@
 #include "core/api/trace.pb.h"
 #include "core/node/parse.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

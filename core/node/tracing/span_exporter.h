@@ -16,7 +16,7 @@
 #include "io/clock.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class SpanExporter final : private io::Timer, private rpc::ClientCall {
  public:

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

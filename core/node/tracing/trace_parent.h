@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 struct TraceParent {
   std::string trace_id;  // 16 bytes

@@ -5,7 +5,7 @@
 #include "core/node/tracing/request_steps.h"
 #include "core/node/tracing/trace_parent.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "core/rpc/server.h"
 #include "io/world.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 lockstep::records::TraceValue& add_attribute(lockstep::records::Span& span, const char* key);
 

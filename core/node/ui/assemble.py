@@ -32,7 +32,7 @@ def main() -> None:
         "connect-src 'self' http: https:", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"])
     whole = page.replace('@style@', style).replace('@script@', script)
     with open(target, 'w', encoding='ascii') as out:
-        out.write(f'#include <string_view>\n\nnamespace {namespace} {{\nnamespace {{\n')
+        out.write(f'#include <string_view>\n\nnamespace {namespace}::inline lockstep_internal {{\nnamespace {{\n')
         out.write(array('kPage', whole) + array('kPolicy', policy))
         out.write('}  // namespace\n\n')
         for name in ('kPage', 'kPolicy'):

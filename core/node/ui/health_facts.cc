@@ -6,7 +6,7 @@
 #include "core/node/request/quota.h"
 #include "core/node/state/store_size.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 nlohmann::json health_facts(const Context& context) {
   nlohmann::json page;

@@ -5,7 +5,7 @@
 
 #include "core/node/request/context.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Returns an object that reveals nothing beyond /metrics.
 nlohmann::json health_facts(const Context& context);

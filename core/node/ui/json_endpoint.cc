@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 rpc::HttpResponse json_page(const nlohmann::json& page) {
   return json_text_page(page.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));

@@ -6,7 +6,7 @@
 
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 // Strings may contain any bytes. Invalid UTF-8 is replaced with U+FFFD.
 rpc::HttpResponse json_page(const nlohmann::json& page);

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 void UiPage::handle(rpc::HttpCall& call) {
   const std::string& method = call.request().method;

@@ -9,7 +9,7 @@
 
 #include "core/rpc/http.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 
 class UiPage : public rpc::HttpHandler {
  public:

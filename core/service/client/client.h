@@ -26,7 +26,7 @@
 #include "io/network.h"
 #include "io/world.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Client final : private rpc::ClientCall, private rpc::ChannelListener, private io::Timer {
  public:

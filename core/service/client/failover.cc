@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "io/random.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using rpc::StatusCode;
 

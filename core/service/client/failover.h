@@ -12,7 +12,7 @@
 #include "core/rpc/status.h"
 #include "io/world.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 inline constexpr base::Duration kRetryPause = std::chrono::milliseconds(20);
 

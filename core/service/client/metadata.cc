@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 void set_item(ClientMetadata& metadata, std::string name, std::string value) {
   std::erase_if(metadata, [&name](const auto& item) { return item.first == name; });

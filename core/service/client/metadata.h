@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using ClientMetadata = std::vector<std::pair<std::string, std::string>>;
 

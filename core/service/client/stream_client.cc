@@ -6,7 +6,7 @@
 #include "lockstep/cursor.h"
 #include "lockstep/encoding.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -26,7 +26,7 @@
 #include "core/service/client/metadata.h"
 #include "io/clock.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener, private io::Timer {
  public:

@@ -8,7 +8,7 @@
 #include "core/node/parse.h"
 #include "core/service/crash/recovery.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 BuildMonitor::BuildMonitor(CallContext& context) : Agreement(context, kPeerCrashPath), machine_(context.machine) {}
 

@@ -8,7 +8,7 @@
 #include "core/node/cluster/agreement.h"
 #include "core/service/call_context.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class BuildMonitor final : public node::Agreement {
  public:

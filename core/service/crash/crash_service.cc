@@ -4,7 +4,7 @@
 
 #include "core/base/utf8.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

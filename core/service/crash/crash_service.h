@@ -11,7 +11,7 @@
 #include "core/node/request/write_operation.h"
 #include "core/service/crash/recovery.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class CrashService {
  public:

@@ -5,7 +5,7 @@
 
 #include "lockstep/encoding.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "core/service/command.h"
 #include "core/service/transaction.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // A handler with this many crashes is disabled.
 inline constexpr std::size_t kCrashesToDisable = 2;

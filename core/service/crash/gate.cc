@@ -7,7 +7,7 @@
 #include "core/base/hash.h"
 #include "core/node/level_list.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -22,7 +22,7 @@
 #include "core/service/command.h"
 #include "core/service/crash/record.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class CrashGate final : public replica::ApplyGate {
  public:

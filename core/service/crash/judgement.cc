@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "core/base/ids.h"
 #include "core/service/crash/crashes.pb.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 struct ReportedMember {
   base::MemberId id;

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <string>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

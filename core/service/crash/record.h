@@ -16,7 +16,7 @@
 #include "core/base/result.h"
 #include "io/disk.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 inline constexpr std::string_view kCrashesDirectory = "crashes";
 

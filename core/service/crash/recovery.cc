@@ -9,7 +9,7 @@
 #include "core/node/parse.h"
 #include "core/node/server/client_port.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -22,11 +22,11 @@
 #include "core/service/call_context.h"
 #include "core/service/crash/judgement.h"
 
-namespace node {
+namespace node::inline lockstep_internal {
 class ClientPort;
 }  // namespace node
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // lockstep.CrashReport, or nothing -> lockstep.CrashReport
 inline constexpr std::string_view kPeerCrashPath = "/lockstep.service.Peers/Crash";

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

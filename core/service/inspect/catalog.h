@@ -9,7 +9,7 @@
 #include "core/service/schema.h"
 #include "lockstep/shape.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using lockstep::detail::Shape;
 

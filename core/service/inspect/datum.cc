@@ -6,7 +6,7 @@
 #include <ratio>
 #include <utility>
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 
 #include "lockstep/shape.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 using lockstep::detail::Shape;
 

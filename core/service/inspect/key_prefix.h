@@ -15,7 +15,7 @@
 #include "core/service/inspect/catalog.h"
 #include "lockstep/scan.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // Fails with `invalid` and a message that shows the form of the table's keys.
 base::Result<lockstep::detail::KeyRange> parse_key_prefix(const TableInfo& table, std::string_view text);

@@ -10,7 +10,7 @@
 #include "core/rpc/base64.h"
 #include "core/service/inspect/datum.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

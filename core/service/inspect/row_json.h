@@ -8,7 +8,7 @@
 
 #include "lockstep/shape.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // Appends `,"NAME":JSON`, or nothing for a shape without bytes. If the bytes do not fit the shape, it appends `,"raw_NAME":"BASE64"` and
 // returns false.

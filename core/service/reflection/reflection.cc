@@ -14,7 +14,7 @@
 #include "io/work_list.h"
 #include "lockstep/encoding.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -20,7 +20,7 @@ namespace lockstep::reflection {
 class Response;
 }  // namespace lockstep::reflection
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 class Reflection final : private rpc::StreamHandler {
  public:

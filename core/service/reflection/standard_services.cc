@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

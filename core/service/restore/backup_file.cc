@@ -17,7 +17,7 @@
 #include "core/service/tables.h"
 #include "storage/sqlite/snapshot_format.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "core/base/source.h"
 #include "core/node/restore/row_consumer.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // Whether the file begins like a service's backup, even one that was cut short or converted as text. BackupFile::open() explains those.
 bool looks_like_backup(base::Source& source);

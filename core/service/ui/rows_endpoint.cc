@@ -15,7 +15,7 @@
 #include "io/slice.h"
 #include "io/work_list.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 namespace {
 

@@ -24,7 +24,7 @@
 #include "core/service/inspect/catalog.h"
 #include "lockstep/scan.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // `localhost`, or a literal loopback address without brackets.
 bool is_loopback_host(std::string_view host);

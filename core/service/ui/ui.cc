@@ -11,7 +11,7 @@
 #include "core/service/ui/rows_endpoint.h"
 #include "io/work_list.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // core/node/ui/assemble.py generates these from the files in this directory.
 extern const std::string_view kUiPage;

@@ -7,7 +7,7 @@
 #include "core/node/server/client_port.h"
 #include "core/service/call_context.h"
 
-namespace service {
+namespace service::inline lockstep_internal {
 
 // With `shows_rows` the page can also list rows (rows_endpoint.h).
 void add_ui(node::ClientPort& port, CallContext& context, bool shows_rows);

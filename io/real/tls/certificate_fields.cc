@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

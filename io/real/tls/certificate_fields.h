@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "io/real/tls/openssl.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 // Subject alternative names, or the subtrees of name constraints.
 struct GeneralNames {

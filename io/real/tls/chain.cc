@@ -16,7 +16,7 @@
 #include "io/real/tls/name_constraints.h"
 #include "io/real/tls/pem.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 
 #include "io/real/tls/openssl.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 enum class Usage : std::uint8_t { client_auth, server_auth };
 

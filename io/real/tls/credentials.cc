@@ -18,7 +18,7 @@
 #include "io/real/tls/pem.h"
 #include "io/real/tls/revocations.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

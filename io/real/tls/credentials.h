@@ -21,7 +21,7 @@
 #include "io/real/tls/settings.h"
 #include "io/tls/session.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 class Credentials final : public io::tls::Trust {
  public:

@@ -5,7 +5,7 @@
 #include <array>
 #include <ctime>
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

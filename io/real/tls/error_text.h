@@ -5,7 +5,7 @@
 
 #include "io/real/tls/openssl.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 // The description of a TLS alert, such as "bad certificate".
 std::string alert_text(int alert);

@@ -9,7 +9,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

@@ -5,7 +5,7 @@
 
 #include "core/base/result.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 // Reads the whole file. An error names the file.
 base::Result<std::string> read_bytes(const std::string& file);

@@ -16,7 +16,7 @@
 #include "io/real/errors.h"
 #include "io/real/socket_address.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "io/real/tls/openssl.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 struct Subject {
   std::string organization = {};

@@ -16,7 +16,7 @@
 #include "io/real/socket_address.h"
 #include "io/real/tls/file_bytes.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

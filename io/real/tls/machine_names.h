@@ -7,7 +7,7 @@
 
 #include "io/certificate.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 // Requires: four or sixteen bytes.
 std::string ip_text(std::string_view bytes);

@@ -9,7 +9,7 @@
 #include "io/real/socket_address.h"
 #include "io/real/tls/machine_names.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

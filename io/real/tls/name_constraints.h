@@ -8,7 +8,7 @@
 #include "core/base/result.h"
 #include "io/real/tls/certificate_fields.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 // Subtracts its work from `comparisons_left`, and fails if that is too small.
 base::Status check_name_constraints(const CertificateFields& ca, const GeneralNames& names, std::size_t& comparisons_left);

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string_view>
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 template <auto kFree>
 struct Free {

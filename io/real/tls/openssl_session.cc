@@ -13,7 +13,7 @@
 #include "io/real/tls/machine_names.h"
 #include "io/real/tls/pem.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 struct OpensslSession::Pipe {
   static OpensslSession& of(BIO* bio) { return *static_cast<OpensslSession*>(BIO_get_data(bio)); }

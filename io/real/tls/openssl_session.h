@@ -11,7 +11,7 @@
 #include "io/real/tls/pem.h"
 #include "io/tls/session.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 class OpensslSession final : public io::tls::Session {
  public:

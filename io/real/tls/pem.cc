@@ -14,7 +14,7 @@
 #include "io/real/tls/file_bytes.h"
 #include "io/real/tls/machine_names.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "io/certificate.h"
 #include "io/real/tls/openssl.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 struct PemBlock {
   std::string_view label;

@@ -11,7 +11,7 @@
 #include "io/real/tls/openssl.h"
 #include "io/real/tls/pem.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 // Of all CRLs in the file, in DER or PEM. Fails unless every one can be read. As in etcd, issuers, signatures and dates are ignored.
 base::Result<std::set<std::string>> read_revoked(const std::string& file);

@@ -5,7 +5,7 @@
 
 #include "io/certificate.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 struct KeyPair {
   std::string certificate_file = {};  // PEM; further certificates of the chain may follow the first

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 

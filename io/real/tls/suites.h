@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 
-namespace io::real::tls {
+namespace io::real::tls::inline lockstep_internal {
 
 // Converts a comma-separated list to OpenSSL's syntax. TLS 1.3 suites, and suites that OpenSSL has dropped, are accepted and ignored. With
 // `needs_http2`, the list must contain a suite that HTTP/2 requires. Without it, the result may be empty.

@@ -25,7 +25,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class KvOracle;
 using ::sim::Draft;

@@ -7,7 +7,7 @@
 #include "sim/alarms.h"
 #include "sim/etcd/application/requests.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::optional<std::string> Committed::value(std::string_view key) const {
   const ModelKeyValue* const kv = model_.find(key, model_.revision());

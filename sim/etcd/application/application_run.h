@@ -16,7 +16,7 @@
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class ApplicationRun final : private Run {
  public:

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // One request, from sending to its end.
 class Kv::Call final : public rpc::ClientCall {

@@ -18,7 +18,7 @@
 #include "sim/etcd/application/application.h"
 #include "sim/etcd/kv/kv_oracle.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class Fate : std::uint8_t {
   done,     // with a response. A transaction is done whichever way it took

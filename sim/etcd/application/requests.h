@@ -10,7 +10,7 @@
 
 #include "core/api/kv.pb.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Every key that begins so; `prefix` is not empty and ends with no byte of 255.
 inline std::string end_of(std::string_view prefix) {

@@ -15,7 +15,7 @@
 #include "sim/node/client/line_words.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

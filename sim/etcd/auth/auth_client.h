@@ -22,7 +22,7 @@
 #include "sim/node/client/caller.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ScheduledAuthLine {
   std::uint32_t number = 0;

@@ -5,7 +5,7 @@
 
 #include "sim/etcd/kv/kv_clients.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class AuthClients final : public ClientKind {
  public:

@@ -15,7 +15,7 @@
 #include "sim/etcd/auth/signed_tokens.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -25,7 +25,7 @@
 #include "sim/etcd/sizes/clock_errors.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // A token that a member issued for a password login.
 struct HeldToken {

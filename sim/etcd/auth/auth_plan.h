@@ -26,7 +26,7 @@
 #include "sim/etcd/kv/operation.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class AuthVerb : std::uint8_t {
   kv,  // the line is an operation on keys and values

@@ -11,7 +11,7 @@
 
 #include "core/base/ids.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class MemberStates {
  public:

@@ -10,7 +10,7 @@
 #include "core/base/time.h"
 #include "core/etcd/token_provider.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // The values of the size `signed_tokens`. Both algorithms are deterministic, so runs are reproducible.
 enum class Signing : std::uint8_t { none, hs256, ed25519 };

@@ -12,7 +12,7 @@
 #include "core/raft/configuration.h"
 #include "core/replica/command.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

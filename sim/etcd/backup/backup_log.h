@@ -13,7 +13,7 @@
 #include "core/base/ids.h"
 #include "core/base/log_entry.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct BackedUpMember {
   std::vector<std::string> peer_urls;

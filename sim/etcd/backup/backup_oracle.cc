@@ -18,7 +18,7 @@
 #include "sim/etcd/model/user_records.h"
 #include "storage/mvcc/compacted_row.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include "sim/node/backup/saver.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class BackupOracle final : public BackupChecker {
  public:

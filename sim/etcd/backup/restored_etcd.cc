@@ -8,7 +8,7 @@
 #include "sim/node/backup/restored_cluster.h"
 #include "storage/bbolt/page.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "core/base/ids.h"
 #include "sim/etcd/kv/kv_oracle.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // `bytes` is the backup without its trailing checksum, and must match the log up to `applied`. Returns what is wrong, or an empty string.
 std::string difference_when_restored(std::string bytes, const KvOracle& answers, base::LogIndex applied, std::uint64_t seed);

@@ -6,7 +6,7 @@
 #include "core/node/parse.h"
 #include "core/replica/command.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void CheckOracle::on_committed(const base::Entry& entry) {
   committed_ = entry.id.index;

@@ -14,7 +14,7 @@
 #include "sim/node/checks/corruption_oracle.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class CheckOracle {
  public:

@@ -18,7 +18,7 @@
 #include "sim/node/client/outcome.h"
 #include "sim/node/client/server_choice.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

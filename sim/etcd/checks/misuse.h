@@ -18,7 +18,7 @@
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct MisuseLine {
   std::uint32_t number = 0;

@@ -5,7 +5,7 @@
 #include "core/api/maintenance.pb.h"
 #include "sim/etcd/text/message_bytes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 
 #include "core/rpc/status.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct GrpcMisuse {
   std::string_view path;

@@ -7,7 +7,7 @@
 #include "core/api/watch.pb.h"
 #include "sim/etcd/text/message_bytes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::int64_t kLease = 77;  // never granted

@@ -5,7 +5,7 @@
 
 #include "sim/node/checks/round.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // None of them changes anything, and most need a leader.
 std::vector<RoundRequest> round_requests();

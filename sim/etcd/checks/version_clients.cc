@@ -3,7 +3,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/node/parse.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 VersionClients::VersionClients(const Plan& plan, const KvOracle& log, const Roster& roster, Findings& findings)
     : CheckClients(

@@ -5,7 +5,7 @@
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/node/checks/check_clients.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class VersionClients final : public CheckClients {
  public:

@@ -4,7 +4,7 @@
 #include "core/node/parse.h"
 #include "sim/node/client/line_words.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::optional<int> minor_of(const std::string& version) {
   int minor = 0;

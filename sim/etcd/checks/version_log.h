@@ -10,7 +10,7 @@
 #include "core/base/ids.h"
 #include "core/etcd/command.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // All versions are 3.N. The fields hold N.
 struct VersionState {

@@ -9,7 +9,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/node/client/line_words.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::string_view kVersionWord = "version";

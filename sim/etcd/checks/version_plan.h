@@ -14,7 +14,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class VersionVerb : std::uint8_t { validate, enable, cancel, look };
 

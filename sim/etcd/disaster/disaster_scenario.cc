@@ -27,7 +27,7 @@
 #include "sim/plan/rates.h"
 #include "sim/plan/swarm.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

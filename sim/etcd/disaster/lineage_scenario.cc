@@ -9,7 +9,7 @@
 #include "core/etcd/server/server.h"
 #include "sim/node/lineage/lineage_scenario.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "sim/etcd/application/requests.h"
 #include "sim/node/client/line_words.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -21,7 +21,7 @@
 #include "sim/etcd/application/application.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct JoinJob {
   std::uint32_t token = 0;

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 // Of the first chunk, and of the largest one that is not asked for: tiny histories are many, long ones large.

@@ -14,7 +14,7 @@
 
 #include "core/rpc/status.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Keeps bytes where they are until it goes.
 class ByteArena {

@@ -9,7 +9,7 @@
 #include "core/node/parse.h"
 #include "sim/etcd/text/wire_field.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

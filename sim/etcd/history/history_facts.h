@@ -10,7 +10,7 @@
 #include "sim/etcd/history/value_index.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // The place of an operation in History::operations.
 using OperationIndex = std::uint32_t;

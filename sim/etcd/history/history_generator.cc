@@ -10,7 +10,7 @@
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/txn_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

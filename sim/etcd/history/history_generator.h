@@ -7,7 +7,7 @@
 #include "sim/etcd/history/history.h"
 #include "sim/etcd/history/history_load.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct GeneratorOptions {
   HistoryLoadOptions load;

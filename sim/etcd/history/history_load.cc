@@ -10,7 +10,7 @@
 #include "core/node/parse.h"
 #include "sim/etcd/kv/operation.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 
 #include "sim/etcd/history/history.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct HistoryLoadOptions {
   std::uint64_t seed = 1;

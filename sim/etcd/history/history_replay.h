@@ -13,7 +13,7 @@
 #include "sim/etcd/model/difference.h"
 #include "sim/etcd/model/model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class HistoryReplay {
  public:

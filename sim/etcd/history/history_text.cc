@@ -5,7 +5,7 @@
 #include "core/base/text.h"
 #include "sim/etcd/history/json_line.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include "core/base/result.h"
 #include "sim/etcd/history/history.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Each appends one line with its newline. In a file they stand in this order; operations and log may alternate.
 void append_header(const History& history, std::string& out);  // all but operations and log

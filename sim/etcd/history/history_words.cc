@@ -6,7 +6,7 @@
 #include "core/base/text.h"
 #include "sim/etcd/text/request_text.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "sim/etcd/history/history.h"
 #include "sim/etcd/history/history_facts.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 inline std::string number(std::int64_t value) { return std::to_string(value); }
 

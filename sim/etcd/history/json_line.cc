@@ -3,7 +3,7 @@
 #include <charconv>
 #include <cstring>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 
 #include "sim/etcd/history/history.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class JsonLine {
  public:

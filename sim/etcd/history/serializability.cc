@@ -13,7 +13,7 @@
 #include "sim/etcd/history/history_words.h"
 #include "sim/etcd/text/wire_field.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

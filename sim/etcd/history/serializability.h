@@ -23,7 +23,7 @@
 #include "core/base/result.h"
 #include "sim/etcd/history/history.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct HistoryCounts {
   std::uint64_t operations = 0;

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class ValueIndex {
  public:

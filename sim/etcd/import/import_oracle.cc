@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void ImportOracle::report(std::uint32_t member, const std::string& what) {
   findings_.safety(kName, "member " + member_name(member) + " " + what, Subject{{}, member_name(member), {}});

@@ -17,7 +17,7 @@
 #include "sim/etcd/import/stopped_etcd.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class ImportOracle {
  public:

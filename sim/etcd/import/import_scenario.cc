@@ -23,7 +23,7 @@
 #include "sim/etcd/import/step_faults.h"
 #include "sim/plan/swarm.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 
 #include "io/sim/decisions.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

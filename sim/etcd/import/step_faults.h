@@ -12,7 +12,7 @@
 #include "sim/etcd/import/stopped_etcd.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Sizes of a plan. Both are 0 by default.
 inline constexpr const char* kStepFaults = "import_step_faults";  // 1: disks fill up or fail at a step, until the faults end

@@ -13,7 +13,7 @@
 #include "io/sim/decisions.h"
 #include "sim/addresses.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

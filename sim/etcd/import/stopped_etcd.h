@@ -15,7 +15,7 @@
 #include "core/base/ids.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 inline constexpr base::ClusterId kStoppedCluster{0xc1};
 inline base::MemberId stopped_member_id(std::uint32_t member) { return base::MemberId(0xa1 + member); }

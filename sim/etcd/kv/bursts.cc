@@ -9,7 +9,7 @@
 #include "sim/node/client/line_words.h"
 #include "sim/node/client/stock_network.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

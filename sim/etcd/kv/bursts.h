@@ -23,7 +23,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct BurstLine {
   std::uint32_t number = 0;  // the line's number

@@ -19,7 +19,7 @@
 #include "sim/etcd/kv/request_line.h"
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ClientOperation {
   std::uint32_t number = 0;

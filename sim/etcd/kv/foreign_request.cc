@@ -5,7 +5,7 @@
 
 #include "core/api/kv.pb.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

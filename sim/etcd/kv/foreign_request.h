@@ -8,7 +8,7 @@
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/kv/wire_request.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ForeignRequest {
   KvOperation operation;  // kind, keys, and who may get stale data; the values stand in `wire` alone

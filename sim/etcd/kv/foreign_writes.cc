@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::string ForeignWrites::on_committed(std::string_view bytes, std::int64_t revision) {
   if (revision > 0) puts_.emplace(revision, bytes);

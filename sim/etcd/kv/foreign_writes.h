@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class ForeignWrites {
  public:

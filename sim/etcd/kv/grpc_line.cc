@@ -4,7 +4,7 @@
 
 #include "sim/etcd/kv/request_line.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

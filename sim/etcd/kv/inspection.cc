@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 Inspection::Inspection(io::sim::Node& node, const KvOracle& oracle, StoredRows::Removal removal, Findings& findings, MemberHost& host)
     : oracle_(oracle), removal_(removal), findings_(findings), host_(host), store_(node.world(), rows_, *this) {}

@@ -8,7 +8,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Reports ready to the host once the oracle has checked the rows.
 class Inspection final : public io::sim::Program, private LeftStoreListener {

@@ -17,7 +17,7 @@
 #include "sim/etcd/text/json_text.h"
 #include "sim/node/client/http_response.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/node/client/stock_network.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 Tenant::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client) {
   return {"client " + std::to_string(client) + " has not received its last responses", Subject{oracle.newest_of(client), {}, {}}};

@@ -5,7 +5,7 @@
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // "client N still waits …", with the newest request of that client.
 Tenant::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client);

@@ -18,7 +18,7 @@
 #include "sim/etcd/text/answer_text.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

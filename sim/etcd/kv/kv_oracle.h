@@ -50,7 +50,7 @@
 #include "sim/report/teller.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // One request of one client, from sending to answer.
 struct Request {

@@ -4,7 +4,7 @@
 #include <array>
 #include <charconv>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

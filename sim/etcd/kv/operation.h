@@ -32,7 +32,7 @@
 
 #include "core/base/result.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class OperationKind : std::uint8_t { put, get, erase, txn, compact, stream, hash, move };
 inline constexpr std::size_t kOperationKindCount = 8;

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class Removals {
  public:

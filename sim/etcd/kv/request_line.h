@@ -10,7 +10,7 @@
 #include "sim/etcd/kv/wire_request.h"
 #include "sim/node/client/stock_library.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class RequestLine {
  public:

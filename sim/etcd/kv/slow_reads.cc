@@ -9,7 +9,7 @@
 
 #include "sim/plan/swarm.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

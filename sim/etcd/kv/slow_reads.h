@@ -8,7 +8,7 @@
 #include "sim/node/scenario/run_kind.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Appends such clients in a tenth of the runs that aim their requests at leader faults. Those runs also get the sizes and faults that
 // make the reads slow and snapshots frequent. Requires: the plan has its sizes, its faults and its key-value clients.

@@ -9,7 +9,7 @@
 #include "sim/etcd/model/hash_model.h"
 #include "storage/mvcc/compacted_row.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -21,7 +21,7 @@
 #include "sim/node/quota/alarm_log.h"
 #include "storage/sqlite/backend.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // The rows of a store, as they are read.
 class StoredRows final : public sqlite::RowVisitor {

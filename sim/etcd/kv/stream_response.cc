@@ -1,6 +1,6 @@
 #include "sim/etcd/kv/stream_response.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::string StreamResponse::add(std::string_view message) {
   etcdserverpb::RangeStreamResponse part;

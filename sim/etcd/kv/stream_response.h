@@ -10,7 +10,7 @@
 
 #include "core/api/kv.pb.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class StreamResponse {
  public:

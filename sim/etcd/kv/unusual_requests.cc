@@ -7,7 +7,7 @@
 
 #include "sim/etcd/model/validation_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 #include "io/sim/decisions.h"
 #include "sim/etcd/kv/operation.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class UnusualRequests {
  public:

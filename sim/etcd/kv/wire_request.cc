@@ -8,7 +8,7 @@
 #include "core/node/ids.h"
 #include "sim/addresses.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/validation_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Field 1000, which no version of the API defines yet. Simulated newer clients append it to their requests. It must never reach the log,
 // because newer members would apply that entry differently from the others.

@@ -9,7 +9,7 @@
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/kv/unusual_requests.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "sim/node/scenario/run_kind.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Fills plan.operations, each client's in the order of their times, with about `operations` until `times.until`.
 // Requires: clients and faults_until are set.

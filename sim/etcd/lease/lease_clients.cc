@@ -7,7 +7,7 @@
 #include "sim/node/client/stock_network.h"
 #include "sim/oracles/progress.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "sim/etcd/lease/lessee.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class LeaseClients final : public ClientKind {
  public:

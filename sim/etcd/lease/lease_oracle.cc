@@ -8,7 +8,7 @@
 #include "sim/node/client/outcome.h"
 #include "sim/report/words.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

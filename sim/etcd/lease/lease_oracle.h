@@ -20,7 +20,7 @@
 #include "sim/etcd/sizes/clock_errors.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class LeaseGuarantee : std::uint8_t {
   answered,   // each answer is one to what was asked; renewals are answered one by one and in order

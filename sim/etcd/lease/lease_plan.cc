@@ -9,7 +9,7 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/node/client/line_words.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -26,7 +26,7 @@
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class LeaseLineKind : std::uint8_t { grant, keep, drop, put, look, list, revoke, lock, stall, move };
 inline constexpr std::size_t kLeaseLineKindCount = 10;

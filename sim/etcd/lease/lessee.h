@@ -22,7 +22,7 @@
 #include "sim/etcd/lease/renewer.h"
 #include "sim/node/client/caller.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ScheduledLeaseLine {
   std::uint32_t number = 0;

@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "core/node/parse.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kLookInterval = std::chrono::milliseconds(150);

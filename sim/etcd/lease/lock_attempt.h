@@ -22,7 +22,7 @@
 #include "sim/etcd/lease/queue_oracle.h"
 #include "sim/node/client/caller.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // What an attempt needs of its client.
 class LockClient {

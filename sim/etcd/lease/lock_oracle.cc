@@ -4,7 +4,7 @@
 
 #include "sim/report/words.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void LockOracle::on_held(const std::string& lock, const OperationName& owner, base::Duration now, base::Duration until) {
   ++held_;

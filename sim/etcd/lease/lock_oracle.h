@@ -13,7 +13,7 @@
 #include "core/base/time.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class LockOracle {
  public:

@@ -15,7 +15,7 @@
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class QueueOracle {
  public:

@@ -6,7 +6,7 @@
 #include "core/api/lease.pb.h"
 #include "core/node/parse.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::string_view kKeepAlivePath = "/etcdserverpb.Lease/LeaseKeepAlive";

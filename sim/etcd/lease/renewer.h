@@ -18,7 +18,7 @@
 #include "sim/node/client/stock_library.h"
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class RenewerListener {
  public:

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Returns the first such family that `page` lacks, or an empty string.
 std::string_view missing_family(std::string_view page);

@@ -9,7 +9,7 @@
 #include "sim/etcd/metrics/etcd_families.h"
 #include "sim/node/metrics/metrics_plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

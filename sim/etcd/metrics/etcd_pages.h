@@ -13,7 +13,7 @@
 #include "sim/node/metrics/application_pages.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class EtcdPages final : public ApplicationPages {
  public:

@@ -3,7 +3,7 @@
 #include "core/api/kv.pb.h"
 #include "core/node/parse.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -2,7 +2,7 @@
 
 #include "core/base/text.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::string shown(const mvccpb::KeyValue& kv) {
   return kv.key() + "=" + base::escaped(kv.value().substr(0, 24)) + " (create " + std::to_string(kv.create_revision()) + ", mod " +

@@ -9,7 +9,7 @@
 #include "core/base/crc32c.h"
 #include "sim/etcd/model/txn_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

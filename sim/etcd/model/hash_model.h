@@ -6,7 +6,7 @@
 
 #include "sim/etcd/model/model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // A row's bytes: a serialized mvccpb.KeyValue, of a tombstone with the key alone.
 std::string record_of(const ModelRow& row);

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/node/parse.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::int64_t LeaseLife::remaining_ttl(base::LogIndex index) const {
   const auto newest = std::find_if(checkpoints.rbegin(), checkpoints.rend(), [&](const auto& one) { return one.first <= index; });

@@ -15,7 +15,7 @@
 #include "core/etcd/command.h"
 #include "sim/etcd/model/model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct LeaseEnd {
   base::LogIndex at;

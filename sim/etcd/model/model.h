@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ModelKeyValue {
   std::string key;

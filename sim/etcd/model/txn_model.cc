@@ -9,7 +9,7 @@
 #include "core/base/assert.h"
 #include "sim/etcd/model/validation_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

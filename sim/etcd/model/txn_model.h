@@ -9,7 +9,7 @@
 #include "core/api/kv.pb.h"
 #include "sim/etcd/model/model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void to_wire(const ModelKeyValue& kv, mvccpb::KeyValue& out);
 mvccpb::KeyValue to_wire(const ModelKeyValue& kv);

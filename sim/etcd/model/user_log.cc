@@ -7,7 +7,7 @@
 #include "core/api/lease.pb.h"
 #include "core/node/parse.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 using ::etcd::CommandKind;
 using node::parse;

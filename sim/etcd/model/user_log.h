@@ -12,7 +12,7 @@
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/user_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class UserLog {
  public:

@@ -9,7 +9,7 @@
 #include "core/node/parse.h"
 #include "core/rpc/base64.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -18,7 +18,7 @@
 #include "core/etcd/command.h"
 #include "core/etcd/errors.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Why a request is rejected; nullopt if it is allowed.
 using ModelNo = std::optional<::etcd::ErrorId>;

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 bool UserRecords::add(const authpb::User& user) {
   const ModelUser found{user.password(), user.options().no_password(), {user.roles().begin(), user.roles().end()}};

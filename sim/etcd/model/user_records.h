@@ -7,7 +7,7 @@
 
 #include "sim/etcd/model/user_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct UserRecords {
   bool is_enabled = false;

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

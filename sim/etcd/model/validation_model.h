@@ -8,7 +8,7 @@
 #include "core/api/kv.pb.h"
 #include "core/rpc/status.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // The error for an invalid request; nullopt if the request is valid.
 using Invalid = std::optional<rpc::Status>;

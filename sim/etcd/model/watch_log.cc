@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void WatchLog::on_committed() {
   if (model_.revision() == revision()) return;

@@ -9,7 +9,7 @@
 
 #include "sim/etcd/model/model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Of one change of one key. Changes of one revision are told in the order of `sub`.
 struct WatchPlace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 StoreGrowth EtcdSpace::growth_of(const base::Entry& entry) {
   const Model& model = answers_.model();

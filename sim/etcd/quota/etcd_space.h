@@ -9,7 +9,7 @@
 #include "sim/node/quota/quota_operator.h"
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class EtcdSpace final : public StoreSpace {
  public:

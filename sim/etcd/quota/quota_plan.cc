@@ -8,7 +8,7 @@
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/sizes/quota_sizes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include "sim/node/quota/quota_plan.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Enables auto-compaction in some plans.
 void draw_own_compactions(io::sim::Decisions& decisions, Plan& plan);

@@ -6,7 +6,7 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/plan/draft.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

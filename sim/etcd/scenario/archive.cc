@@ -8,7 +8,7 @@
 #include "sim/etcd/scenario/membership.h"
 #include "sim/node/archive/archive_plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

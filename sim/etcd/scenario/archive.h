@@ -5,7 +5,7 @@
 
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::unique_ptr<Scenario> make_archive();
 

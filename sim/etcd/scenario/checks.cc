@@ -11,7 +11,7 @@
 #include "sim/node/backup/backup_plan.h"
 #include "sim/node/client/stock_library.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

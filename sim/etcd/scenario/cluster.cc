@@ -25,7 +25,7 @@
 #include "sim/node/client/unfinished.h"
 #include "sim/plan/swarm.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

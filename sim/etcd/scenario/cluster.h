@@ -10,7 +10,7 @@
 
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // `cluster`: every seed must pass.
 std::unique_ptr<Scenario> make_cluster();

@@ -13,7 +13,7 @@
 #include "core/node/parse.h"
 #include "sim/node/scenario/simulated_tools.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

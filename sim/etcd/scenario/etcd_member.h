@@ -10,7 +10,7 @@
 #include "sim/node/scenario/member_setup.h"
 #include "sim/node/scenario/upgrades.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // The feature levels (core/node/level.h). The oldest is that of the first release.
 Levels feature_levels();

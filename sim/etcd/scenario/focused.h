@@ -10,7 +10,7 @@
 #include "sim/node/scenario/run_kind.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // One of sim/node/scenario/shapes.h.
 using DrawShape = void (*)(io::sim::Decisions&, const DrawWorkload&, Plan&);

@@ -32,7 +32,7 @@
 #include "sim/node/quota/quota_operators.h"
 #include "sim/node/scenario/node_run.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

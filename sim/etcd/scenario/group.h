@@ -9,7 +9,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ApplicationKind;
 

@@ -8,7 +8,7 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/node/scenario/shapes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // `decisions` outlives the result.
 inline DrawWorkload kv_workload(io::sim::Decisions& decisions) {

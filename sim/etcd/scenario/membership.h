@@ -8,7 +8,7 @@
 
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // `membership`: every seed must pass.
 std::unique_ptr<Scenario> make_membership();

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::optional<Removals::State> RunningServers::removal_on(std::uint32_t machine) const {
   constexpr std::string_view kFigure = "\nlockstep_store_cleared_revision ";

@@ -8,7 +8,7 @@
 #include "core/node/server/server.h"
 #include "sim/etcd/kv/removals.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class RunningServers final : public Removals {
  public:

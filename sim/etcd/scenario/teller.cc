@@ -12,7 +12,7 @@
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/node/scenario/node_run.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::string EtcdTeller::message_words(std::string_view path, bool is_answer, std::string_view message) const {
   return is_answer ? answer_words(path, message) : request_words(path, message);

@@ -8,7 +8,7 @@
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/report/teller.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ApplicationKind;
 

@@ -6,7 +6,7 @@
 
 #include "sim/node/sizes/sizes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Adds to plan.sizes.
 void draw_etcd_check_sizes(io::sim::Decisions& decisions, Plan& plan);

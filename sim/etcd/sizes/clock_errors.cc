@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 constexpr std::int64_t kMillion = 1'000'000;

@@ -9,7 +9,7 @@
 #include "core/base/time.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class ClockErrors {
  public:

@@ -4,7 +4,7 @@
 
 #include "sim/node/sizes/sizes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

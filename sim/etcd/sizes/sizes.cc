@@ -8,7 +8,7 @@
 #include "sim/etcd/sizes/quota_sizes.h"
 #include "sim/node/sizes/tuning_sizes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 using sim::draw_group_sizes;
 

@@ -7,7 +7,7 @@
 
 #include "sim/etcd/kv/operation.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

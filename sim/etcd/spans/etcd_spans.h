@@ -6,7 +6,7 @@
 #include "sim/node/spans/span_clients.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::vector<TracedOperation> traced_operations();
 // `answers` checks the responses, and must outlive the result.

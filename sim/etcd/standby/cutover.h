@@ -14,7 +14,7 @@
 #include "sim/etcd/standby/standby_oracle.h"
 #include "sim/tenant.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class CutoverKind : std::uint8_t {
   stop,    // the operator stops the source

@@ -12,7 +12,7 @@
 #include "sim/etcd/standby/cutover.h"
 #include "sim/etcd/text/wire_field.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 namespace {
 
 // Makes one call at a time, at a member that it draws.

@@ -7,7 +7,7 @@
 #include "sim/etcd/standby/cutover.h"
 #include "sim/node/scenario/run_kind.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 namespace {
 
 class Promoter final : public io::sim::Program, private io::Timer, private ::etcd::PromotionListener {

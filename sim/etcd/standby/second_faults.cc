@@ -2,7 +2,7 @@
 
 #include "sim/etcd/standby/cutover.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void SecondFaults::on_step(std::uint32_t member, std::uint64_t fence, const std::string& step, io::Random& random) {
   const base::Duration now = cutover_.nodes.at(member)->host().now().since_start();

@@ -12,7 +12,7 @@
 #include "core/base/time.h"
 #include "io/random.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct Cutover;
 

@@ -11,7 +11,7 @@
 #include "core/etcd/standby/connection.h"
 #include "core/node/backup/sha256.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 namespace {
 
 constexpr base::Duration kFrontTokenTtl = std::chrono::seconds(1);

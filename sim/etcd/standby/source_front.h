@@ -16,7 +16,7 @@
 #include "core/rpc/server.h"
 #include "sim/etcd/standby/cutover.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class SourceFront {
  public:

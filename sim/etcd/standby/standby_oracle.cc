@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 ClusterView view_of(::etcd::StateMachine& machine) {
   ClusterView view{.applied = machine.applied(), .revision = machine.revision(), .standby = machine.standby().state()};

@@ -9,7 +9,7 @@
 #include "core/etcd/state/state_machine.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // What readers of one member see.
 struct ClusterView {

@@ -23,7 +23,7 @@
 #include "sim/node/sizes/tuning_sizes.h"
 #include "sim/plan/swarm.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 namespace {
 
 // The plan's own sizes.

@@ -8,7 +8,7 @@
 #include "io/network.h"
 #include "sim/addresses.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class TwinNetwork final : public io::Network {
  public:

@@ -8,7 +8,7 @@
 #include "sim/etcd/model/alarm_rules.h"
 #include "sim/etcd/model/txn_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "sim/etcd/model/user_log.h"
 #include "sim/node/quota/alarm_log.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct StateEntry {
   ::etcd::CommandKind kind = ::etcd::CommandKind::put;

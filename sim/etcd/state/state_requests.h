@@ -12,7 +12,7 @@
 #include "core/api/kv.pb.h"
 #include "sim/etcd/state/state_reference.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class StateRequests {
  public:

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Empty for a call that nobody here knows, or a message that cannot be read.
 std::string request_words(std::string_view path, std::string_view message);

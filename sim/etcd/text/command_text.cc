@@ -8,7 +8,7 @@
 #include "sim/etcd/text/answer_text.h"
 #include "sim/etcd/text/message_bytes.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

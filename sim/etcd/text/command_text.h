@@ -6,7 +6,7 @@
 
 #include "core/etcd/command.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // `keys` are the keys that the command changed. Returns an empty string if the command cannot be parsed.
 std::string command_words(const ::etcd::CommandView& command, const std::vector<std::string>& keys);

@@ -8,7 +8,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

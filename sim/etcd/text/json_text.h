@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Returns the method for a gRPC path. Requires: etcd's API defines that method.
 const google::protobuf::MethodDescriptor& method_at(std::string_view path);

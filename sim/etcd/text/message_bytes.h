@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // Serializes a message whose fields `fill` sets.
 template <typename Message, typename Fill>

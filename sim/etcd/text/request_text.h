@@ -7,7 +7,7 @@
 
 #include "core/api/kv.pb.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::string to_text(const etcdserverpb::PutRequest& put);
 std::string to_text(const etcdserverpb::RangeRequest& range);

@@ -4,7 +4,7 @@
 
 #include "core/base/text.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

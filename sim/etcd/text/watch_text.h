@@ -5,7 +5,7 @@
 
 #include "core/api/watch.pb.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 std::string to_text(const etcdserverpb::WatchCreateRequest& create);  // `watch k1..k5 from revision 17, with what was before`
 std::string to_text(const etcdserverpb::WatchRequest& request);

@@ -2,7 +2,7 @@
 
 #include "core/base/varint.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

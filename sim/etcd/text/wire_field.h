@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // The first field of this number: a varint, or bytes. Nothing and zero when there is none, as for a field that has its default, or when
 // the message is not in order before it; whether it is in order otherwise is not looked at.

@@ -10,7 +10,7 @@
 #include "core/base/text.h"
 #include "sim/etcd/text/json_text.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "io/world.h"
 #include "sim/node/client/http_response.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // After either of the last two callbacks the stream makes no more calls. The listener may destroy the stream in those two.
 class GatewayStreamListener {

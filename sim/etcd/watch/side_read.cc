@@ -1,6 +1,6 @@
 #include "sim/etcd/watch/side_read.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void SideRead::ask(rpc::Channel& channel) {
   if (handle.is_open()) return;

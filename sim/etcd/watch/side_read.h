@@ -7,7 +7,7 @@
 #include "core/rpc/client.h"
 #include "sim/etcd/kv/kv_oracle.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class SideRead final : private rpc::ClientCall {
  public:

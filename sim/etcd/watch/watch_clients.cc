@@ -6,7 +6,7 @@
 #include "sim/node/client/stock_network.h"
 #include "sim/oracles/progress.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 WatchClients::WatchClients(const Plan& plan, KvOracle& answers, Findings& findings)
     : plan_(plan), answers_(answers), oracle_(answers.model(), plan.duration - kCaughtUpWithin, findings), lines_(plan.clients) {}

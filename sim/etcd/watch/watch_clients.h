@@ -6,7 +6,7 @@
 #include "sim/etcd/watch/watcher.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class WatchClients final : public ClientKind {
  public:

@@ -4,7 +4,7 @@
 #include "sim/etcd/text/watch_text.h"
 #include "sim/etcd/watch/watch_stream.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 void WatchOracle::on_committed(base::Duration now) {
   log_.on_committed();

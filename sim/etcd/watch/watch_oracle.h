@@ -18,7 +18,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class WatchStream;
 

@@ -20,7 +20,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 enum class WatchLineKind : std::uint8_t { create, cancel, progress, pause, move };
 

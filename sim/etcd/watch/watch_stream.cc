@@ -5,7 +5,7 @@
 
 #include "sim/etcd/text/watch_text.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

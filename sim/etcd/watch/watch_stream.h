@@ -12,7 +12,7 @@
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/etcd/watch/watched.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 class WatchStream {
  public:

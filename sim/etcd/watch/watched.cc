@@ -9,7 +9,7 @@
 #include "sim/etcd/model/difference.h"
 #include "sim/etcd/model/txn_model.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "core/api/watch.pb.h"
 #include "sim/etcd/model/watch_log.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 // What a watch service promises. Each is broken in its own words.
 enum class WatchGuarantee : std::uint8_t {

@@ -8,7 +8,7 @@
 #include "sim/etcd/text/json_text.h"
 #include "sim/etcd/text/watch_text.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 

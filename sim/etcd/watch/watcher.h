@@ -27,7 +27,7 @@
 #include "sim/node/client/server_choice.h"
 #include "sim/node/client/stock_library.h"
 
-namespace sim::etcd {
+namespace sim::etcd::inline lockstep_internal {
 
 struct ScheduledWatchLine {
   std::uint32_t number = 0;

@@ -8,7 +8,7 @@
 #include "sim/alarms.h"
 #include "sim/node/scenario/run_kind.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class ArchiveClients::Process final : public io::sim::Program, private archive::ArchiverListener, private io::Completion {
  public:

@@ -15,7 +15,7 @@
 #include "sim/node/archive/archive_plan.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class ArchiveClients final : public ClientKind {
  public:

@@ -9,7 +9,7 @@
 #include "core/node/tracing/request_steps.h"
 #include "io/sim/simulation.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -20,7 +20,7 @@
 #include "core/archive/writer.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 using MakeApplication = std::function<std::unique_ptr<node::Application>(const io::World&)>;
 

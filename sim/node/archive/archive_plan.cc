@@ -11,7 +11,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/node/client/line_words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

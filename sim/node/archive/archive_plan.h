@@ -15,7 +15,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct ArchiveLine {
   enum class Kind : std::uint8_t { start, kill, power, pause, full, errors };

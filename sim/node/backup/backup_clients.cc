@@ -4,7 +4,7 @@
 
 #include "sim/node/client/stock_network.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 base::Result<bool> BackupClients::take(const Operation& line) {
   const base::Result<std::optional<SaveLine>> parsed = parse_save_line(line);

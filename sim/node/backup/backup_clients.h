@@ -5,7 +5,7 @@
 #include "sim/node/backup/saver.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class BackupClients final : public ClientKind {
  public:

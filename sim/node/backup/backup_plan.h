@@ -12,7 +12,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct SaveLine {
   std::uint32_t number = 0;  // the line's number

@@ -12,7 +12,7 @@
 #include "sim/addresses.h"
 #include "sim/oracles/left_store.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "io/world.h"
 #include "storage/sqlite/backend.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The rows of one restored member.
 class RestoredRows : public sqlite::RowVisitor {

@@ -7,7 +7,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/node/parse.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kSaverTimeout = std::chrono::seconds(10);      // for the next piece

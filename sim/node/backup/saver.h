@@ -18,7 +18,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/node/client/server_choice.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The application's oracle for its backups.
 class BackupChecker {

@@ -8,7 +8,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/node/parse.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Sends one request at a time, each at its scheduled time or when the previous one has finished.
 class CheckClients::Client final : private io::Timer {

@@ -16,7 +16,7 @@
 #include "sim/node/client/caller.h"
 #include "sim/node/client/client_kind.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 inline constexpr std::string_view kLookLine = "version look";
 

@@ -8,7 +8,7 @@
 #include "sim/node/checks/node_command.h"
 #include "sim/node/sizes/check_sizes.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

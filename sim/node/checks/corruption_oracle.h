@@ -16,7 +16,7 @@
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class CorruptionOracle {
  public:

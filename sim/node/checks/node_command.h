@@ -8,7 +8,7 @@
 #include "core/base/log_entry.h"
 #include "core/replica/command.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The result points into `entry`. It is empty if the entry has no command.
 inline std::string_view command_of(const base::Entry& entry) {

@@ -8,7 +8,7 @@
 #include "core/api/cluster.pb.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

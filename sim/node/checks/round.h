@@ -21,7 +21,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // A request that changes nothing.
 struct RoundRequest {

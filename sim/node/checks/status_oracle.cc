@@ -4,7 +4,7 @@
 #include <iterator>
 #include <set>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kLongerPatience = std::chrono::seconds(12);

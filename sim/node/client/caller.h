@@ -15,7 +15,7 @@
 #include "io/world.h"
 #include "sim/node/client/server_choice.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class Caller {
  public:

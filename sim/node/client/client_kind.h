@@ -23,7 +23,7 @@
 #include "sim/plan/plan.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The settings that every client receives when its process starts.
 struct ClientSetting {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class HttpResponseReader {
  public:

@@ -7,7 +7,7 @@
 #include <system_error>
 #include <vector>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 inline std::vector<std::string_view> split_words(std::string_view text) {
   std::vector<std::string_view> out;

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -5,7 +5,7 @@
 
 #include "core/rpc/status.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class ErrorMeaning : std::uint8_t {
   unknown,       // it may have taken effect, now or later

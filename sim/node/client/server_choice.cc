@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 constexpr base::Duration kOnlyBrokenAfter = std::chrono::seconds(20);

@@ -12,7 +12,7 @@
 
 #include "io/world.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct ServerChoiceOptions {
   std::vector<io::Address> servers;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

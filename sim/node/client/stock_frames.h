@@ -13,7 +13,7 @@
 
 #include "sim/node/client/stock_library.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Input may be split anywhere. Only complete frames are appended to `wire`, which goes to the server.
 class StockFrames {

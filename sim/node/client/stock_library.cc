@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 constexpr std::uint64_t kLibraryCount = static_cast<std::uint64_t>(Library::node) + 1;

@@ -11,7 +11,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class Library : std::uint8_t {
   own,     // unmodified core/rpc

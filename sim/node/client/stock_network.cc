@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "sim/node/client/stock_frames.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

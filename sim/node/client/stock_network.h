@@ -9,7 +9,7 @@
 #include "io/with_network.h"
 #include "sim/node/client/stock_library.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class StockNetwork final : public io::Network {
  public:

@@ -24,7 +24,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct UnfinishedLine {
   std::uint32_t number = 0;  // the line's number

@@ -15,7 +15,7 @@
 #include "io/forwarding_disk.h"
 #include "sim/addresses.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

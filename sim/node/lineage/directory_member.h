@@ -8,7 +8,7 @@
 #include "sim/node/lineage/lineage_scenario.h"
 #include "sim/node/lineage/site.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The process checks that the entries in its log come from its own history. It keeps its events from the Raft oracles, which know only one.
 std::unique_ptr<io::sim::Program> start_directory_member(io::sim::Node& node, std::uint32_t machine, Site& site,

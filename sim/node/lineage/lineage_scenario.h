@@ -13,7 +13,7 @@
 #include "core/node/server/application.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 inline constexpr std::string_view kLineageOracle = "lineage";
 

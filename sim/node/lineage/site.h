@@ -13,7 +13,7 @@
 #include "core/base/hash.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct DataDirectory {
   // What its member must do once the faults have ended.

@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "io/sim/decisions.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -9,7 +9,7 @@
 #include "core/base/time.h"
 #include "sim/node/lineage/site.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Traces store these numbers.
 enum class Situation : std::uint8_t {

@@ -4,7 +4,7 @@
 #include <array>
 #include <vector>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

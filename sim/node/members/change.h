@@ -19,7 +19,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class GroupChange : std::uint8_t { voter, learner, promote, remove, replace, update };
 inline constexpr std::size_t kGroupChangeCount = 6;

@@ -7,7 +7,7 @@
 #include "core/node/errors.h"
 #include "core/node/group.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 bool is_same_group(const etcdserverpb::MemberListResponse& one, const etcdserverpb::MemberListResponse& other) {
   return MemberOracle::group_of(one) == MemberOracle::group_of(other);

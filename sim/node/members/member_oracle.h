@@ -23,7 +23,7 @@
 #include "sim/oracles/committed_log.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Whether two lists name the same members, at the same peer URLs. What a member has published of itself is something else.
 bool is_same_group(const etcdserverpb::MemberListResponse& one, const etcdserverpb::MemberListResponse& other);

@@ -7,7 +7,7 @@
 #include "io/with_network.h"
 #include "sim/addresses.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

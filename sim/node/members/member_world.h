@@ -7,7 +7,7 @@
 #include "io/tls/secure_network.h"
 #include "io/world.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class MemberWorld {
  public:

@@ -10,7 +10,7 @@
 #include "core/node/group.h"
 #include "sim/addresses.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

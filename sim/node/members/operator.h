@@ -27,7 +27,7 @@
 #include "sim/node/members/member_oracle.h"
 #include "sim/node/members/roster.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct ScheduledChange {
   std::uint32_t number = 0;

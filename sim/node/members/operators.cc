@@ -6,7 +6,7 @@
 #include "sim/node/members/member_world.h"
 #include "sim/node/sizes/sizes.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "sim/node/members/operator.h"
 #include "sim/node/members/roster.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class Operators final : public ClientKind {
  public:

@@ -20,7 +20,7 @@
 #include "core/node/config.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The machine that a member is to be found at, by its peer URL; nullopt: none of this run.
 std::optional<std::uint32_t> machine_of(const etcdserverpb::Member& member, std::uint32_t machines);

@@ -10,7 +10,7 @@
 #include "core/base/ids.h"
 #include "sim/node/metrics/endpoint_reader.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 using MetricSamples = std::map<std::string, double, std::less<>>;  // by name and labels
 

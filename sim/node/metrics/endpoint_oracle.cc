@@ -8,7 +8,7 @@
 
 #include "core/node/errors.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

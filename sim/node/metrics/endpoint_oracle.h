@@ -16,7 +16,7 @@
 #include "sim/node/quota/alarm_log.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class EndpointOracle {
  public:

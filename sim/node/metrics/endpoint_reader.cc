@@ -9,7 +9,7 @@
 #include "core/base/bytes.h"
 #include "sim/node/client/http_response.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

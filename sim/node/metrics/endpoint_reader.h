@@ -18,7 +18,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/node/metrics/metrics_plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // A complete response.
 struct EndpointResponse {

@@ -1,6 +1,6 @@
 #include "sim/node/metrics/metrics_clients.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 base::Result<bool> MetricsClients::take(const Operation& line) {
   const base::Result<std::optional<MetricsLine>> parsed = parse_metrics_line(line);

@@ -7,7 +7,7 @@
 #include "sim/node/metrics/metrics_oracle.h"
 #include "sim/node/metrics/metrics_plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class MetricsClients final : public ClientKind, private EndpointChecker {
  public:

@@ -7,7 +7,7 @@
 #include <system_error>
 #include <utility>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -17,7 +17,7 @@
 #include "sim/node/metrics/application_pages.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class MetricsOracle {
  public:

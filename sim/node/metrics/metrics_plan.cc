@@ -9,7 +9,7 @@
 #include "sim/node/client/line_words.h"
 #include "sim/plan/swarm.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 constexpr std::string_view kMetricsWord = "metrics";

@@ -15,7 +15,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 inline constexpr std::string_view kMetricsPath = "/metrics";
 

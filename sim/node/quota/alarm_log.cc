@@ -4,7 +4,7 @@
 
 #include "core/node/parse.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 bool AlarmLog::is_active(etcdserverpb::AlarmType type) const {
   return std::any_of(newest().begin(), newest().end(), [type](const ModelAlarm& one) { return one.first == type; });

@@ -12,7 +12,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/base/ids.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The alarm type, and the ID of the member that has the alarm.
 using ModelAlarm = std::pair<etcdserverpb::AlarmType, std::uint64_t>;

@@ -19,7 +19,7 @@
 #include "sim/node/quota/alarm_log.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct AlarmCounts {
   std::uint64_t raised = 0;  // by members

@@ -6,7 +6,7 @@
 #include "core/node/parse.h"
 #include "sim/node/client/outcome.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

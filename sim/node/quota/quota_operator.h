@@ -14,7 +14,7 @@
 #include "sim/node/quota/alarm_oracle.h"
 #include "sim/node/quota/quota_plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct ScheduledQuotaLine {
   std::uint32_t number = 0;

@@ -5,7 +5,7 @@
 
 #include "sim/node/sizes/sizes.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 QuotaOperators::QuotaOperators(const Plan& plan, const AlarmLog& alarms, StoreSpace& space, Findings& findings)
     : plan_(plan),

@@ -7,7 +7,7 @@
 #include "sim/node/quota/alarm_oracle.h"
 #include "sim/node/quota/quota_operator.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class QuotaOperators final : public ClientKind {
  public:

@@ -7,7 +7,7 @@
 
 #include "sim/node/client/line_words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 enum class QuotaVerb : std::uint8_t { compact, defragment, disarm, make, raise };
 

@@ -6,7 +6,7 @@
 #include "sim/node/sizes/check_sizes.h"
 #include "sim/node/sizes/sizes.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -16,7 +16,7 @@
 #include "sim/node/scenario/upgrades.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // What the processes of a run share.
 struct MemberContext {

@@ -9,7 +9,7 @@
 #include "io/world.h"
 #include "sim/node/scenario/named_clients.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // It outlives the process's server.
 class MemberSetup {

@@ -11,7 +11,7 @@
 
 #include "io/world.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Returns the name in the certificate of a client; empty if it has none.
 using CertificateOf = std::function<std::string(std::uint32_t client)>;

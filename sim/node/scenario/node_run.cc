@@ -19,7 +19,7 @@
 #include "sim/node/quota/alarm_oracle.h"
 #include "sim/oracles/idle_stats.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

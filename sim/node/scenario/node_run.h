@@ -18,7 +18,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Fills in the settings that all members of the plan share, except for its sizes.
 void prepare_members(const Plan& plan, node::Config& config, node::Tuning& tuning);

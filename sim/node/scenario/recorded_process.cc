@@ -5,7 +5,7 @@
 #include "core/node/server/server.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

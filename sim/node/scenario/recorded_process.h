@@ -12,7 +12,7 @@
 #include "sim/node/scenario/member_setup.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct RecordingCounts {
   std::uint64_t lives = 0;

@@ -6,7 +6,7 @@
 #include "core/node/parse.h"
 #include "sim/node/checks/node_command.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 void Renewals::on_committed(const base::Entry& entry) {
   if (entry.kind == base::EntryKind::configuration) configuration_ = raft::decode_configuration(entry.bytes()).value_or(configuration_);

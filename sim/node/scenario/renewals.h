@@ -15,7 +15,7 @@
 #include "core/raft/configuration.h"
 #include "sim/tenant.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 class Renewals {
  public:

@@ -7,7 +7,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/plan/focused_faults.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "sim/plan/leader_faults.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Mostly up to `few_max` busy clients, and sometimes many that do little. When a leader is cut off, its clients wait until they time out. So
 // only a client that was idle then can write to the new leader while others still use the old one.

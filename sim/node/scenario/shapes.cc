@@ -12,7 +12,7 @@
 #include "sim/plan/sparse_faults.h"
 #include "sim/plan/swarm.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "sim/node/scenario/run_kind.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // One member, which crashes while its disk fails and its links break.
 void draw_single(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);

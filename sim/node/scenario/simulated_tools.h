@@ -11,7 +11,7 @@
 #include "core/base/assert.h"
 #include "core/node/debug/process_tools.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // One instance per process.
 class SimulatedTools final : public node::ProcessTools {

@@ -8,7 +8,7 @@
 #include "sim/node/checks/node_command.h"
 #include "sim/report/words.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 std::uint32_t Upgrades::start(std::uint32_t machine) {
   const bool is_mixed = !plan_.speaks_later.empty();

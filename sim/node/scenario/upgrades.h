@@ -22,7 +22,7 @@
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct LevelUse {
   std::uint32_t needed = 0;                  // by the command

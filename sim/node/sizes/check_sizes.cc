@@ -5,7 +5,7 @@
 
 #include "sim/node/sizes/tuning_sizes.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Fills plan.sizes.
 void draw_check_sizes(io::sim::Decisions& decisions, Plan& plan);

@@ -6,7 +6,7 @@
 
 #include "sim/node/sizes/limit_sizes.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Adds to plan.sizes, and replaces some; the bounds as well (limit_sizes.h). False: nothing that slows a run down. Requires: draw_node_sizes()
 // and, of a group, draw_group_sizes() have been called.

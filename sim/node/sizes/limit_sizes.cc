@@ -3,7 +3,7 @@
 #include <array>
 #include <string>
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -11,7 +11,7 @@
 
 #include "sim/node/client/stock_library.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 inline constexpr std::string_view kQuotaSize = "quota_backend_bytes";  // the application draws it
 

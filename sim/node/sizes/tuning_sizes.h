@@ -10,7 +10,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // Adds to plan.sizes. Two seeds in five vary about half of these sizes.
 void draw_tuning_sizes(io::sim::Decisions& decisions, Plan& plan);

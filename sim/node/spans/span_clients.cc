@@ -14,7 +14,7 @@
 #include "sim/node/client/line_words.h"
 #include "sim/node/client/server_choice.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -23,7 +23,7 @@
 #include "sim/node/client/client_kind.h"
 #include "sim/node/spans/span_oracle.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 struct TracedRequest {
   std::string path;

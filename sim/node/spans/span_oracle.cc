@@ -7,7 +7,7 @@
 
 #include "sim/plan/plan.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 namespace {
 

@@ -20,7 +20,7 @@
 #include "core/rpc/status.h"
 #include "sim/verdict.h"
 
-namespace sim {
+namespace sim::inline lockstep_internal {
 
 // The kind of trace context that a call carries.
 enum class Parent : std::uint8_t { recorded, unrecorded, malformed };
