@@ -1,7 +1,7 @@
 # One library; a line or more for each of its folders (docs/architecture.md).
 etcd_deps = [node_dep, mvcc_dep, bbolt_dep, crypt_dep]
 etcd_sources = files(
-  'answer.cc', 'command.cc', 'config.cc', 'errors.cc', 'txn_decoder.cc', 'validation.cc',
+  'answer.cc', 'command.cc', 'config.cc', 'txn_decoder.cc', 'validation.cc',
   'auth/auth_query.cc', 'auth/auth_service.cc', 'auth/jwt.cc', 'auth/jwt_options.cc',
   'auth/login.cc', 'auth/password_queue.cc', 'auth/passwords.cc',
   'backup/backup_writer.cc', 'backup/json_text.cc', 'backup/lease_order.cc', 'backup/records.cc', 'backup/records_hash.cc',

@@ -1,12 +1,20 @@
-// core/node/errors.h: the errors that a member of any cluster returns to clients, with etcd's codes and texts.
+// core/node/errors.h: the errors that members return to clients, with etcd's codes and texts.
 //
 // Stock clients compare the message text, and decide about retries by the code, so both are part of the
-// contract (behaviour reference §1). An application lists its own errors in a class derived from ErrorId, as core/etcd/errors.h does.
+// contract (behaviour reference §1). An application may define further errors as constants of type WireError.
+//
+// Released programs use ErrorId both as an enumeration and as a class, and name all of etcd's errors through this header.
+// property_tests/released/errors_test.cc has those uses.
 #pragma once
 
+#include <array>
+#include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <type_traits>
 
+#include "core/base/assert.h"
 #include "core/rpc/status.h"
 
 namespace node::inline lockstep_internal {
@@ -18,6 +26,13 @@ struct WireError {
 
   friend constexpr bool operator==(const WireError& a, const WireError& b) { return a.text == b.text; }
 
+  // The position in kNumberedErrors, or kErrorCount for an application's own error.
+  constexpr std::size_t number() const;
+  template <typename Integer, typename = std::enable_if_t<std::is_integral_v<Integer>>>
+  constexpr explicit operator Integer() const {
+    return static_cast<Integer>(number());
+  }
+
   // Lets errors be the labels of a `switch`, like enumerators. The value is the FNV-1a hash of the text.
   enum class Label : std::uint64_t {};
   constexpr operator Label() const {
@@ -27,10 +42,14 @@ struct WireError {
   }
 };
 
-// Holds any error, including an application's, and names those of the node.
+// Holds any error, including an application's, and names those of the node and of etcd.
 struct ErrorId : WireError {  // NOLINTBEGIN(readability-identifier-naming): the constants are named like enumerators
   using Code = rpc::StatusCode;
+  constexpr ErrorId() : WireError(empty_key) {}  // number 0
   constexpr ErrorId(const WireError& error) : WireError(error) {}
+  // Requires: `position` is below kErrorCount.
+  template <typename Integer, typename = std::enable_if_t<std::is_integral_v<Integer>>>
+  constexpr explicit ErrorId(Integer position);
 
   // Requests.
   static constexpr WireError invalid_client_api_version{Code::invalid_argument, "etcdserver: invalid client api version"};
@@ -88,9 +107,167 @@ struct ErrorId : WireError {  // NOLINTBEGIN(readability-identifier-naming): the
   static constexpr WireError auth_failed{Code::invalid_argument, "etcdserver: authentication failed, invalid user ID or password"};
   static constexpr WireError auth_not_enabled{Code::failed_precondition, "etcdserver: authentication is not enabled"};
   static constexpr WireError auth_old_revision{Code::invalid_argument, "etcdserver: revision of auth store is old"};
+
+  // Keys and transactions.
+  static constexpr WireError empty_key{Code::invalid_argument, "etcdserver: key is not provided"};
+  static constexpr WireError key_not_found{Code::invalid_argument, "etcdserver: key not found"};
+  static constexpr WireError value_provided{Code::invalid_argument, "etcdserver: value is provided"};
+  static constexpr WireError lease_provided{Code::invalid_argument, "etcdserver: lease is provided"};
+  static constexpr WireError too_many_ops{Code::invalid_argument, "etcdserver: too many operations in txn request"};
+  static constexpr WireError duplicate_key{Code::invalid_argument, "etcdserver: duplicate key given in txn request"};
+  static constexpr WireError invalid_sort_option{Code::invalid_argument, "etcdserver: invalid sort option"};
+  static constexpr WireError compacted{Code::out_of_range, "etcdserver: mvcc: required revision has been compacted"};
+  static constexpr WireError future_rev{Code::out_of_range, "etcdserver: mvcc: required revision is a future revision"};
+
+  // Leases and watches.
+  static constexpr WireError lease_not_found{Code::not_found, "etcdserver: requested lease not found"};
+  static constexpr WireError lease_exist{Code::failed_precondition, "etcdserver: lease already exists"};
+  static constexpr WireError lease_ttl_too_large{Code::out_of_range, "etcdserver: too large lease TTL"};
+  static constexpr WireError not_primary_lessor{Code::unknown, "not a primary lessor"};
+  static constexpr WireError watch_canceled{Code::cancelled, "etcdserver: watch canceled"};
+
+  // Users and roles.
+  static constexpr WireError root_user_not_exist{Code::failed_precondition, "etcdserver: root user does not exist"};
+  static constexpr WireError root_role_not_exist{Code::failed_precondition, "etcdserver: root user does not have root role"};
+  static constexpr WireError user_already_exist{Code::failed_precondition, "etcdserver: user name already exists"};
+  static constexpr WireError user_empty{Code::invalid_argument, "etcdserver: user name is empty"};
+  static constexpr WireError user_not_found{Code::failed_precondition, "etcdserver: user name not found"};
+  static constexpr WireError role_already_exist{Code::failed_precondition, "etcdserver: role name already exists"};
+  static constexpr WireError role_not_found{Code::failed_precondition, "etcdserver: role name not found"};
+  static constexpr WireError role_empty{Code::invalid_argument, "etcdserver: role name is empty"};
+  static constexpr WireError permission_not_given{Code::invalid_argument, "etcdserver: permission not given"};
+  static constexpr WireError role_not_granted{Code::failed_precondition, "etcdserver: role is not granted to the user"};
+  static constexpr WireError permission_not_granted{Code::failed_precondition, "etcdserver: permission is not granted to the role"};
+  static constexpr WireError invalid_auth_token{Code::unauthenticated, "etcdserver: invalid auth token"};
+  static constexpr WireError invalid_auth_mgmt{Code::invalid_argument, "etcdserver: invalid auth management"};
+  static constexpr WireError no_password_user{Code::unknown, "auth: authentication failed, password was given for no password user"};
+  static constexpr WireError verify_only_key{Code::unknown, "auth: token signing attempted with verify-only key"};
+  static constexpr WireError password_too_long{Code::unknown, "bcrypt: password length exceeds 72 bytes"};
+
+  // Downgrades.
+  static constexpr WireError wrong_downgrade_version_format{Code::invalid_argument, "etcdserver: wrong downgrade target version format"};
+  static constexpr WireError invalid_downgrade_target_version{Code::invalid_argument, "etcdserver: invalid downgrade target version"};
+  static constexpr WireError cluster_version_unavailable{Code::failed_precondition, "etcdserver: cluster version not found during downgrade"};
+  static constexpr WireError downgrade_in_process{Code::failed_precondition, "etcdserver: cluster has a downgrade job in progress"};
+  static constexpr WireError no_inflight_downgrade{Code::failed_precondition, "etcdserver: no inflight downgrade job"};
+
+  // etcd does not have these.
+  static constexpr WireError password_with_nul{Code::invalid_argument, "etcdserver: password contains a NUL byte"};
+  static constexpr WireError name_too_long{Code::invalid_argument, "etcdserver: user or role name is longer than 32768 bytes"};
+  static constexpr WireError response_too_large{Code::resource_exhausted, "etcdserver: response is too large, nothing was changed; read fewer keys per request, or omit prev_kv"};
+  static constexpr WireError login_not_applied{Code::unavailable, "etcdserver: this member has not applied the token's login yet; try again"};
+  static constexpr WireError standby{Code::failed_precondition, "etcdserver: this cluster is a standby and serves only serializable reads and watches; use its source, or run `lockstep promote`"};
+  static constexpr WireError standby_copying{Code::failed_precondition, "etcdserver: this cluster is a standby and has not copied its source yet"};
 };  // NOLINTEND(readability-identifier-naming)
+
+// Flight recordings and released programs store positions in this list, so a new error goes at its end.
+inline constexpr std::array kNumberedErrors = {
+    ErrorId::empty_key,
+    ErrorId::key_not_found,
+    ErrorId::value_provided,
+    ErrorId::lease_provided,
+    ErrorId::too_many_ops,
+    ErrorId::duplicate_key,
+    ErrorId::invalid_sort_option,
+    ErrorId::invalid_client_api_version,
+    ErrorId::compacted,
+    ErrorId::future_rev,
+    ErrorId::no_space,
+    ErrorId::lease_not_found,
+    ErrorId::lease_exist,
+    ErrorId::lease_ttl_too_large,
+    ErrorId::watch_canceled,
+    ErrorId::member_exist,
+    ErrorId::peer_url_exist,
+    ErrorId::member_not_enough_started,
+    ErrorId::member_bad_urls,
+    ErrorId::member_not_found,
+    ErrorId::member_not_learner,
+    ErrorId::learner_not_ready,
+    ErrorId::too_many_learners,
+    ErrorId::cluster_id_mismatch,
+    ErrorId::request_too_large,
+    ErrorId::request_too_many_requests,
+    ErrorId::root_user_not_exist,
+    ErrorId::root_role_not_exist,
+    ErrorId::user_already_exist,
+    ErrorId::user_empty,
+    ErrorId::user_not_found,
+    ErrorId::role_already_exist,
+    ErrorId::role_not_found,
+    ErrorId::role_empty,
+    ErrorId::auth_failed,
+    ErrorId::permission_not_given,
+    ErrorId::permission_denied,
+    ErrorId::role_not_granted,
+    ErrorId::permission_not_granted,
+    ErrorId::auth_not_enabled,
+    ErrorId::invalid_auth_token,
+    ErrorId::invalid_auth_mgmt,
+    ErrorId::auth_old_revision,
+    ErrorId::no_leader,
+    ErrorId::not_leader,
+    ErrorId::leader_changed,
+    ErrorId::not_capable,
+    ErrorId::stopped,
+    ErrorId::timeout,
+    ErrorId::timeout_due_to_leader_fail,
+    ErrorId::timeout_due_to_connection_lost,
+    ErrorId::timeout_wait_applied_index,
+    ErrorId::unhealthy,
+    ErrorId::corrupt,
+    ErrorId::not_supported_for_learner,
+    ErrorId::bad_leader_transferee,
+    ErrorId::wrong_downgrade_version_format,
+    ErrorId::invalid_downgrade_target_version,
+    ErrorId::cluster_version_unavailable,
+    ErrorId::downgrade_in_process,
+    ErrorId::no_inflight_downgrade,
+    ErrorId::canceled,
+    ErrorId::deadline_exceeded,
+    ErrorId::context_canceled,
+    ErrorId::context_deadline_exceeded,
+    ErrorId::raft_proposal_dropped,
+    ErrorId::not_primary_lessor,
+    ErrorId::leader_transfer_too_long,
+    ErrorId::no_password_user,
+    ErrorId::verify_only_key,
+    ErrorId::unknown_method,
+    ErrorId::password_too_long,
+    ErrorId::password_with_nul,
+    ErrorId::name_too_long,
+    ErrorId::response_too_large,
+    ErrorId::response_dropped,
+    ErrorId::login_not_applied,
+    ErrorId::standby,
+    ErrorId::standby_copying,
+    ErrorId::unmarshal_failed,
+};
+inline constexpr std::size_t kErrorCount = kNumberedErrors.size();
+
+constexpr std::size_t WireError::number() const {
+  std::size_t position = 0;
+  while (position < kErrorCount && kNumberedErrors[position] != *this) ++position;
+  return position;
+}
+
+template <typename Integer, typename>
+constexpr ErrorId::ErrorId(Integer position) : ErrorId() {
+  const auto index = static_cast<std::size_t>(position);
+  ASSERT(index < kErrorCount);
+  *this = kNumberedErrors[index];
+}
+
+constexpr std::strong_ordering operator<=>(const WireError& a, const WireError& b) {
+  return a.number() != b.number() ? a.number() <=> b.number() : a.text <=> b.text;
+}
 
 constexpr WireError wire_error(ErrorId id) { return id; }
 rpc::Status to_status(ErrorId id);
 
 }  // namespace node
+
+template <>
+struct std::hash<node::ErrorId> {
+  std::size_t operator()(const node::ErrorId& error) const noexcept { return error.number(); }
+};

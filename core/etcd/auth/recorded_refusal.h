@@ -3,7 +3,6 @@
 // A recording may have placeholders for passwords, so a replay uses the recorded outcome.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -16,8 +15,7 @@ namespace etcd::inline lockstep_internal {
 inline std::optional<ErrorId> recorded_refusal(io::ReplayHook& replay_hook, std::optional<ErrorId> refused) {
   const std::span<const WireError> errors = all_errors();
   // 0 stands for no error, and 1 for the first of the list.
-  const auto position = refused ? std::find(errors.begin(), errors.end(), *refused) - errors.begin() + 1 : 0;
-  const std::uint64_t recorded = replay_hook.number(static_cast<std::uint64_t>(position));
+  const std::uint64_t recorded = replay_hook.number(refused ? refused->number() + 1 : 0);
   if (recorded == 0) return std::nullopt;
   // A token provider may return an error that is not in the list.
   if (recorded > errors.size()) return refused.value_or(ErrorId::auth_failed);
