@@ -11,7 +11,7 @@
 #include "apps/archive/service_archive.h"
 #include "apps/archive/session.h"
 #include "apps/runs/progress_line.h"
-#include "core/service/machine.h"
+#include "core/service/state/machine.h"
 
 namespace archive::inline lockstep_internal {
 

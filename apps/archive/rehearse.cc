@@ -15,7 +15,7 @@
 #include "core/base/log_text.h"
 #include "core/service/inspect/catalog.h"
 #include "core/service/inspect/row_json.h"
-#include "core/service/machine.h"
+#include "core/service/state/machine.h"
 
 namespace archive::inline lockstep_internal {
 

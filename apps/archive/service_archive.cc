@@ -3,7 +3,7 @@
 #include <google/protobuf/message.h>
 
 #include "core/api/short_text.h"
-#include "core/service/backup.h"
+#include "core/service/backup/backup.h"
 #include "core/service/command.h"
 #include "core/service/schema.h"
 #include "lockstep/encoding.h"

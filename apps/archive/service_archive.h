@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "apps/archive/commands.h"
-#include "core/service/application.h"
+#include "core/service/server/application.h"
 
 namespace archive::inline lockstep_internal {
 

@@ -10,8 +10,8 @@
 #include "apps/daemon/settings/options.h"
 #include "apps/daemon/settings/release.h"
 #include "core/base/text.h"
-#include "core/service/application.h"
-#include "core/service/callers.h"
+#include "core/service/request/callers.h"
+#include "core/service/server/application.h"
 #include "core/service/ui/rows_endpoint.h"
 #include "core/service/validation.h"
 

@@ -14,8 +14,8 @@
 #include "core/api/maintenance.pb.h"
 #include "core/node/parse.h"
 #include "core/rpc/client.h"
-#include "core/service/backup.h"
-#include "core/service/restore/backup_file.h"
+#include "core/service/backup/backup.h"
+#include "core/service/backup/backup_file.h"
 #include "io/real/errors.h"
 
 namespace shell::dump::inline lockstep_internal {

@@ -19,7 +19,7 @@
 #include "apps/dump/sources.h"
 #include "apps/runs/progress_line.h"
 #include "core/base/text.h"
-#include "core/service/header.h"
+#include "core/service/state/header.h"
 
 namespace shell::dump::inline lockstep_internal {
 

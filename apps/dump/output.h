@@ -8,8 +8,8 @@
 
 #include "core/base/ids.h"
 #include "core/base/result.h"
-#include "core/service/header.h"
 #include "core/service/inspect/catalog.h"
+#include "core/service/state/header.h"
 
 namespace shell::dump::inline lockstep_internal {
 

@@ -9,7 +9,7 @@
 
 #include "apps/dump/database.h"
 #include "core/base/result.h"
-#include "core/service/tables.h"
+#include "core/service/state/tables.h"
 
 namespace shell::dump::inline lockstep_internal {
 

@@ -29,30 +29,30 @@ ORDERS = 'apps/examples/orders/orders.h'
 # The file, the correct text, and a text that is wrong only if `BUG` is true.
 SWITCHED = {
     # The cluster's clock compares a new leader's first stamp with its predecessor's last one.
-    'old-stamp': ('core/service/machine.cc', 'if (std::exchange(store().header().last_stamp, std::nullopt))',
+    'old-stamp': ('core/service/state/machine.cc', 'if (std::exchange(store().header().last_stamp, std::nullopt))',
                   'if (!BUG && std::exchange(store().header().last_stamp, std::nullopt))'),
     # The leader stamps entries with a clock that is updated ten times a second, so timers fire up to 100 ms early.
-    'coarse-stamp': ('core/service/machine.cc', '{world_.clock.now(), world_.clock.wall_now()}',
+    'coarse-stamp': ('core/service/state/machine.cc', '{world_.clock.now(), world_.clock.wall_now()}',
                      '{world_.clock.now() + -world_.clock.now().since_start() % base::Duration(BUG ? 100000000 : 1), '
                      'world_.clock.wall_now()}'),
     # After a tick, the leader schedules the next one only when another entry is applied.
-    'one-tick': ('core/service/ticker.cc', '  is_proposed_ = false;\n  look();', '  is_proposed_ = false;\n  if (!BUG) look();'),
+    'one-tick': ('core/service/leader/ticker.cc', '  is_proposed_ = false;\n  look();', '  is_proposed_ = false;\n  if (!BUG) look();'),
     # A retry runs its handler again.
-    'again': ('core/service/sessions.cc', 'if (command.number > session->sequence)',
+    'again': ('core/service/state/sessions.cc', 'if (command.number > session->sequence)',
               'if (command.number + (BUG ? 1 : 0) > session->sequence)'),
     # The client repeats a write in a new session, although an attempt in the expired one may have taken effect.
     'new-session': ('core/service/client/client.cc', 'if (call_->is_in_doubt) return finish(status);',
                     'if (!BUG && call_->is_in_doubt) return finish(status);'),
     # Waiting calls miss the notifications of the entries that a snapshot replaces.
-    'snapshot-wakes-none': ('core/service/machine.cc', 'if (listener_ != nullptr) listener_->on_all_changed();',
+    'snapshot-wakes-none': ('core/service/state/machine.cc', 'if (listener_ != nullptr) listener_->on_all_changed();',
                             'if (!BUG && listener_ != nullptr) listener_->on_all_changed();'),
     # Erasing a key leaves its garbage row, so the key returns after a restart.
-    'garbage-stays': ('core/service/tables.cc', 'if (change.after.contains(id)) {',
+    'garbage-stays': ('core/service/state/tables.cc', 'if (change.after.contains(id)) {',
                       'if (change.after.contains(id) || (BUG && was_garbage && !change.is_put())) {'),
     # A read does not wait for a read index.
-    'no-read-index': ('core/service/read_call.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
+    'no-read-index': ('core/service/request/read_call.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
     # The changes of a handler that fails are kept. No handler of the queue fails after a change.
-    'bank-no-rollback': ('core/service/transaction.cc', 'if (outcome.index() != 0) tables_.roll_back();',
+    'bank-no-rollback': ('core/service/state/transaction.cc', 'if (outcome.index() != 0) tables_.roll_back();',
                          'if (!BUG && outcome.index() != 0) tables_.roll_back();'),
 
     # A member that has crashed while it replayed an entry claims that it was its first attempt.
@@ -71,7 +71,7 @@ SWITCHED = {
     'features-skip-needs-record': ('core/service/crash/gate.cc', 'if (command.kind == CommandKind::skip) skips_.push_back(command);',
                                    'if (command.kind == CommandKind::skip && !(BUG && records_.empty())) skips_.push_back(command);'),
     # A skip drops all timers of its tick.
-    'skips-whole-tick': ('core/service/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
+    'skips-whole-tick': ('core/service/state/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
     # Crashes outside the log are not counted, so a read kills members for ever.
     'features-reads-not-counted': ('core/service/crash/gate.cc', 'if (record.build == build_ && std::find',
                                    'if (!BUG && record.build == build_ && std::find'),
@@ -80,31 +80,31 @@ SWITCHED = {
     'features-empty-scan': ('lockstep/scan.cc', 'if (!rows.tracks_scans) return next;',
                             'if (!rows.tracks_scans || (BUG && !next)) return next;'),
     # Erasing a row wakes nothing.
-    'features-erase-wakes-none': ('core/service/waiters.cc', '  set_wake_key(key_, table, key);',
+    'features-erase-wakes-none': ('core/service/request/waiters.cc', '  set_wake_key(key_, table, key);',
                                   '  if (BUG && !is_put) return;\n  set_wake_key(key_, table, key);'),
     # A stream begins without a read index.
-    'features-no-read-index': ('core/service/stream.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
+    'features-no-read-index': ('core/service/request/stream.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
     # A live query does not notice that its slow client has caught up.
-    'features-blocked-for-ever': ('core/service/live_query.cc', '{ query_->join(*this); }', '{ if (!BUG) query_->join(*this); }'),
+    'features-blocked-for-ever': ('core/service/request/live_query.cc', '{ query_->join(*this); }', '{ if (!BUG) query_->join(*this); }'),
     # A cursor runs its handler before it knows that there is room for the message.
-    'features-dropped-message': ('core/service/cursor_stream.cc', '    if (!has_room()) return context_.waiters.leave(*this);',
+    'features-dropped-message': ('core/service/request/cursor_stream.cc', '    if (!has_room()) return context_.waiters.leave(*this);',
                                  '    if (BUG && !call_->has_room(context_.unread_bytes_max)) context_.read(method_, request_, caller_);\n'
                                  '    if (!has_room()) return context_.waiters.leave(*this);'),
     # The client resumes a cursor from its first position.
     'features-resumes-from-start': ('core/service/client/stream_client.cc', '    lockstep::detail::copy_position(',
                                     '    if (!BUG) lockstep::detail::copy_position('),
     # A stale read ignores the client's position.
-    'features-ignores-position': ('core/service/read_call.cc', '(!oldest_ || has_reached(*oldest_))',
+    'features-ignores-position': ('core/service/request/read_call.cc', '(!oldest_ || has_reached(*oldest_))',
                                   '(BUG || !oldest_ || has_reached(*oldest_))'),
     # A member that leads again continues behind the requests of its earlier term.
-    'features-old-outbox-cursor': ('core/service/outbox_sender.cc', '  newest_.clear();', '  if (!BUG) newest_.clear();'),
+    'features-old-outbox-cursor': ('core/service/leader/outbox_sender.cc', '  newest_.clear();', '  if (!BUG) newest_.clear();'),
     # A failed request is never tried again.
-    'features-no-retry': ('core/service/outbox_sender.cc', '  retries_.emplace(', '  if (!BUG) retries_.emplace('),
+    'features-no-retry': ('core/service/leader/outbox_sender.cc', '  retries_.emplace(', '  if (!BUG) retries_.emplace('),
     # Each attempt has a key of its own.
-    'features-key-per-attempt': ('core/service/outbox_sender.cc', '  attempt.key = row->key;',
+    'features-key-per-attempt': ('core/service/leader/outbox_sender.cc', '  attempt.key = row->key;',
                                  '  attempt.key = row->key + (BUG && attempt.request.attempt > 1 ? "-again" : "");'),
     # A result leaves its request in the outbox, so the next leader delivers it again and its handler runs twice.
-    'features-request-stays': ('core/service/machine_handlers.cc', '  if (!request) return {};\n  rows.erase(',
+    'features-request-stays': ('core/service/state/machine_handlers.cc', '  if (!request) return {};\n  rows.erase(',
                                '  if (!request) return {};\n  if (!BUG) rows.erase('),
     # A row whose index key changes keeps its old entry.
     'features-old-entry-stays': ('lockstep/index.cc', 'if (before) rows.erase(', 'if (before && !(BUG && after)) rows.erase('),
@@ -114,10 +114,10 @@ SWITCHED = {
     'features-not-unique': ('lockstep/index.cc', 'if (index.is_unique && require_complete(',
                             'if (!BUG && index.is_unique && require_complete('),
     # An upgrade runs the handlers of the earlier versions again.
-    'features-hook-runs-again': ('core/service/machine_handlers.cc', 'if (hook.version <= before) continue;',
+    'features-hook-runs-again': ('core/service/state/machine_handlers.cc', 'if (hook.version <= before) continue;',
                                  'if (!BUG && hook.version <= before) continue;'),
     # A stream opens although the authenticator has rejected it.
-    'orders-stream-let-in': ('core/service/methods.cc', '  if (!caller) {\n    call.finish(',
+    'orders-stream-let-in': ('core/service/request/methods.cc', '  if (!caller) {\n    call.finish(',
                              '  if (BUG && !caller) caller = std::string();\n  if (!caller) {\n    call.finish('),
 
     # Bugs of the services themselves. Timers:
@@ -207,7 +207,8 @@ def planted(name: str, source: Path, text: str, right: str, wrong: str) -> str:
 
 
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
-    patterns = ('lockstep/*.cc', *(f'core/service/{folder}*.cc' for folder in ('', 'crash/', 'inspect/', 'ui/', 'restore/', 'client/')))
+    folders = ('.', 'crash', 'state', 'request', 'leader', 'recovery', 'backup', 'inspect', 'ui', 'server', 'client')
+    patterns = ('lockstep/*.cc', *(f'core/service/{folder}/*.cc' for folder in folders))
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h')]

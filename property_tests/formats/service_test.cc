@@ -9,7 +9,7 @@
 #include "core/service/command.h"
 #include "core/service/crash/record.h"
 #include "core/service/fingerprint.h"
-#include "core/service/header.h"
+#include "core/service/state/header.h"
 #include "lockstep/encoding.h"
 #include "property_tests/formats/golden.h"
 

@@ -9,7 +9,7 @@
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/etcd/restore/rows.h"
-#include "core/service/restore/backup_file.h"
+#include "core/service/backup/backup_file.h"
 #include "property_tests/fuzz/input.h"
 #include "storage/bbolt/reader.h"
 #include "storage/bbolt/test_file.h"

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "core/base/source.h"
-#include "core/service/application.h"
-#include "core/service/backup.h"
-#include "core/service/restore/backup_file.h"
+#include "core/service/backup/backup.h"
+#include "core/service/backup/backup_file.h"
+#include "core/service/server/application.h"
 #include "lockstep/encoding.h"
 #include "sim/node/backup/restored_cluster.h"
 #include "sim/service/inspection.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/service/observers.h"
+#include "core/service/state/observers.h"
 #include "lockstep/service.h"
 #include "sim/service/call.h"
 #include "sim/service/rows.h"

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/service/observers.h"
+#include "core/service/state/observers.h"
 #include "io/disk.h"
 #include "sim/plan/plan.h"
 #include "sim/service/crash_oracle.h"

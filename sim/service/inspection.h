@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/service/header.h"
+#include "core/service/state/header.h"
 #include "io/sim/node.h"
 #include "sim/oracles/left_store.h"
 #include "sim/service/oracle.h"

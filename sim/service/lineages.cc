@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/service/application.h"
-#include "core/service/header.h"
+#include "core/service/server/application.h"
+#include "core/service/state/header.h"
 #include "sim/node/lineage/lineage_scenario.h"
 
 namespace sim::service::inline lockstep_internal {

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "core/service/callers.h"
 #include "core/service/command.h"
+#include "core/service/request/callers.h"
 #include "sim/node/scenario/simulated_tools.h"
 #include "sim/service/call.h"
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "core/service/observers.h"
+#include "core/service/state/observers.h"
 #include "sim/node/scenario/member_setup.h"
 #include "sim/node/scenario/upgrades.h"
 #include "sim/service/outside.h"

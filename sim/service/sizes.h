@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/service/application.h"
+#include "core/service/server/application.h"
 #include "io/sim/decisions.h"
 #include "lockstep/definition.h"
 #include "sim/plan/plan.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "core/base/result.h"
-#include "core/service/observers.h"
+#include "core/service/state/observers.h"
 #include "lockstep/simulation.h"
 #include "sim/service/call.h"
 #include "sim/service/rows.h"

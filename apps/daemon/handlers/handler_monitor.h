@@ -18,7 +18,7 @@
 #include "apps/daemon/handlers/handler_report.h"
 #include "apps/flight/fatal_signals.h"
 #include "core/base/time.h"
-#include "core/service/observers.h"
+#include "core/service/state/observers.h"
 #include "io/real/descriptor.h"
 
 namespace shell::inline lockstep_internal {

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "apps/daemon/handlers/stack_trace.h"
-#include "core/service/observers.h"
+#include "core/service/state/observers.h"
 
 namespace shell::inline lockstep_internal {
 

@@ -10,7 +10,7 @@
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "core/etcd/restore/file_hash.h"
-#include "core/service/restore/backup_file.h"
+#include "core/service/backup/backup_file.h"
 
 namespace lockstep {
 

@@ -18,7 +18,7 @@
 #include "core/etcd/restore/restore.h"
 #include "core/etcd/server/options.h"
 #include "core/node/restore/restore.h"
-#include "core/service/restore/backup_file.h"
+#include "core/service/backup/backup_file.h"
 #include "io/real/world.h"
 
 namespace lockstep {

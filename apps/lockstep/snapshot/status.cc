@@ -12,7 +12,7 @@
 #include "core/etcd/restore/checksum.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/etcd/restore/restore.h"
-#include "core/service/restore/backup_file.h"
+#include "core/service/backup/backup_file.h"
 
 namespace lockstep {
 

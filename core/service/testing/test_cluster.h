@@ -15,9 +15,9 @@
 #include "core/api/maintenance.pb.h"
 #include "core/node/server/server.h"
 #include "core/rpc/client.h"
-#include "core/service/application.h"
 #include "core/service/protocol.h"
 #include "core/service/schema.h"
+#include "core/service/server/application.h"
 #include "io/sim/simulation.h"
 #include "lockstep/sessions.pb.h"
 

@@ -20,8 +20,8 @@
 #include "core/node/pool.h"
 #include "core/node/request/slice_queue.h"
 #include "core/rpc/http.h"
-#include "core/service/call_context.h"
 #include "core/service/inspect/catalog.h"
+#include "core/service/request/call_context.h"
 #include "lockstep/scan.h"
 
 namespace service::inline lockstep_internal {

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "core/node/server/client_port.h"
-#include "core/service/call_context.h"
+#include "core/service/request/call_context.h"
 
 namespace service::inline lockstep_internal {
 

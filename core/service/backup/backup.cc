@@ -1,0 +1,55 @@
+#include "core/service/backup/backup.h"
+
+#include <string>
+
+#include "core/base/codec.h"
+#include "core/node/backup/sha256.h"
+#include "core/node/backup/store_snapshot.h"
+#include "core/service/state/header.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+class ServiceBackup final : public node::BackupSource {
+ public:
+  explicit ServiceBackup(base::EntryId applied) : snapshot_(applied, std::vector{sqlite::Bucket::key, Header::kBucket}) {}
+
+  base::Result<bool> measure_some(sqlite::Rows& rows) override { return snapshot_.measure_some(rows); }
+
+  std::uint64_t size() const override {
+    const std::uint64_t bytes = kBackupMagic.size() + sizeof(kBackupVersion) + sizeof(std::uint64_t) + snapshot_.size();
+    return (bytes + node::kChecksumAlignment - 1) / node::kChecksumAlignment * node::kChecksumAlignment;
+  }
+
+  base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) override {
+    const std::size_t begin = out.size();
+    if (written_ == 0) {
+      base::ByteWriter writer(out);
+      writer.raw(kBackupMagic);
+      writer.u32(kBackupVersion);
+      writer.u64(snapshot_.size());
+    }
+    base::Result<bool> has_more = snapshot_.write_some(rows, bytes, out);
+    if (!has_more) return has_more;
+    if (!*has_more) out.resize(begin + size() - written_);
+    written_ += out.size() - begin;
+    sum_.add(std::string_view(out).substr(begin));
+    return has_more;
+  }
+
+  std::string checksum() const override { return sum_.value(); }
+  const std::string& storage_version() const override { return snapshot_.storage_version(); }
+  std::size_t bytes() const override { return 0; }
+
+ private:
+  node::StoreSnapshot snapshot_;
+  std::uint64_t written_ = 0;
+  node::Sha256 sum_;
+};
+
+}  // namespace
+
+std::unique_ptr<node::BackupSource> make_backup_source(base::EntryId applied) { return std::make_unique<ServiceBackup>(applied); }
+
+}  // namespace service

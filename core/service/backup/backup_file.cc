@@ -1,0 +1,175 @@
+#include "core/service/backup/backup_file.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <limits>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/codec.h"
+#include "core/base/hash.h"
+#include "core/node/backup/sha256.h"
+#include "core/node/restore/checksum.h"
+#include "core/service/backup/backup.h"
+#include "core/service/state/header.h"
+#include "core/service/state/tables.h"
+#include "storage/sqlite/snapshot_format.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::size_t kBackupPrefixBytes = kBackupMagic.size() + sizeof(std::uint32_t) + sizeof(std::uint64_t);
+constexpr std::uint64_t kBackupPieceBytes = 1U << 20U;
+// Counters and the clock must be able to go on without overflowing.
+constexpr std::uint64_t kRestoredCounterMax = std::uint64_t{1} << 62U;
+
+tl::unexpected<base::Error> damaged_backup(const std::string& what) {
+  return base::fail(base::Code::damaged, "the backup " + what + "; use another copy");
+}
+
+tl::unexpected<base::Error> later_backup(const std::string& what) {
+  return base::fail(base::Code::invalid, "the backup " + what + "; use the `lockstep` of the release that wrote it, or another copy");
+}
+
+// Returns the size of the snapshot that follows the prefix.
+base::Result<std::uint64_t> read_prefix(base::Source& source, std::uint64_t file_bytes) {
+  std::string prefix;
+  if (base::Status read = node::read_whole(source, 0, std::min<std::uint64_t>(file_bytes, kBackupPrefixBytes), prefix); !read) {
+    return base::fail(read.error());
+  }
+  if (!kBackupMagic.starts_with(std::string_view(prefix).substr(0, kBackupMagic.size()))) {
+    if (!looks_like_backup(source)) return base::fail(base::Code::invalid, "the file is not the backup of a service");
+    return base::fail(base::Code::damaged,
+                      "the backup was converted as if it were text (line endings or encoding); copy the original again in binary mode");
+  }
+  base::ByteReader reader(prefix);
+  reader.raw(kBackupMagic.size());
+  const std::uint32_t version = reader.u32();
+  if (reader.ok() && version != kBackupVersion) {
+    return later_backup("has format version " + std::to_string(version) + ", but this release reads only version " +
+                        std::to_string(kBackupVersion));
+  }
+  const std::uint64_t snapshot_bytes = reader.u64();
+  if (!reader.ok()) return damaged_backup("is truncated after " + std::to_string(file_bytes) + " bytes");
+  if (snapshot_bytes > kRestoredCounterMax) return damaged_backup("states an impossible size");
+  return snapshot_bytes;
+}
+
+base::Status check_envelope(base::Source& source, std::uint64_t file_bytes, std::uint64_t snapshot_bytes, bool skips_checksum) {
+  const std::uint64_t rows_end = kBackupPrefixBytes + snapshot_bytes;
+  if (skips_checksum && file_bytes >= rows_end) return {};
+  const std::uint64_t end = (rows_end + node::kChecksumAlignment - 1) / node::kChecksumAlignment * node::kChecksumAlignment;
+  const std::uint64_t expected = end + node::kChecksumBytes;
+  if (file_bytes == expected) return node::check_sha256(source, end);
+  return damaged_backup((file_bytes < expected ? "is truncated: it has " : "has grown since it was saved: it has ") +
+                        std::to_string(file_bytes) + " bytes instead of " + std::to_string(expected));
+}
+
+// The name becomes part of paths and of JSON.
+bool is_service_name(std::string_view name) {
+  constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.";
+  return !name.empty() && !name.starts_with('.') && name.find_first_not_of(kAllowed) == std::string_view::npos;
+}
+
+// Checks that the rows are those of a service's store. The parser has checked their order, so the header comes last.
+class StoreCheck {
+ public:
+  base::Status add(const sqlite::RowView& row) {
+    sum_.add(hash(row));
+    if (row.bucket == sqlite::Bucket::key && is_table_row(row)) {
+      last_row_ = row.id;
+      ++row_count_;
+      return {};
+    }
+    if (row.bucket != Header::kBucket || row.id != Header::kRow) return damaged_backup("has a row that belongs to no table");
+    header_ = decode_header(row.value);
+    if (!header_) return later_backup("has a header row that is damaged or of a later format");
+    return {};
+  }
+
+  base::Result<BackupSummary> finish(const base::Hash128& expected_sum) const {
+    if (sum_ != expected_sum) return damaged_backup("has rows that do not match their hash");
+    if (!header_ && row_count_ > 0) return damaged_backup("has no header row");
+    if (!header_ || header_->version == 0) {
+      return base::fail(base::Code::invalid,
+                        "the backup names no service, because it was saved before the new cluster had accepted any call; save another");
+    }
+    if (!is_service_name(header_->name)) return damaged_backup("has an invalid service name");
+    const auto now = static_cast<std::uint64_t>(header_->now.time_since_epoch().count());
+    if (header_->next_row <= last_row_ || header_->version > std::numeric_limits<std::uint32_t>::max() ||
+        std::max({header_->next_row, header_->write_count, now}) > kRestoredCounterMax) {
+      return damaged_backup("has a header row with an impossible counter");
+    }
+    return BackupSummary{header_->name, header_->version, row_count_};
+  }
+
+ private:
+  base::Hash128 sum_;
+  std::uint64_t last_row_ = 0;
+  std::uint64_t row_count_ = 0;
+  std::optional<Header> header_;
+};
+
+}  // namespace
+
+bool looks_like_backup(base::Source& source) {
+  std::string head(4 * kBackupMagic.size(), '\0');
+  head.resize(source.read(0, base::as_writable_bytes(head)).value_or(0));
+  // Undo what a conversion adds: the zeros of UTF-16, carriage returns, and a byte order mark.
+  std::erase_if(head, [](char byte) { return byte == '\0'; });
+  head.erase(0, head.find_first_not_of("\xEF\xBB\xBF\xFE\xFF\r\n"));
+  std::replace(head.begin(), head.end(), '\r', '\n');
+  return !head.empty() && kBackupMagic.starts_with(std::string_view(head).substr(0, kBackupMagic.size()));
+}
+
+base::Result<BackupFile> BackupFile::open(base::Source& source, bool skips_checksum) {
+  const base::Result<std::uint64_t> file_bytes = source.size();
+  if (!file_bytes) return base::fail(file_bytes.error());
+  const base::Result<std::uint64_t> snapshot_bytes = read_prefix(source, *file_bytes);
+  if (!snapshot_bytes) return base::fail(snapshot_bytes.error());
+  if (base::Status whole = check_envelope(source, *file_bytes, *snapshot_bytes, skips_checksum); !whole) return base::fail(whole.error());
+  BackupFile file(source, *snapshot_bytes);
+  base::Result<BackupSummary> summary = file.read_rows(nullptr);
+  if (!summary) return base::fail(summary.error());
+  file.summary_ = std::move(*summary);
+  file.summary_.file_bytes = *file_bytes;
+  return file;
+}
+
+base::Status BackupFile::visit(node::RowConsumer& consumer) const {
+  const base::Result<BackupSummary> summary = read_rows(&consumer);
+  if (!summary) return base::fail(summary.error());
+  if (summary->service == summary_.service && summary->row_count == summary_.row_count) return {};
+  return base::fail(base::Code::damaged, "the backup changed while it was read");
+}
+
+base::Result<BackupSummary> BackupFile::read_rows(node::RowConsumer* consumer) const {
+  sqlite::SnapshotParser parser;
+  StoreCheck check;
+  for (std::uint64_t fed = 0;;) {
+    const base::Result<std::optional<sqlite::RowView>> row = parser.next();
+    if (!row) return base::fail(row.error());
+    if (*row) {
+      base::Status taken = check.add(**row);
+      if (taken && consumer != nullptr) taken = consumer->take(**row);
+      if (!taken) return base::fail(taken.error());
+      continue;
+    }
+    if (fed == snapshot_bytes_) break;
+    std::string piece;
+    const base::Status read =
+        node::read_whole(*source_, kBackupPrefixBytes + fed, std::min(kBackupPieceBytes, snapshot_bytes_ - fed), piece);
+    if (!read) return base::fail(read.error());
+    fed += piece.size();
+    parser.feed(std::move(piece));
+  }
+  if (!parser.has_ended()) return damaged_backup("ends before its last row");
+  base::Result<BackupSummary> summary = check.finish(parser.header()->rows);
+  if (summary) summary->applied = parser.header()->applied.index;
+  return summary;
+}
+
+}  // namespace service

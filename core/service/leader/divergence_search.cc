@@ -1,0 +1,53 @@
+#include "core/service/leader/divergence_search.h"
+
+#include <charconv>
+
+#include "core/peer/sealed.h"
+
+namespace service::inline lockstep_internal {
+
+void serve_changes(const Machine& machine, rpc::UnaryCall& call, std::string_view request) {
+  const std::optional<std::string_view> digits = peer::unseal(request, kPeerChangesPath);
+  if (!digits) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
+  std::uint64_t after = 0;
+  std::from_chars(digits->data(), digits->data() + digits->size(), after);
+  call.respond(peer::seal(machine.recent_changes(base::LogIndex(after)), kPeerChangesPath));
+}
+
+void DivergenceSearch::start(base::MemberId member, base::LogIndex last_equal) {
+  member_ = member == context_.machine.member() ? base::MemberId::none : member;
+  after_ = last_equal;
+  round_.stop();
+  round_.follow(node::peers_of(context_.replica.configuration(), context_.machine.member()));
+  ask();
+}
+
+void DivergenceSearch::ask() { round_.ask(kPeerChangesPath, to_text(after_), context_.config.request_timeout()); }
+
+void DivergenceSearch::on_round_over(std::vector<node::PeerResponse> responses) {
+  const std::string own = context_.machine.recent_changes(after_);
+  std::optional<base::LogIndex> next;
+  for (const node::PeerResponse& response : responses) {
+    if (!response.answer || (member_ != base::MemberId::none && response.member != member_)) continue;
+    const ExcerptComparison comparison = compare_excerpts(own, *response.answer);
+    if (const std::optional<Divergence>& first = comparison.first) {
+      return context_.world.observer.log(
+          io::Level::error,
+          "members applied a log entry differently: a handler is not deterministic, or changed without a new version, or depends on a flag "
+          "instead of a Value",
+          {{"log-index", to_text(first->entry)},
+           {"method", first->method.empty() ? "(a timer)" : first->method},
+           {"table", first->table == "$sessions" ? "(the response)" : first->table},
+           {"members", to_text(context_.machine.member()) + "," + to_text(response.member)}});
+    }
+    if (comparison.compared_to > after_) next = std::min(next.value_or(comparison.compared_to), comparison.compared_to);
+  }
+  if (next && *next < context_.machine.applied()) {
+    after_ = *next;
+    return ask();
+  }
+  context_.world.observer.log(io::Level::warn,
+                              "cannot find the log entry at which the members began to differ; it is too old, or a member has restarted");
+}
+
+}  // namespace service

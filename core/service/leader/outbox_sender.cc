@@ -1,0 +1,206 @@
+#include "core/service/leader/outbox_sender.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/log_text.h"
+#include "core/base/utf8.h"
+#include "core/node/level_list.h"
+#include "io/random.h"
+#include "io/slice.h"
+#include "io/work_list.h"
+#include "lockstep/outbox.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+// Overdue attempts leak their threads. With this many, the outbox waits for one of them to return.
+constexpr std::size_t kOverdueAttemptsMax = 64;
+constexpr std::size_t kFailureBytesMax = 500;
+constexpr base::Duration kWarningInterval = std::chrono::seconds(10);
+constexpr std::uint64_t kPiecesPerThread = 4;  // about as long as starting one
+
+// What an attempt's thread returns: one of these bytes, and then the response or the error's text.
+constexpr char kDelivered = 'r';
+constexpr char kNotDelivered = 'e';
+
+}  // namespace
+
+void OutboxSender::on_leader(base::MemberId leader) {
+  for (Attempt& attempt : attempts_) {
+    if (attempt.stage == Stage::proposed) context_.replica.abandon(attempt);
+    if (attempt.stage == Stage::calling) attempt.stage = Stage::overdue;
+  }
+  attempts_.remove_if([](const Attempt& attempt) { return attempt.stage != Stage::overdue; });
+  retries_.clear();
+  newest_.clear();
+  context_.world.clock.disarm(*this);
+  term_.reset();
+  if (!is_stopped_ && leader == context_.machine.member()) term_ = context_.replica.status().term;
+}
+
+void OutboxSender::stop() {
+  is_stopped_ = true;
+  on_leader(base::MemberId::none);
+  attempts_.clear();
+}
+
+void OutboxSender::look() {
+  if (term_ && context_.machine.tables().size(outbox_.table) > 0 && has_slot() && (next_row() || !is_armed())) wake_at(now());
+}
+
+void OutboxSender::wake_at(base::Instant at) {
+  if (!term_ || (is_armed() && armed_for_ <= at)) return;
+  armed_for_ = at;
+  context_.world.clock.arm(*this, at);
+}
+
+// Each of these conditions changes with an entry, after which look() is called.
+bool OutboxSender::may_deliver() {
+  const Machine& machine = context_.machine;
+  // Before the first entry of its term is applied, this member may lack results that are committed.
+  if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
+  if (!machine.may_run_outside_log(name())) return false;
+  if (machine.members().level() >= node::Level::outboxes) return true;
+  warn("an outbox waits for the cluster's feature level; upgrade, start or remove the members that hold it back", {{"outbox", name()}});
+  return false;
+}
+
+bool OutboxSender::has_slot() const {
+  const auto is_overdue = [](const Attempt& attempt) { return attempt.stage == Stage::overdue; };
+  const auto overdue = static_cast<std::size_t>(std::count_if(attempts_.begin(), attempts_.end(), is_overdue));
+  return attempts_.size() - overdue < outbox_.options.in_flight_max && overdue < kOverdueAttemptsMax;
+}
+
+std::optional<std::string> OutboxSender::next_row() const {
+  return context_.machine.tables().seek(outbox_.table, newest_, lockstep::detail::Seek::after);
+}
+
+std::optional<OutboxSender::Request> OutboxSender::take_request() {
+  const std::optional<std::string> row = next_row();
+  prefers_retry_ = !prefers_retry_;
+  const bool has_retry = !retries_.empty() && retries_.begin()->first <= now();
+  if (has_retry && (prefers_retry_ || !row)) return std::move(retries_.extract(retries_.begin()).mapped());
+  if (!row) return std::nullopt;
+  newest_ = *row;
+  return Request{newest_};
+}
+
+void OutboxSender::on_timer() {
+  advance_attempts();
+  if (!may_deliver()) return;
+  io::Slice slice(context_.loop.budget());
+  while (has_slot()) {
+    if (!slice.take(io::Work::operation)) return wake_at(now());
+    std::optional<Request> request = take_request();
+    if (!request) break;
+    if (const base::Status started = start(std::move(*request)); !started) return context_.failure.on_read_failed(started.error());
+  }
+  if (has_slot() && !retries_.empty()) wake_at(retries_.begin()->first);
+}
+
+void OutboxSender::advance_attempts() {
+  attempts_.remove_if([this](const Attempt& attempt) { return attempt.stage == Stage::resting && attempt.until <= now(); });
+  for (Attempt& attempt : attempts_) {
+    if (attempt.stage == Stage::overdue || attempt.stage == Stage::proposed) continue;
+    if (attempt.until > now()) wake_at(attempt.until);
+    else if (attempt.stage == Stage::deferred) propose(attempt);
+    else fail(attempt, Stage::overdue, "the function has not returned within " + base::duration_text(outbox_.options.timeout));
+  }
+}
+
+base::Status OutboxSender::start(Request request) {
+  const base::Result<std::optional<std::string_view>> value = context_.machine.row(outbox_.table, request.row);
+  if (!value) return base::fail(value.error());
+  // An overdue attempt may have completed the request meanwhile.
+  std::optional<lockstep::detail::OutboxRow> row = *value ? lockstep::detail::decode_outbox_row(**value) : std::nullopt;
+  if (!row) return {};
+  context_.loop.budget().pay(io::Work::piece_parsed, kPiecesPerThread);
+  context_.loop.budget().pay(io::Work::kilobyte, row->request.size() / 1024);
+  Attempt& attempt = attempts_.emplace_back(*this, std::move(request));
+  attempt.key = row->key;
+  attempt.until = now() + outbox_.options.timeout;
+  RunningHandler which{.kind = "delivery", .name = name(), .may_block = true};
+  which.record = context_.machine.crash_gate().record_for(name(), nullptr, 0);
+  which.record->never_completed_from = CrashRecord::kNoPromise;  // the loop goes on applying entries
+  // The thread may outlive this member, so it shares the ownership of the service, which holds the function.
+  auto deliver = [service = context_.machine.schema().service(), &outbox = outbox_, bytes = std::move(row->request),
+                  delivery = lockstep::Delivery{attempt.key, attempt.request.attempt}, watch = context_.machine.handler_watch(), which] {
+    const WatchedHandler watched(watch.get(), which);
+    const lockstep::Result<std::string> response = lockstep::detail::run_outside_handlers([&] { return outbox.deliver(bytes, delivery); });
+    return response ? kDelivered + *response : kNotDelivered + response.error().message.substr(0, kFailureBytesMax);
+  };
+  attempt.call = context_.world.workers.call(std::move(deliver), attempt);
+  if (attempt.call == nullptr) fail(attempt, Stage::resting, "the system has no thread to give; lower the outbox's in_flight_max");
+  wake_at(attempt.until);
+  return {};
+}
+
+void OutboxSender::on_returned(Attempt& attempt, std::string_view result) {
+  ASSERT(attempt.stage == Stage::calling || attempt.stage == Stage::overdue);
+  attempt.call.reset();
+  const std::string_view text = result.substr(1);
+  const bool is_delivered = result.front() == kDelivered;
+  const bool fits = text.size() <= context_.config.max_request_bytes;
+  if (is_delivered && fits && term_) {
+    if (attempt.stage == Stage::calling) ++response_count_;  // a timeout has counted as a failure
+    attempt.command = encode_result(name(), {attempt.request.row, text});
+    return propose(attempt);
+  }
+  if (attempt.stage == Stage::overdue) return remove(attempt);
+  fail(attempt, Stage::resting, is_delivered ? "the response is larger than --max-request-bytes" : base::to_valid_utf8(text));
+}
+
+void OutboxSender::fail(Attempt& attempt, Stage next, std::string_view why) {
+  const lockstep::OutboxOptions& options = outbox_.options;
+  ++failure_count_;
+  warn("an outbox request was not delivered, and will be tried again",
+       {{"outbox", name()}, {"key", attempt.key}, {"attempt", std::int64_t{attempt.request.attempt}}, {"error", why}});
+  base::Duration backoff = options.backoff_min;
+  for (std::uint32_t i = 1; i < attempt.request.attempt && backoff < options.backoff_max; ++i) backoff *= 2;
+  backoff = std::min(backoff, options.backoff_max);
+  // Requests that have failed together should not return together.
+  const std::uint64_t draw = context_.world.random.draw("outbox backoff", {outbox_.table, failure_count_});
+  backoff -= base::Duration(io::below(draw, static_cast<std::uint64_t>(backoff.count()) / 4 + 1));
+  retries_.emplace(now() + std::max(backoff, options.backoff_min), Request{attempt.request.row, attempt.request.attempt + 1});
+  attempt.stage = next;
+  attempt.until = now() + std::min(options.backoff_min, context_.config.heartbeat_interval);
+  wake_at(attempt.until);
+}
+
+void OutboxSender::propose(Attempt& attempt) {
+  attempt.stage = Stage::proposed;
+  const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) || context_.machine.crash_tables().is_disabled(name());
+  if (is_paused || !context_.replica.propose(attempt.command, {}, 0, attempt)) defer(attempt);
+}
+
+void OutboxSender::defer(Attempt& attempt) {
+  attempt.stage = Stage::deferred;
+  attempt.until = now() + context_.config.heartbeat_interval;
+  wake_at(attempt.until);
+}
+
+void OutboxSender::remove(Attempt& attempt) {
+  attempts_.remove_if([&attempt](const Attempt& other) { return &other == &attempt; });
+  wake_at(now());
+}
+
+void OutboxSender::warn(std::string_view message, std::initializer_list<io::LogField> fields) {
+  if (warned_at_ && now() < *warned_at_ + kWarningInterval) return;
+  warned_at_ = now();
+  context_.world.observer.log(io::Level::warn, message, fields);
+}
+
+void OutboxSender::add_metrics(node::MetricsText& text) const {
+  constexpr std::string_view kName = "lockstep_service_outbox_attempts_total";
+  constexpr std::string_view kHelp = "Calls of an outbox's delivery function on this member, by their result.";
+  text.counter(kName, kHelp, response_count_, {{"outbox", name()}, {"result", "response"}});
+  text.counter(kName, kHelp, failure_count_, {{"outbox", name()}, {"result", "failure"}});
+  const auto is_running = [](const Attempt& attempt) { return attempt.call != nullptr; };
+  text.gauge("lockstep_service_outbox_calls", "Running calls of an outbox's delivery function, including those that have timed out.",
+             std::count_if(attempts_.begin(), attempts_.end(), is_running), {{"outbox", name()}});
+}
+
+}  // namespace service

@@ -1,0 +1,103 @@
+#include "core/service/leader/ticker.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mark.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+// All fire in one turn, and each may have to read rows from the disk.
+constexpr std::uint64_t kTimersPerTick = 4;
+// A timer that is too slow should not delay the others for long.
+constexpr base::Duration kRestMax = std::chrono::milliseconds(100);
+
+}  // namespace
+
+void Ticker::on_leader(base::MemberId leader) {
+  if (is_proposed_ && !is_stopped_) context_.world.observer.reached(base::Mark::service_tick_abandoned);
+  if (std::exchange(is_proposed_, false)) context_.replica.abandon(*this);
+  for (ExtraTick& extra : extra_ticks_) {
+    if (std::exchange(extra.is_proposed, false)) context_.replica.abandon(extra);
+  }
+  context_.world.clock.disarm(*this);
+  term_.reset();
+  if (!is_stopped_ && leader == context_.machine.member()) term_ = context_.replica.status().term;
+}
+
+void Ticker::stop() {
+  is_stopped_ = true;
+  on_leader(base::MemberId::none);
+}
+
+std::optional<base::Instant> Ticker::next_tick() const {
+  // Before the first entry of its term is applied, the last stamp is another leader's.
+  if (is_proposed_ || term_ != context_.machine.backend().applied_term()) return std::nullopt;
+  const std::optional<lockstep::Time> deadline = context_.machine.next_deadline();
+  if (!deadline) return std::nullopt;
+  const Header& header = context_.machine.header();
+  if (!header.last_stamp || *deadline <= header.now) return std::max(context_.world.clock.now(), rests_until_);
+  const base::Duration remaining = *deadline - header.now;
+  return *header.last_stamp +
+         std::min(remaining, std::clamp<base::Duration>(remaining / 10, std::chrono::seconds(1), std::chrono::hours(1)));
+}
+
+// Most entries only postpone the tick, and on_timer() finds that out.
+void Ticker::look() {
+  const std::optional<base::Instant> at = next_tick();
+  if (at && (!is_armed() || *at < armed_for_)) arm(*at);
+}
+
+void Ticker::arm(base::Instant at) {
+  armed_for_ = at;
+  context_.world.clock.arm(*this, at);
+}
+
+// A timer that sets itself again counts once, so each task does one step in a round.
+std::uint64_t Ticker::plan_round() {
+  const Machine& machine = context_.machine;
+  const Header& header = machine.header();
+  const base::Instant now = context_.world.clock.now();
+  const lockstep::Time cluster_now = header.now + (now - header.last_stamp.value_or(now));
+  std::uint64_t count = 0;
+  round_cost_ = {};
+  std::optional<Deadline> next = first_deadline(machine.schema(), machine.tables());
+  for (; next && next->at <= cluster_now && count < kTimersPerTick * (extra_ticks_.size() + 1); ++count) {
+    const base::Duration cost = machine.timer_cost(next->table);
+    if (count > 0 && round_cost_ + cost > io::kTurnShare) break;
+    round_cost_ += cost;
+    next = first_deadline(machine.schema(), machine.tables(), &*next);
+  }
+  return std::max<std::uint64_t>(count, 1);
+}
+
+void Ticker::on_timer() {
+  const std::optional<base::Instant> at = next_tick();
+  const base::Instant now = context_.world.clock.now();
+  if (!at) return;
+  if (*at > now) return arm(*at);
+  const auto tick = [](std::uint64_t timer_count) { return encode({CommandKind::tick, 0, timer_count}); };
+  std::uint64_t left = plan_round();
+  for (ExtraTick& extra : extra_ticks_) {
+    if (left <= kTimersPerTick || extra.is_proposed) continue;
+    extra.is_proposed = context_.replica.propose(tick(kTimersPerTick), {}, 0, extra).has_value();
+    left -= kTimersPerTick;
+  }
+  is_proposed_ = context_.replica.propose(tick(std::min(left, kTimersPerTick)), {}, 0, *this).has_value();
+  if (!is_proposed_) arm(now + context_.config.heartbeat_interval / 10);
+}
+
+void Ticker::on_applied(std::string /*response*/) {
+  rests_until_ = context_.world.clock.now() + std::min(round_cost_, kRestMax);
+  is_proposed_ = false;
+  look();
+}
+
+void Ticker::on_refused(const base::Error& /*error*/) {
+  is_proposed_ = false;
+  if (term_) arm(context_.world.clock.now() + context_.config.heartbeat_interval);
+}
+
+}  // namespace service

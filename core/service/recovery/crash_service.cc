@@ -1,0 +1,110 @@
+#include "core/service/recovery/crash_service.h"
+
+#include <string>
+
+#include "core/base/utf8.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::size_t kSkippedListedMax = 100;
+
+// Empty unless it is a timer or a task.
+std::string skipped_key_text(const Machine& machine, const SkippedHandler& skipped) {
+  for (const lockstep::detail::TableDefinition& table : machine.schema().definition().tables) {
+    if (table.name == skipped.handler && table.on_timer && table.key_text != nullptr)
+      return base::to_valid_utf8(table.key_text(skipped.key));
+  }
+  return {};
+}
+
+}  // namespace
+
+void CrashService::add_to(rpc::Server& server) {
+  server.add_unary("/lockstep.Crashes/List", list_);
+  server.add_unary("/lockstep.Crashes/Skip", skip_);
+  server.add_unary("/lockstep.Crashes/Retry", retry_);
+  server.add_unary("/lockstep.Crashes/Enable", enable_);
+}
+
+void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest& /*request*/) {
+  Machine& machine = context_.machine;
+  lockstep::ListCrashesResponse response;
+  response.set_member_id(machine.member().value());
+  response.set_applied(context_.replica.applied().value());
+  if (const CrashRecord* const pending = machine.crash_gate().pending()) {
+    lockstep::ListCrashesResponse::Blocked& blocked = *response.mutable_blocked();
+    blocked.set_entry(pending->entry.value());
+    blocked.set_handler(base::to_valid_utf8(recovery_.blocking_handler()));
+    blocked.set_waits_for(recovery_.waits_for());
+  }
+  for (const SkippedHandler& one : machine.crash_tables().last_skipped(kSkippedListedMax)) {
+    lockstep::ListCrashesResponse::Skipped& skipped = *response.add_skipped();
+    skipped.set_entry(one.entry.value());
+    skipped.set_handler(base::to_valid_utf8(one.handler));
+    skipped.set_key(skipped_key_text(machine, one));
+    skipped.set_by_operator(one.is_by_operator);
+  }
+  for (const CrashedHandler& one : machine.crash_tables().all_crashed()) {
+    lockstep::ListCrashesResponse::Handler& handler = *response.add_handlers();
+    handler.set_name(base::to_valid_utf8(one.name));
+    handler.set_crashes(static_cast<std::uint32_t>(one.crashes.size()));
+    handler.set_disabled(one.is_disabled());
+  }
+  call.respond(response.SerializeAsString());
+}
+
+bool CrashService::is_blocked_by(rpc::UnaryCall& call, std::uint64_t entry) {
+  const CrashRecord* const pending = context_.machine.crash_gate().pending();
+  if (pending != nullptr && pending->entry.value() == entry) return true;
+  const std::string blocker = pending != nullptr ? "entry " + to_text(pending->entry) : "no entry";
+  call.fail(failure(rpc::StatusCode::failed_precondition, blocker + " blocks this member, not entry " + std::to_string(entry)));
+  return false;
+}
+
+void CrashService::skip(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request) {
+  if (!is_blocked_by(call, request.entry())) return;
+  const rpc::Status status = recovery_.skip_for_operator();
+  status.code == rpc::StatusCode::ok ? call.respond(std::string_view()) : call.fail(status);
+}
+
+void CrashService::retry(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request) {
+  if (!is_blocked_by(call, request.entry())) return;
+  context_.machine.crash_gate().retry();
+  call.respond(std::string_view());
+}
+
+void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerRequest& request) {
+  if (context_.machine.crash_tables().crashes_of(request.name()).crashes.empty()) {
+    return call.fail(failure(rpc::StatusCode::not_found, "no crash of that handler is counted; `lockstep crashes list` shows the names"));
+  }
+  writes_.take(context_, writes_).start(call, encode_crash_command({CommandKind::enable, {}, request.name()}));
+}
+
+void add_crash_metrics(Machine& machine, node::MetricsText& text) {
+  const CrashRecord* const pending = machine.crash_gate().pending();
+  text.gauge("lockstep_service_blocked_entry",
+             "The log entry in which a handler has crashed, and which this member does not run; 0 if none.",
+             pending != nullptr ? pending->entry.value() : 0);
+  const CrashTables tables = machine.crash_tables();
+  text.counter("lockstep_service_skipped_entries_total", "Runs of handlers that the cluster has skipped because they crashed.",
+               tables.skipped_count());
+  for (const SkippedHandler& last : tables.last_skipped(1)) {
+    text.gauge("lockstep_service_last_skipped_entry", "The last log entry in which the cluster has skipped a handler.", last.entry.value(),
+               {{"method", last.handler}, {"decided_by", last.is_by_operator ? "operator" : "cluster"}});
+  }
+  for (const CrashedHandler& handler : tables.all_crashed()) {
+    text.gauge("lockstep_service_disabled_method", "1 if a handler is disabled because it has crashed twice, and 0 after its first crash.",
+               handler.is_disabled() ? 1 : 0, {{"method", handler.name}});
+  }
+}
+
+void add_crash_errors(Machine& machine, const CrashRecovery& recovery, etcdserverpb::StatusResponse& response) {
+  if (const CrashRecord* const pending = machine.crash_gate().pending()) {
+    response.add_errors(base::to_valid_utf8("the handler " + recovery.blocking_handler() + " has crashed in entry " +
+                                            to_text(pending->entry) + ", which blocks this member: " + recovery.waits_for()));
+  }
+}
+
+}  // namespace service

@@ -1,0 +1,33 @@
+#include "core/service/request/call_context.h"
+
+#include <utility>
+
+#include "core/node/maintenance/corrupt_alarm.h"
+#include "core/service/state/sessions.h"
+
+namespace service::inline lockstep_internal {
+
+std::string CallContext::read(std::size_t method, std::string& request, std::string_view caller) {
+  if (is_stopped) return answer_of(status_of(node::ErrorId::stopped));
+  if (node::has_corrupt_alarm(machine, machine.member()) || node::has_corrupt_alarm(machine, base::MemberId::none)) {
+    return answer_of(status_of(node::ErrorId::corrupt));
+  }
+  base::Result<std::string> answer = machine.read(method, request, caller);
+  if (answer) return std::move(*answer);
+  failure.on_read_failed(answer.error());
+  return answer_of(status_of(node::ErrorId::stopped));
+}
+
+std::optional<rpc::Status> CallContext::check_version(const Method& method) const {
+  const std::uint64_t version = machine.header().version;
+  if (method.since <= version) return std::nullopt;
+  return service::failure(rpc::StatusCode::unimplemented, method.name + " needs version " + std::to_string(method.since) +
+                                                              " on every member, but the cluster is at version " + std::to_string(version) +
+                                                              "; finish the upgrade");
+}
+
+void CallContext::send_position(rpc::CallContext& call) const {
+  if (machine.schema().has_stale_reads()) call.set_response_metadata(kPositionHeader, to_text(position()));
+}
+
+}  // namespace service

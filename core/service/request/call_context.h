@@ -1,0 +1,40 @@
+// core/service/request/call_context.h: the node's context, with what all calls of a service share.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/node/request/context.h"
+#include "core/node/request/slice_queue.h"
+#include "core/service/protocol.h"
+#include "core/service/request/callers.h"
+#include "core/service/request/held_calls.h"
+#include "core/service/request/waiters.h"
+#include "core/service/state/machine.h"
+
+namespace service::inline lockstep_internal {
+
+struct CallContext : node::Context {
+  // `parts` refers to the same machine.
+  CallContext(const node::MemberParts& parts, Machine& its_machine, Callers& its_callers, std::size_t its_unread_bytes_max)
+      : Context{parts, its_callers}, machine(its_machine), callers(its_callers), unread_bytes_max(its_unread_bytes_max) {}
+
+  // Runs a read handler as Machine::read() does, if this member may serve reads now. Every failure is returned as an answer.
+  std::string read(std::size_t method, std::string& request, std::string_view caller);
+  // The error for a method that the cluster does not have yet.
+  std::optional<rpc::Status> check_version(const Method& method) const;
+  Position position() const { return {machine.members().lineage().id(), machine.applied().value()}; }
+  // Adds the position of this member's state to the response, if the service has any use for it.
+  void send_position(rpc::CallContext& call) const;
+
+  Machine& machine;
+  Callers& callers;
+  const std::size_t unread_bytes_max;             // a stream with this much unread output gets no further message
+  node::SliceQueue slices{loop, io::kTurnShare};  // runs read handlers and trials
+  Waiters waiters{loop};
+  HeldCalls held{*this, waiters};
+};
+
+}  // namespace service

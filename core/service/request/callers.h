@@ -1,0 +1,54 @@
+// core/service/request/callers.h: identifies a service's clients, and decides which of them may change its cluster and take backups.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/node/redaction/redaction.h"
+#include "core/node/request/authenticator.h"
+#include "core/service/state/observers.h"
+#include "io/world.h"
+#include "lockstep/definition.h"
+
+namespace service::inline lockstep_internal {
+
+class Callers final : public node::Authenticator {
+ public:
+  // `admins` are common names of client certificates, or names that the service's authenticator returns. Without any, every client is an
+  // administrator if the service has no authenticator, and none is if it has one.
+  Callers(const io::World& world, const lockstep::detail::Definition& definition, std::vector<std::string> admins, HandlerWatch* watch)
+      : world_(world), authenticator_(definition.authenticator), admins_(std::move(admins)), watch_(watch) {}
+
+  // Returns lockstep::Read::caller, or the error for the client.
+  tl::expected<std::string, rpc::Status> identify(const rpc::CallContext& call);
+
+  // For the node's own commands, such as alarms.
+  tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view /*command*/) override {
+    return node::Credential{std::string(call.verified_identity()), 0};
+  }
+  std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
+  std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
+  bool is_every_client_admin() const { return admins_.empty() && !authenticator_; }
+
+ private:
+  bool is_admin(std::string_view name) const;
+  // Returns an answer (core/node/answer.h) with the caller's name. A replay does not call it, so it must not use the world.
+  std::string authenticate(const rpc::CallContext& call, std::string_view certificate_name, base::WallTime now) const;
+
+  const io::World& world_;
+  const std::optional<lockstep::Result<lockstep::Authenticator>>& authenticator_;
+  const std::vector<std::string> admins_;
+  HandlerWatch* const watch_;  // may be null
+};
+
+// Keeps all that an authenticator may read out of flight recordings.
+class CredentialRedaction final : public node::redaction::Redaction {
+ public:
+  CredentialRedaction() : Redaction(node::redaction::Scope::secrets) {}
+  bool is_secret_header(std::string_view name) const override;
+};
+
+}  // namespace service

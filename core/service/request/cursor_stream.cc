@@ -1,0 +1,44 @@
+#include "core/service/request/cursor_stream.h"
+
+#include <string>
+#include <string_view>
+
+#include "io/slice.h"
+#include "io/work_list.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::uint64_t kCursorSliceSteps = 256;  // about one quantum of the slice queue
+
+}  // namespace
+
+void CursorStream::on_running() {
+  call_->set_response_metadata(kCursorHeader, context_.machine.schema().definition().methods[method_].position_field);
+  context_.slices.add(*this);
+}
+
+void CursorStream::on_ended() {
+  Sliced::unlink();
+  context_.waiters.leave(*this);
+  pool_.give_back(*this);
+}
+
+void CursorStream::run_slice() {
+  io::Slice slice = io::Slice::beside_others(context_.loop.budget(), kCursorSliceSteps);
+  while (slice.take(io::Work::call_begun)) {
+    if (!has_room()) return context_.waiters.leave(*this);
+    const std::string answer = context_.read(method_, request_, caller_);
+    const std::string_view rest = std::string_view(answer).substr(1);
+    if (answer.front() == kWaitAnswer) return context_.waiters.park(*this, Waiters::Kind::read, rest);
+    if (answer.front() == kEndAnswer) return end({});
+    if (answer.front() == kSkipAnswer) continue;
+    if (answer.front() != 0) return end(error_in(answer));
+    call_->send(rest);
+  }
+  context_.waiters.leave(*this);
+  context_.slices.add(*this);
+}
+
+}  // namespace service

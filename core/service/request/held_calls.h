@@ -1,0 +1,60 @@
+// core/service/request/held_calls.h: the waiting calls and the streams of this member. It limits their memory, and ends them when the member can
+// no longer keep them up to date.
+//
+// A client cannot tell a quiet service from a member that has lost its leader, or whose disk hangs. So while it holds any call, the member
+// asks for a read index once per election timeout. If it has not caught up with one for three of them, all calls fail with UNAVAILABLE.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "core/base/intrusive_list.h"
+#include "core/node/request/context.h"
+#include "core/rpc/status.h"
+#include "core/service/request/waiters.h"
+
+namespace service::inline lockstep_internal {
+
+class HeldCall : public base::ListNode<HeldCall> {
+ public:
+  // The call must end with this status. It is no longer watched.
+  virtual void on_cut_off(const rpc::Status& status) = 0;
+
+ protected:
+  virtual ~HeldCall() = default;  // never through this type
+
+ private:
+  friend class HeldCalls;
+  std::uint64_t bytes_ = 0;  // its share of Context::held_bytes
+};
+
+class HeldCalls final : private io::Timer, private replica::ReadWait {
+ public:
+  HeldCalls(node::Context& context, const Waiters& waiters) : context_(context), waiters_(waiters) {}
+  ~HeldCalls() override { context_.world.clock.disarm(*this); }
+
+  // Returns the error if the member cannot hold the call, which must then be released too. May be called again, also after
+  // HeldCall::unlink(), which suspends the watching.
+  std::optional<rpc::Status> hold(HeldCall& call, std::size_t request_bytes);
+  // No effect on a call that is not held.
+  void release(HeldCall& call);
+  // Ends all calls over the next turns, because they would hold up a graceful stop. Requires: Context::is_stopping.
+  void stop();
+
+ private:
+  void on_timer() override;
+  void on_readable() override { unanswered_looks_ = 0; }
+  void on_refused(const base::Error& /*error*/) override {}  // the next look asks again
+  void look();
+  void cut_off(rpc::Status status);
+
+  node::Context& context_;
+  const Waiters& waiters_;
+  base::IntrusiveList<HeldCall> watched_;
+  base::IntrusiveList<HeldCall> ending_;
+  rpc::Status status_;        // of those in `ending_`
+  int unanswered_looks_ = 0;  // since the member last caught up with a read index
+};
+
+}  // namespace service

@@ -1,0 +1,139 @@
+#include "core/service/request/methods.h"
+
+#include <charconv>
+#include <utility>
+
+#include "core/base/utf8.h"
+#include "core/node/level_list.h"
+#include "core/service/fingerprint.h"
+#include "core/service/protocol.h"
+#include "lockstep/sessions.pb.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+rpc::Status invalid_session(std::string_view text) {
+  return failure(rpc::StatusCode::invalid_argument,
+                 "\"" + base::to_valid_utf8(text.substr(0, 64)) + "\" is not a session ID; call lockstep.Sessions/Open for one");
+}
+
+// Fills in the command's session and sequence number. Returns the error if the metadata is wrong.
+std::optional<rpc::Status> read_session(const rpc::CallContext& call, Command& command) {
+  const std::optional<std::string_view> session = call.metadata(kSessionHeader);
+  const std::optional<std::string_view> sequence = call.metadata(kSequenceHeader);
+  if (!session && !sequence) return std::nullopt;
+  if (!session || !sequence)
+    return failure(rpc::StatusCode::invalid_argument, "send both lockstep-session and lockstep-sequence, or neither");
+  const std::optional<std::uint64_t> id = parse_session(*session);
+  if (!id) return invalid_session(*session);
+  command.session = *id;
+  const char* const end = sequence->data() + sequence->size();
+  if (std::from_chars(sequence->data(), end, command.number).ptr == end && command.number > 0) return std::nullopt;
+  return failure(rpc::StatusCode::invalid_argument, "lockstep-sequence must be a decimal number from 1 to 2^64 - 1");
+}
+
+// Returns the error if the metadata is wrong.
+std::optional<rpc::Status> read_staleness(const rpc::CallContext& call, const Method& method, ReadCall::Staleness& staleness) {
+  const std::string_view asked = call.metadata(kStaleHeader).value_or("false");
+  if (asked == "false") return std::nullopt;
+  if (asked != "true") return failure(rpc::StatusCode::invalid_argument, "lockstep-stale must be `true` or `false`");
+  // A client that takes this call for a read would retry it without a session.
+  if (method.is_write) return failure(rpc::StatusCode::invalid_argument, method.name + " is a write; call it without lockstep-stale");
+  staleness.is_allowed = method.allows_stale;
+  const std::optional<std::string_view> position = call.metadata(kPositionHeader);
+  if (!position || position->empty()) return std::nullopt;
+  staleness.oldest = parse_position(*position);
+  if (staleness.oldest) return std::nullopt;
+  return failure(rpc::StatusCode::invalid_argument, "lockstep-position must be the unchanged value from an earlier response");
+}
+
+// Returns the caller's name, or why the call is refused.
+template <typename Call>
+tl::expected<std::string, rpc::Status> admit(CallContext& context, const Call& call, bool is_for_learners) {
+  if (context.is_learner && !is_for_learners) return tl::unexpected(status_of(node::ErrorId::not_supported_for_learner));
+  // Only a member that a crashed entry blocks listens before it serves.
+  if (!context.is_serving) {
+    return tl::unexpected(failure(rpc::StatusCode::unavailable, "this member is recovering from a crashed handler; try another"));
+  }
+  if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return tl::unexpected(status_of(*refused));
+  return context.callers.identify(call);
+}
+
+}  // namespace
+
+Methods::Methods(CallContext& context) : context_(context) {
+  for (const Method& method : context.machine.schema().definition().methods) requests_.emplace_back(method.request->New());
+}
+
+void Methods::add_to(rpc::Server& server) {
+  const lockstep::detail::Definition& definition = context_.machine.schema().definition();
+  for (std::size_t i = 0; i < definition.methods.size(); ++i) {
+    const Method& method = definition.methods[i];
+    const std::string path = "/" + definition.name + "/" + method.name;
+    if (method.is_stream) server.add_stream(path, stream_handlers_.emplace_back(*this, i));
+    else server.add_unary(path, handlers_.emplace_back(context_, method.allows_stale, std::bind_front(&Methods::serve_method, this, i)));
+  }
+  server.add_unary(kOpenSessionPath, handlers_.emplace_back(context_, false, std::bind_front(&Methods::open_session, this)));
+  server.add_unary(kCloseSessionPath, handlers_.emplace_back(context_, false, std::bind_front(&Methods::close_session, this)));
+}
+
+void Methods::Handler::handle(rpc::UnaryCall& call, std::string_view request) {
+  tl::expected<std::string, rpc::Status> caller = admit(context, call, is_for_learners && call.metadata(kStaleHeader) == "true");
+  if (!caller) return call.fail(caller.error());
+  serve(call, std::move(*caller), request);
+}
+
+rpc::StreamReceiver* Methods::open_stream(std::size_t position, rpc::StreamCall& call) {
+  tl::expected<std::string, rpc::Status> caller = admit(context_, call, false);
+  if (!caller) {
+    call.finish(caller.error());
+    return nullptr;
+  }
+  const bool is_cursor = context_.machine.schema().definition().methods[position].cursor != nullptr;
+  if (is_cursor) return cursors_.take(context_, cursors_).open(call, std::move(*caller), position);
+  return live_streams_.take(context_, queries_, live_streams_).open(call, std::move(*caller), position);
+}
+
+void Methods::serve_method(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request) {
+  const Method& method = context_.machine.schema().definition().methods[position];
+  if (const std::optional<rpc::Status> refused = context_.check_version(method)) return call.fail(*refused);
+  ReadCall::Staleness staleness;
+  if (const std::optional<rpc::Status> wrong = read_staleness(call, method, staleness)) return call.fail(*wrong);
+  if (method.is_write) return serve_write(position, call, std::move(caller), request);
+  reads_.take(context_, reads_).start(call, std::move(caller), position, request, staleness);
+}
+
+void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request) {
+  const Method& method = context_.machine.schema().definition().methods[position];
+  Command command{CommandKind::call, 0, 0, method.name};
+  if (const std::optional<rpc::Status> wrong = read_session(call, command)) return call.fail(*wrong);
+  google::protobuf::Message& message = *requests_[position];
+  if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
+  // A later build knows more fields. It could fail to parse what this one has not checked, or store it with other bytes.
+  message.DiscardUnknownFields();
+  if (command.session != 0 && context_.machine.members().level() >= node::Level::canonical_bytes) {
+    command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
+  }
+  std::string bytes = encode(command);
+  // Without unknown fields, protobuf's order is that of the numbers.
+  lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
+  writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.session, method.may_wait);
+}
+
+void Methods::open_session(rpc::UnaryCall& call, std::string caller, std::string_view /*request*/) {
+  const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(context_.machine.schema().definition().session_timeout);
+  const std::uint64_t id = context_.world.random.draw("session", {++opened_count_});
+  writes_.take(context_, writes_)
+      .start(call, std::move(caller), encode({CommandKind::open_session, id, static_cast<std::uint64_t>(timeout.count())}), 0, false);
+}
+
+void Methods::close_session(rpc::UnaryCall& call, std::string caller, std::string_view request) {
+  lockstep::CloseSessionRequest message;
+  if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*lockstep::CloseSessionRequest::descriptor()));
+  const std::optional<std::uint64_t> id = parse_session(message.id());
+  if (!id) return call.fail(invalid_session(message.id()));
+  writes_.take(context_, writes_).start(call, std::move(caller), encode({CommandKind::close_session, *id}), 0, false);
+}
+
+}  // namespace service

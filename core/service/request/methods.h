@@ -1,0 +1,60 @@
+// core/service/request/methods.h: the gRPC handlers for a service's methods and for lockstep.Sessions.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/service/request/cursor_stream.h"
+#include "core/service/request/live_query.h"
+#include "core/service/request/read_call.h"
+#include "core/service/request/write_call.h"
+
+namespace service::inline lockstep_internal {
+
+class Methods {
+ public:
+  explicit Methods(CallContext& context);
+  void add_to(rpc::Server& server);
+
+ private:
+  // Both check the gates and authenticate the client first.
+  struct Handler final : rpc::UnaryHandler {
+    using Serve = std::function<void(rpc::UnaryCall& call, std::string caller, std::string_view request)>;
+    Handler(CallContext& its_context, bool its_is_for_learners, Serve its_serve)
+        : context(its_context), is_for_learners(its_is_for_learners), serve(std::move(its_serve)) {}
+    void handle(rpc::UnaryCall& call, std::string_view request) override;
+    CallContext& context;
+    const bool is_for_learners;  // if the call asks for a stale read
+    const Serve serve;
+  };
+  struct StreamHandler final : rpc::StreamHandler {
+    StreamHandler(Methods& its_methods, std::size_t its_method) : methods(its_methods), method(its_method) {}
+    rpc::StreamReceiver* open(rpc::StreamCall& call) override { return methods.open_stream(method, call); }
+    Methods& methods;
+    const std::size_t method;
+  };
+
+  void serve_method(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request);
+  void serve_write(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request);
+  rpc::StreamReceiver* open_stream(std::size_t position, rpc::StreamCall& call);
+  void open_session(rpc::UnaryCall& call, std::string caller, std::string_view request);
+  void close_session(rpc::UnaryCall& call, std::string caller, std::string_view request);
+
+  CallContext& context_;
+  std::deque<Handler> handlers_;
+  std::deque<StreamHandler> stream_handlers_;
+  std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
+  std::uint64_t opened_count_ = 0;
+  node::Pool<WriteCall> writes_;
+  node::Pool<ReadCall> reads_;
+  node::Pool<CursorStream> cursors_;
+  LiveQueries queries_;
+  node::Pool<LiveStream> live_streams_;
+};
+
+}  // namespace service

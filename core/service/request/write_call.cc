@@ -1,0 +1,100 @@
+#include "core/service/request/write_call.h"
+
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/mark.h"
+#include "core/base/release.h"
+#include "core/node/answer.h"
+#include "core/node/request/quota.h"
+#include "core/service/protocol.h"
+#include "core/service/state/sessions.h"
+
+namespace service::inline lockstep_internal {
+
+void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait) {
+  ASSERT(call_ == nullptr);
+  call_ = &call;
+  caller_ = std::move(caller);
+  command_ = std::move(command);
+  session_ = session;
+  may_wait_ = may_wait;
+  was_withdrawn_ = false;
+  if (!may_wait) return attempt();
+  call.on_cancel(holder_);
+  context_.slices.begin(*this);
+}
+
+void WriteCall::attempt() {
+  HeldCall::unlink();
+  if (context_.is_stopped) return fail(node::ErrorId::stopped);
+  // Only a trial tells whether a write adds rows, which matters only if there is no space for them.
+  const bool has_room =
+      context_.quota->has_room_for(command_.size()) && context_.machine.backend().has_room_for(context_.growing_bytes + command_.size());
+  bool adds_rows = false;
+  if (CommandKind(command_.front()) == CommandKind::call && (may_wait_ || !has_room)) {
+    base::Result<Machine::Trial> trial = context_.machine.try_call(command_, caller_);
+    if (!trial) {
+      fail(node::ErrorId::stopped);
+      return context_.failure.on_read_failed(trial.error());
+    }
+    if (trial->waits_for) return park(*trial->waits_for);
+    adds_rows = trial->adds_rows;
+  }
+  if (session_ != 0) context_.leadership.wait(*this);
+  propose(*call_, command_, adds_rows ? command_.size() : 0);
+}
+
+void WriteCall::park(std::string_view reads) {
+  if (const std::optional<rpc::Status> refused = context_.held.hold(*this, command_.size())) return finish().fail(*refused);
+  may_wait_ = true;  // any handler waits for an index that is being filled
+  call_->on_cancel(holder_);
+  context_.waiters.park(*this, Waiters::Kind::write, reads, session_);
+}
+
+void WriteCall::on_woken() { context_.slices.add(*this); }
+
+// The old leader may have lost the proposal. In a session it is safe to propose it again, which is faster than the request's timeout.
+void WriteCall::on_new_leader(base::MemberId /*leader*/) {
+  context_.world.observer.reached(base::Mark::service_call_proposed_again);
+  was_withdrawn_ = true;
+  withdraw().on_cancel(holder_);
+  context_.slices.add(*this);
+}
+
+rpc::Status WriteCall::status_of(node::ErrorId id) const { return service::status_of(was_withdrawn_ ? node::ErrorId::timeout : id); }
+
+void WriteCall::applied(rpc::UnaryCall& call, std::string answer) {
+  LeaderWait::unlink();
+  if (answer.front() == kWaitAnswer) {
+    context_.world.observer.reached(base::Mark::service_wait_after_trial);
+    return park(std::string_view(answer).substr(1));
+  }
+  // The client would conclude that this attempt had no effect.
+  if (was_withdrawn_ && answer == answer_of(session_expired())) return fail(node::ErrorId::timeout);
+  context_.send_position(call);
+  if (large_.is_large(answer)) return large_.begin(stop(), std::move(answer));
+  finish();
+  node::respond(call, answer);
+}
+
+void WriteCall::fail(node::ErrorId id) {
+  const rpc::Status status = status_of(id);
+  finish().fail(status);
+}
+
+rpc::UnaryCall& WriteCall::stop() {
+  Sliced::unlink();
+  LeaderWait::unlink();
+  context_.waiters.leave(*this);
+  context_.held.release(*this);
+  base::release(command_);
+  return *std::exchange(call_, nullptr);
+}
+
+rpc::UnaryCall& WriteCall::finish() {
+  pool_.give_back(*this);
+  return stop();
+}
+
+}  // namespace service

@@ -1,0 +1,79 @@
+#include "core/service/server/application.h"
+
+#include <utility>
+
+#include "core/node/level_list.h"
+#include "core/node/server/options.h"
+#include "core/node/server/peer_service.h"
+#include "core/service/server/running_service.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+class ServiceApplication final : public node::Application {
+ public:
+  ServiceApplication(const io::World& world, std::unique_ptr<lockstep::Service> service, Options options)
+      : observer_(world.observer),
+        options_(std::move(options)),
+        schema_(std::move(service)),
+        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level, options_.config.build) {
+    machine_.set_observers(options_.handler_watch, options_.on_change);
+  }
+
+  std::string_view name() const override { return schema_.definition().name; }
+  const node::Config& config() const override { return options_.config; }
+  const node::Tuning& tuning() const override { return options_.tuning; }
+  node::Machine& machine() override { return machine_; }
+
+  void on_starting() override {
+    observer_.log(io::Level::info, "starting " + std::string(name()) + " server",
+                  {{"version", std::int64_t{schema_.definition().version}}, {"name", options_.config.name}});
+    if (schema_.definition().authenticator && options_.admins.empty()) {
+      observer_.log(io::Level::warn, "no client may change the cluster or take a backup; name the administrators with --admin-names");
+    }
+    for (int i = 0; i < schema_.descriptor().method_count(); ++i) {
+      const std::string method(schema_.descriptor().method(i)->name());
+      if (!schema_.find_method(method))
+        observer_.log(io::Level::warn, "a method has no handler, so its calls will fail", {{"method", method}});
+    }
+  }
+
+  void add_to(node::PeerService& peers) override {
+    peers.add_constant(version_path(schema_), std::to_string(schema_.definition().version));
+    peers.add(kPeerChangesPath, [this](rpc::UnaryCall& call, std::string_view request) { serve_changes(machine_, call, request); });
+    if (options_.config.understood_level < node::Level::crashes) return;
+    peers.add_ungated(kPeerCrashPath, [this](std::string_view request) {
+      return running_ != nullptr ? running_->crash_recovery().respond(request) : std::nullopt;
+    });
+  }
+
+  std::unique_ptr<node::RunningApplication> run(const node::MemberParts& parts) override {
+    auto running = std::make_unique<RunningService>(parts, machine_, options_);
+    running_ = running.get();
+    return running;
+  }
+
+ private:
+  io::Observer& observer_;
+  const Options options_;
+  const Schema schema_;
+  Machine machine_;
+  RunningService* running_ = nullptr;  // from run() on; no peer calls after its end
+};
+
+}  // namespace
+
+node::Tuning Options::default_tuning() {
+  node::Tuning tuning;
+  tuning.quota_bytes_default = -1;
+  tuning.overload_text = "lockstep: this member is overloaded";
+  tuning.how_to_free_space = "erase rows";
+  return tuning;
+}
+
+std::unique_ptr<node::Application> make_application(const io::World& world, std::unique_ptr<lockstep::Service> service, Options options) {
+  return std::make_unique<ServiceApplication>(world, std::move(service), std::move(options));
+}
+
+}  // namespace service

@@ -1,0 +1,35 @@
+// core/service/server/application.h: makes a user's service the application of a node. The daemon and the simulator run this same code.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/node/server/application.h"
+#include "core/service/state/observers.h"
+#include "io/world.h"
+#include "lockstep/service.h"
+
+namespace service::inline lockstep_internal {
+
+struct Options {
+  node::Config config;
+  node::Tuning tuning = default_tuning();
+  std::vector<std::string> admins;  // see callers.h
+  bool has_ui_rows = false;         // see ui/rows_endpoint.h
+  // A stream with this much unread output gets no further message.
+  std::size_t unread_bytes_max = 64U << 10U;
+
+  bool skips_crashed_entries = true;                 // automatically, if all members agree (crash/judgement.h)
+  std::shared_ptr<HandlerWatch> handler_watch = {};  // null: a crash leaves no record
+  ChangeObserver on_change = {};
+
+  // Without a quota, unless the operator sets one.
+  static node::Tuning default_tuning();
+};
+
+// Each start of a member needs a new `service`. Requires: validate() accepts the service (schema.h) and the options (core/node/config.h).
+std::unique_ptr<node::Application> make_application(const io::World& world, std::unique_ptr<lockstep::Service> service, Options options);
+
+}  // namespace service

@@ -1,0 +1,166 @@
+#include "core/service/server/running_service.h"
+
+#include <utility>
+
+#include "core/node/gateway/json_gateway.h"
+#include "core/node/log/log_api.h"
+#include "core/node/metrics/metrics_text.h"
+#include "core/node/server/client_port.h"
+#include "core/service/backup/backup.h"
+#include "core/service/recovery/build_monitor.h"
+#include "core/service/recovery/crash_service.h"
+#include "core/service/reflection/reflection.h"
+#include "core/service/request/methods.h"
+#include "core/service/ui/ui.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definition, std::uint32_t version) {
+  std::vector<NamedHook> hooks;
+  for (const lockstep::detail::Hook* const hook : hooks_in_order(definition)) {
+    if (hook->version <= version) hooks.push_back({hook->version, hook->name});
+  }
+  return hooks;
+}
+
+node::AgreedLevel service_version(const CallContext& context, std::string_view path) {
+  const lockstep::detail::Definition& definition = context.machine.schema().definition();
+  const auto current = [&context] { return static_cast<std::uint32_t>(context.machine.header().version); };
+  const auto raise_command = [&definition](std::uint32_t version) {
+    return encode({CommandKind::set_version, 0, version, definition.name, encode_hooks(hooks_up_to(definition, version))});
+  };
+  const auto log_raised = [&context, current] {
+    context.world.observer.log(io::Level::info, "set the service's version: earlier builds cannot run in this cluster",
+                               {{"version", std::int64_t{current()}}});
+  };
+  return {path, definition.version, current, raise_command, log_raised};
+}
+
+// Serves `POST /package.Service/Method`.
+void add_json(node::ClientPort& port, CallContext& context, const google::protobuf::ServiceDescriptor& service) {
+  const Schema& schema = context.machine.schema();
+  std::vector<node::GatewayRoute> routes;
+  for (int i = 0; i < service.method_count(); ++i) {
+    const google::protobuf::MethodDescriptor& method = *service.method(i);
+    const std::optional<std::size_t> own = &service == &schema.descriptor() ? schema.find_method(method.name()) : std::nullopt;
+    routes.push_back({method.name(), method.full_name(), own && schema.definition().methods[*own].may_wait});
+  }
+  port.server().add_http("/" + std::string(service.full_name()) + "/",
+                         port.make<node::JsonGateway>(context, port.server(), routes, node::GatewayStyle{true, true}));
+}
+
+}  // namespace
+
+std::string version_path(const Schema& schema) { return "/lockstep.service.Peers/" + schema.definition().name; }
+
+RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
+    : has_ui_rows_(options.has_ui_rows),
+      callers_(parts.world, machine.schema().definition(), options.admins, machine.handler_watch().get()),
+      context_(parts, machine, callers_, options.unread_bytes_max),
+      version_path_(version_path(machine.schema())),
+      version_(service_version(context_, version_path_)),
+      observer_(context_),
+      ticker_(context_),
+      search_(context_),
+      crash_recovery_(context_, options.skips_crashed_entries) {
+  for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
+  machine.set_listener(this);
+}
+
+std::vector<std::unique_ptr<node::BackgroundTask>> RunningService::make_tasks() {
+  std::vector<std::unique_ptr<node::BackgroundTask>> tasks;
+  tasks.push_back(std::make_unique<BuildMonitor>(context_));
+  return tasks;
+}
+
+base::Status RunningService::on_serving() {
+  crash_recovery_.on_serving();
+  return {};
+}
+
+void RunningService::add_status(etcdserverpb::StatusResponse& response) { add_crash_errors(context_.machine, crash_recovery_, response); }
+
+void RunningService::on_leader(base::MemberId leader) {
+  if (leader == context_.machine.member()) context_.machine.set_led_term(context_.replica.status().term);
+  ticker_.on_leader(leader);
+  for (OutboxSender& sender : senders_) sender.on_leader(leader);
+}
+
+void RunningService::on_applied() {
+  context_.waiters.on_entry_end();
+  ticker_.look();
+  for (OutboxSender& sender : senders_) sender.look();
+}
+
+void RunningService::add_to(node::ClientPort& port) {
+  crash_recovery_.use(port);
+  port.add<Methods>(context_);
+  port.add<CrashService>(context_, crash_recovery_);
+  if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
+  port.add<Reflection>(context_.world.loop.budget());
+  port.health().add_names_of(port.server());
+  add_ui(port, context_, has_ui_rows_);
+  if (!context_.config.has_json_gateway) return;
+  add_json(port, context_, context_.machine.schema().descriptor());
+  add_json(port, context_, *google::protobuf::DescriptorPool::generated_pool()->FindServiceByName("lockstep.Sessions"));
+  port.add<node::JsonGateway>(context_, port.server(), node::admin_routes(), node::GatewayStyle{false, true});
+}
+
+void RunningService::add_metrics(node::MetricsText& text) {
+  Machine& machine = context_.machine;
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  text.gauge("lockstep_service_info", "The service and the version that this member runs, in labels.", 1,
+             {{"service", definition.name}, {"version", std::to_string(definition.version)}});
+  text.gauge("lockstep_service_version", "The version of the service that all members run.", machine.header().version);
+  text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
+             context_.waiters.size());
+  text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
+  for (TableId table = 0; table < machine.tables().table_count(); ++table) {
+    if (machine.tables().name(table).starts_with('$')) continue;
+    text.gauge("lockstep_service_table_rows", "Rows in a table.", machine.tables().size(table), {{"table", machine.tables().name(table)}});
+  }
+  for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
+    text.gauge("lockstep_service_index_filling", "1 while an index is being filled.", machine.tables().size(index.fill),
+               {{"index", machine.tables().name(index.entries)}});
+  }
+  for (const OutboxSender& sender : senders_) sender.add_metrics(text);
+  add_crash_metrics(machine, text);
+  machine.reports().add_to(text);
+  for (const lockstep::detail::Gauge& gauge : definition.gauges) {
+    if (context_.is_stopped) return;
+    const base::Result<std::optional<double>> value = machine.measure(gauge);
+    if (!value) return context_.failure.on_read_failed(value.error());
+    if (*value) text.add(node::MetricsText::Kind::gauge, gauge.name, gauge.help, **value);
+  }
+}
+
+std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId applied) { return make_backup_source(applied); }
+
+void RunningService::stop() {
+  ticker_.stop();
+  search_.stop();
+  crash_recovery_.stop();
+  for (OutboxSender& sender : senders_) sender.stop();
+  context_.held.stop();
+}
+
+node::RequestSummary RunningService::Observer::describe(std::string_view /*path*/, std::string_view /*bytes*/, std::size_t size,
+                                                        std::string_view /*answer*/) const {
+  node::RequestSummary summary;
+  summary.size = static_cast<std::int64_t>(size);
+  return summary;
+}
+
+bool RunningService::Observer::describe_operation(std::string_view path, std::string_view /*bytes*/, lockstep::records::Span& span) const {
+  span.set_name(std::string(path.substr(path.rfind('/') + 1)));
+  return path.substr(1).starts_with(schema_.definition().name + "/");
+}
+
+bool RunningService::Observer::waits_for_others(std::string_view path) const {
+  const std::optional<std::size_t> method = schema_.find_method(path.substr(path.rfind('/') + 1));
+  return method && schema_.definition().methods[*method].may_wait;
+}
+
+}  // namespace service

@@ -1,0 +1,78 @@
+// core/service/server/running_service.h: a service's parts of a member that exist while its replica runs, and the methods and endpoints that it offers to clients.
+#pragma once
+
+#include <list>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/node/cluster/level_monitor.h"
+#include "core/node/request/running_application.h"
+#include "core/node/tracing/request_observer.h"
+#include "core/service/leader/divergence_search.h"
+#include "core/service/leader/outbox_sender.h"
+#include "core/service/leader/ticker.h"
+#include "core/service/recovery/recovery.h"
+#include "core/service/request/callers.h"
+#include "core/service/server/application.h"
+
+namespace service::inline lockstep_internal {
+
+// () -> the version of the service that this member runs, in digits.
+std::string version_path(const Schema& schema);
+
+class RunningService final : public node::RunningApplication, private MachineListener {
+ public:
+  // `machine` outlives it.
+  RunningService(const node::MemberParts& parts, Machine& machine, const Options& options);
+  ~RunningService() override { context_.machine.set_listener(nullptr); }
+
+  CrashRecovery& crash_recovery() { return crash_recovery_; }
+
+ private:
+  // Requests may contain secrets, so the log and traces get only their methods and sizes.
+  class Observer final : public node::RequestObserver {
+   public:
+    explicit Observer(CallContext& context) : RequestObserver(context), schema_(context.machine.schema()) {}
+
+   private:
+    node::RequestSummary describe(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) const override;
+    bool describe_operation(std::string_view path, std::string_view bytes, lockstep::records::Span& span) const override;
+    bool waits_for_others(std::string_view path) const override;
+    bool logs_waiting_calls() const override { return false; }
+    const Schema& schema_;
+  };
+
+  node::Context& context() override { return context_; }
+  std::vector<std::unique_ptr<node::BackgroundTask>> make_tasks() override;
+  const node::AgreedLevel* own_level() const override { return &version_; }
+  node::RequestObserver& request_observer() override { return observer_; }
+  void add_to(node::ClientPort& port) override;
+  bool begin_initial_check(io::Completion& done) override { return crash_recovery_.delay_serving(done); }
+  base::Status on_serving() override;
+  void add_status(etcdserverpb::StatusResponse& response) override;
+  void on_state_difference(base::MemberId member, base::LogIndex last_equal) override { search_.start(member, last_equal); }
+  void add_metrics(node::MetricsText& text) override;
+  std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
+  void stop() override;
+  void on_leader(base::MemberId leader) override;
+
+  void on_changed(TableId table, std::string_view key, bool is_put) override { context_.waiters.on_changed(table, key, is_put); }
+  void on_notified(const std::string& condition) override { context_.waiters.on_notified(condition); }
+  void on_session_changed(std::uint64_t session) override { context_.waiters.wake_session(session); }
+  void on_applied() override;
+  void on_all_changed() override { context_.waiters.notify_all(); }
+
+  const bool has_ui_rows_;
+  Callers callers_;
+  CallContext context_;
+  const std::string version_path_;
+  const node::AgreedLevel version_;
+  Observer observer_;
+  Ticker ticker_;
+  std::list<OutboxSender> senders_;  // one for each outbox
+  DivergenceSearch search_;
+  CrashRecovery crash_recovery_;
+};
+
+}  // namespace service

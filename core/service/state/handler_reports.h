@@ -1,0 +1,40 @@
+// core/service/state/handler_reports.h: writes the log lines of a service's handlers, and keeps their counters and histograms.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/node/metrics/metrics_text.h"
+#include "io/world.h"
+#include "lockstep/definition.h"
+
+namespace service::inline lockstep_internal {
+
+class HandlerReports {
+ public:
+  // Both outlive it.
+  HandlerReports(const io::World& world, const lockstep::detail::Definition& definition);
+
+  // Of a handler that has succeeded.
+  void report(const lockstep::detail::Effects& effects);
+  void add_to(node::MetricsText& text) const;
+
+ private:
+  struct Series {
+    double sum = 0;
+    std::vector<std::uint64_t> buckets;  // of a histogram; the last one is for values above all bounds
+  };
+  using SeriesByLabels = std::map<std::vector<std::string>, Series>;
+
+  Series& series_of(std::size_t metric, std::vector<std::string> labels);
+  void add(const lockstep::detail::Effects::Sample& sample);
+  void log(const lockstep::detail::Effects::Line& line);
+
+  const io::World& world_;
+  const std::vector<lockstep::detail::MetricDefinition>& metrics_;
+  std::vector<SeriesByLabels> series_;  // one for each metric
+};
+
+}  // namespace service

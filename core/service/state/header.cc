@@ -1,0 +1,44 @@
+#include "core/service/state/header.h"
+
+#include <algorithm>
+
+#include "core/base/codec.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::uint8_t kHeaderFormat = 1;
+
+}  // namespace
+
+void Header::advance(base::Instant stamp) {
+  if (last_stamp && stamp <= *last_stamp) return;
+  if (last_stamp) now += stamp - *last_stamp;
+  last_stamp = stamp;
+}
+
+std::string encode(const Header& header) {
+  std::string row;
+  row.reserve(64 + header.name.size());
+  base::ByteWriter writer(row);
+  writer.u8(kHeaderFormat);
+  writer.bytes(header.name);
+  for (const std::uint64_t number : {header.version, header.next_row, header.write_count, header.changes}) writer.u64(number);
+  writer.u64(static_cast<std::uint64_t>(header.now.time_since_epoch().count()));
+  if (header.last_stamp) writer.u64(static_cast<std::uint64_t>(header.last_stamp->since_start().count()));
+  return row;
+}
+
+std::optional<Header> decode_header(std::string_view row) {
+  base::ByteReader reader(row);
+  if (reader.u8() != kHeaderFormat) return std::nullopt;
+  Header header;
+  header.name = reader.bytes();
+  for (std::uint64_t* const number : {&header.version, &header.next_row, &header.write_count, &header.changes}) *number = reader.u64();
+  header.now += base::Duration(reader.u64());
+  if (!reader.at_end()) header.last_stamp = base::Instant(base::Duration(reader.u64()));
+  return reader.ok() && reader.at_end() ? std::optional(std::move(header)) : std::nullopt;
+}
+
+}  // namespace service

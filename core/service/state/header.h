@@ -1,0 +1,38 @@
+// core/service/state/header.h: the one row of a service's store that belongs to no table: its name, its version and the cluster's clock.
+//
+// The clock adds up the time between consecutive entries of one leader, by that leader's monotonic clock. It skips the time between the
+// last entry of one leader and the first of the next, which no clock has measured. So it never goes back, and never gains on real time by
+// more than one clock's drift, whatever the wall clocks do.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/time.h"
+#include "lockstep/context.h"
+#include "storage/sqlite/backend.h"
+
+namespace service::inline lockstep_internal {
+
+struct Header {
+  static constexpr sqlite::Bucket kBucket = sqlite::Bucket::compaction;  // lockstepd rejects this row, and with it the store
+  static constexpr std::uint64_t kRow = 0;
+
+  std::string name;           // of the service; empty until the cluster has set its version
+  std::uint64_t version = 0;  // that all members run
+  std::uint64_t next_row = 1;
+  std::uint64_t write_count = 0;  // lockstep::Write::index; the log index would restart after a restore
+  std::uint64_t changes = 0;      // a hash of all changes, which puts erased rows into the state hash
+  lockstep::Time now;
+  std::optional<base::Instant> last_stamp;  // of the current leader's newest entry
+
+  void advance(base::Instant stamp);
+};
+
+std::string encode(const Header& header);
+// nullopt: it is not a header of a format that this version reads.
+std::optional<Header> decode_header(std::string_view row);
+
+}  // namespace service

@@ -1,0 +1,167 @@
+// core/service/state/machine.h: a service as a node's state machine.
+//
+// machine.cc applies the entries, machine_handlers.cc runs the user's handlers, and machine_crashes.cc keeps those from running that the
+// cluster has skipped or disabled.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/node/state/machine.h"
+#include "core/service/command.h"
+#include "core/service/crash/gate.h"
+#include "core/service/state/change_history.h"
+#include "core/service/state/crash_tables.h"
+#include "core/service/state/handler_reports.h"
+#include "core/service/state/observers.h"
+#include "core/service/state/read_set.h"
+#include "core/service/state/store.h"
+#include "core/service/state/transaction.h"
+
+namespace service::inline lockstep_internal {
+
+// An answer (core/node/answer.h) may also begin with one of these bytes.
+inline constexpr char kWaitAnswer = '\xff';  // an encoded ReadSet follows
+inline constexpr char kSkipAnswer = '\xfe';
+inline constexpr char kEndAnswer = '\xfd';
+
+// Called from within the machine, which is not reentrant.
+class MachineListener {
+ public:
+  virtual void on_changed(TableId table, std::string_view key, bool is_put) = 0;
+  virtual void on_notified(const std::string& condition) = 0;
+  // The session has executed a write, or has ended.
+  virtual void on_session_changed(std::uint64_t session) = 0;
+  virtual void on_applied() = 0;
+  // Any handler may now have another result: a snapshot was installed, or the version has risen.
+  virtual void on_all_changed() = 0;
+
+ protected:
+  ~MachineListener() = default;
+};
+
+class Machine final : public node::Machine {
+ public:
+  // `schema` outlives it.
+  Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
+          std::string_view build = {});
+
+  void set_listener(MachineListener* listener) { listener_ = listener; }
+  // Either may be null.
+  void set_observers(std::shared_ptr<HandlerWatch> watch, ChangeObserver on_change);
+  const std::shared_ptr<HandlerWatch>& handler_watch() const { return watch_; }
+  CrashGate& crash_gate() { return crash_gate_; }
+  CrashTables crash_tables() const { return {schema_, tables()}; }
+  // False if the handler is disabled, or if this member has died in it and the log does not have that yet.
+  bool may_run_outside_log(std::string_view handler) const;
+  // The handlers of this term's entries write their log lines and metrics on this member. A term has one leader, and a restarted member
+  // leads no old term, so each entry is reported at most once.
+  void set_led_term(base::Term term) { led_term_ = term; }
+  const HandlerReports& reports() const { return reports_; }
+  const Schema& schema() const { return schema_; }
+  const Header& header() const { return store().header(); }
+  const Tables& tables() const { return store().tables(); }
+  // nullopt if no timer is set, or if an alarm keeps timers from firing.
+  std::optional<lockstep::Time> next_deadline() const;
+  // The work that the table's timers have taken lately, each. Until one has fired on this member, it is a whole share of a turn.
+  base::Duration timer_cost(std::string_view table) const;
+  std::string recent_changes(base::LogIndex after) const { return history_.excerpt(after, applied(), schema_, tables()); }
+
+  // Errors of the next five are the disk's, and the member must stop.
+
+  // Runs a read handler, and returns its answer. A cursor also changes `request`.
+  base::Result<std::string> read(std::size_t method, std::string& request, std::string_view caller);
+  // The encoded ReadSet of the last read(), if that was of a stream.
+  std::string last_reads() { return reads_.encode(); }
+  // A view is valid until the next call.
+  base::Result<std::optional<std::string_view>> row(TableId table, std::string_view key) { return store().tables().get(table, key); }
+  struct Trial {
+    std::optional<std::string> waits_for;  // an encoded ReadSet
+    bool adds_rows = false;
+  };
+  // Finds out what a call would do now, and changes nothing.
+  base::Result<Trial> try_call(std::string_view command, std::string_view caller);
+  // Runs a function that may read the tables.
+  base::Result<lockstep::detail::Outcome> inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader);
+  // nullopt if the gauge's function fails.
+  base::Result<std::optional<double>> measure(const lockstep::detail::Gauge& gauge);
+
+  // node::Machine
+  node::Level level_of_command(std::uint8_t kind) const override;
+  std::string_view name_of_command(std::uint8_t kind) const override;
+  std::uint64_t key_count() const override { return tables().row_count(); }
+  base::Result<std::optional<node::ErrorId>> check_read() override;
+
+  // replica::StateMachine
+  bool is_applicable(std::string_view command) const override;
+  bool stamps_commands() const override { return true; }
+  void stamp(std::span<char> command) override;
+  replica::ApplyGate* apply_gate() override { return &crash_gate_; }
+  base::Result<replica::Effect> apply(const replica::Command& command, std::string* response) override;
+  replica::Effect apply_empty(base::EntryId id) override;
+
+ private:
+  Store& store() { return static_cast<Store&>(stores_.current()); }
+  const Store& store() const { return static_cast<const Store&>(stores_.current()); }
+  std::unique_ptr<node::Store> make_store() override { return std::make_unique<Store>(world_, options_, *queue_, schema_); }
+  void on_store_replaced() override;
+
+  base::Status apply_for_node(std::string_view command, std::string* response);
+  base::Status check(const std::optional<Command>& command) const;
+  base::Status check_hooks(const Command& command) const;
+  base::Status execute(const Command& command, std::string_view caller, std::string& answer);
+  void commit(std::uint16_t method);
+
+  // These leave their last changes in `rows`.
+  base::Status call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer);
+  base::Status fire_timers(Transaction& rows, const Command& command);
+  base::Status set_version(Transaction& rows, const Command& command);
+  base::Status take_result(Transaction& rows, const Command& command, std::string& answer);
+  base::Status run_method(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at, std::string& answer);
+  // Runs a handler that no client has called, and logs its failure. Returns whether it has succeeded, failed or must wait.
+  base::Result<lockstep::detail::Outcome> run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view whose,
+                                                       const RunningHandler& which, const std::function<void(lockstep::Write&)>& handler);
+
+  // Runs a handler under the watch, unless the cluster has skipped this step. A disabled handler has the outcome `if_disabled`.
+  lockstep::detail::Outcome run_watched(RunningHandler which, const std::function<lockstep::detail::Outcome()>& handler,
+                                        lockstep::detail::Outcome (*if_disabled)());
+  bool is_disabled_now(std::string_view handler) const;
+  base::Status check_skip_was_seen(std::string_view command) const;
+  void add_skips(Transaction& rows);
+  void count_crash(Transaction& rows, const CrashCommand& crash);
+  void enable(Transaction& rows, std::string_view handler);
+
+  // Also prepares `effects_` for one handler.
+  void describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp);
+  void drop_effects();
+  void warn_if_slow(std::string_view handler, base::Duration spent_before);
+
+  const Schema& schema_;
+  const node::Level understood_;
+  MachineListener* listener_ = nullptr;
+  std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
+  lockstep::detail::Effects effects_;                                 // of the running handler
+  ReadSet reads_;                                                     // likewise, if it may wait
+  HandlerReports reports_;
+  base::Term led_term_;
+  bool is_entry_reported_ = false;
+  std::vector<base::Duration> timer_costs_;  // by table
+  std::string unwanted_answer_;
+  ChangeHistory history_;
+  bool has_history_ = false;
+  std::optional<base::Instant> warned_at_;
+  std::shared_ptr<HandlerWatch> watch_;
+  ChangeObserver on_change_;
+  CrashGate crash_gate_;
+  const replica::Command* applying_command_ = nullptr;  // null: handlers run outside the log
+  std::uint64_t step_ = 0;                              // the position of the running handler in that command
+  std::map<std::uint64_t, std::string> skipped_keys_;   // of its timers, by step
+};
+
+}  // namespace service

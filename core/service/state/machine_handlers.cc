@@ -1,0 +1,271 @@
+// The part of the machine (machine.h) that runs the user's handlers.
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "core/base/log_text.h"
+#include "core/base/overloaded.h"
+#include "core/node/answer.h"
+#include "core/service/protocol.h"
+#include "core/service/state/machine.h"
+#include "core/service/state/sessions.h"
+#include "io/work_list.h"
+#include "lockstep/cursor.h"
+#include "lockstep/outbox.h"
+
+namespace service::inline lockstep_internal {
+
+using lockstep::detail::Outcome;
+
+namespace {
+
+// What a disabled handler does.
+Outcome refuse_call() { return lockstep::Error{lockstep::Code::failed_precondition, handler_disabled().message}; }
+Outcome wait_until_enabled() { return lockstep::Wait{}; }
+
+}  // namespace
+
+void Machine::describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp) {
+  at.caller = caller;
+  at.version = static_cast<std::uint32_t>(header().version);
+  at.now = header().now;
+  at.index = header().write_count + 1;
+  at.wall_time += base::Duration(stamp.wall.nanoseconds);
+  drop_effects();
+  effects_.is_reported = is_entry_reported_;
+  // A restored cluster may fire timers before it has its new lineage, so the leader's clock counts too.
+  effects_.origin = base::mix64(members().lineage().id(), static_cast<std::uint64_t>(stamp.wall.nanoseconds));
+}
+
+void Machine::drop_effects() {
+  effects_.notified.clear();
+  effects_.lines.clear();
+  effects_.samples.clear();
+  effects_.request_count = 0;
+}
+
+// A handler cannot be interrupted, so only its author can keep it short.
+void Machine::warn_if_slow(std::string_view handler, base::Duration spent_before) {
+  const base::Duration cost = world_.loop.budget().spent() - spent_before;
+  if (cost <= io::kTurnMax || (warned_at_ && world_.clock.now() < *warned_at_ + std::chrono::seconds(10))) return;
+  warned_at_ = world_.clock.now();
+  world_.observer.log(io::Level::warn, "a handler used so many rows that it delayed all other requests; split its work into several calls",
+                      {{"handler", handler}, {"estimated-time", base::duration_text(cost)}});
+}
+
+// --- calls ------------------------------------------------------------------------------------------
+
+base::Status Machine::run_method(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at,
+                                 std::string& answer) {
+  const Method& handler = schema_.definition().methods[method];
+  google::protobuf::Message& message = *requests_[method];
+  const base::Duration spent_before = world_.loop.budget().spent();
+  world_.loop.budget().pay(io::Work::kilobyte, request.size() / 1024);
+  node::begin_ok(answer);
+  const auto parse_and_run = [&]() -> Outcome {
+    if (!lockstep::detail::parse_message(request, message)) {
+      return lockstep::Error{lockstep::Code::invalid_argument, malformed(*message.GetDescriptor()).message};
+    }
+    return handler.cursor ? run_cursor(handler, at, message, answer) : handler.handler(at, message, answer);
+  };
+  // Only the member that has the call needs its read set.
+  const bool tracks_reads = (handler.may_wait || handler.is_stream) && &answer != &unwanted_answer_;
+  reads_.clear();
+  const std::string_view kind = !handler.is_write ? "read" : applying_command_ != nullptr ? "write" : "trial";
+  const auto run = [&] { return run_watched({kind, handler.name, at.caller}, std::cref(parse_and_run), refuse_call); };
+  const base::Result<Outcome> outcome = rows.run(std::cref(run), at, handler.is_write, tracks_reads ? &reads_ : nullptr);
+  if (!outcome) return base::fail(outcome.error());
+  const auto on_wait = [&](const lockstep::Wait& wait) {
+    if (!wait.condition.empty()) {
+      reads_.clear();
+      reads_.add_condition(wait.condition);
+    }
+    answer = kWaitAnswer + reads_.encode();
+  };
+  std::visit(base::Overloaded{[](std::monostate /*success*/) {},
+                              [&](const lockstep::Error& error) { answer = static_cast<char>(error.code) + error.message; }, on_wait,
+                              [&](lockstep::Skip /*skip*/) { answer = kSkipAnswer; }, [&](lockstep::End /*end*/) { answer = kEndAnswer; }},
+             *outcome);
+  if (outcome->index() != 0) drop_effects();
+  world_.loop.budget().pay(io::Work::kilobyte, answer.size() / 1024);
+  warn_if_slow(handler.name, spent_before);
+  return {};
+}
+
+base::Result<std::string> Machine::read(std::size_t method, std::string& request, std::string_view caller) {
+  Transaction rows(schema_, store().tables(), world_.loop.budget());
+  lockstep::Write at(effects_);
+  describe(at, caller, {});
+  effects_.is_reported = true;
+  std::string answer;
+  if (base::Status ran = run_method(rows, method, request, at, answer); !ran) return base::fail(ran.error());
+  reports_.report(effects_);
+  drop_effects();
+  const bool has_moved = schema_.definition().methods[method].cursor && (answer.front() == 0 || answer.front() == kSkipAnswer);
+  if (has_moved) request = lockstep::detail::encode(*requests_[method], lockstep::detail::FieldOrder::unknown_last);
+  return answer;
+}
+
+base::Result<Outcome> Machine::inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader) {
+  Transaction rows(schema_, store().tables(), world_.loop.budget());
+  lockstep::Write at(effects_);
+  describe(at, {}, {});
+  const auto read = [&]() -> Outcome {
+    reader(at);
+    return {};
+  };
+  return rows.run([&] { return run_watched(which, read, refuse_call); }, at, false);
+}
+
+base::Result<std::optional<double>> Machine::measure(const lockstep::detail::Gauge& gauge) {
+  if (!may_run_outside_log(gauge.name)) return std::nullopt;
+  double value = 0;
+  const base::Result<Outcome> outcome = inspect({"gauge", gauge.name}, [&](const lockstep::Read& /*at*/) { value = gauge.value(); });
+  if (!outcome) return base::fail(outcome.error());
+  return outcome->index() == 0 ? std::optional(value) : std::nullopt;
+}
+
+base::Status Machine::call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer) {
+  Sessions sessions(schema_, rows, caller, header().now);
+  std::optional<std::string> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
+  if (!known && alarms().is_active(etcdserverpb::CORRUPT)) known = answer_of(status_of(node::ErrorId::corrupt));
+  if (known) {
+    answer = std::move(*known);
+    return rows.status();
+  }
+  lockstep::Write at(effects_);
+  describe(at, caller, command.stamp);
+  if (base::Status ran = run_method(rows, *schema_.find_method(command.name), command.payload, at, answer); !ran) return ran;
+  // Writes that free space must still work. The refusal is not the session's answer, so a retry can succeed later.
+  if (alarms().is_active(etcdserverpb::NOSPACE) && tables().growth(schema_.own_table_count()) > 0) {
+    store().tables().roll_back();
+    drop_effects();
+    answer = answer_of(status_of(node::ErrorId::no_space));
+  } else if (command.session != 0 && answer.front() != kWaitAnswer) {
+    sessions.end_write(command, answer);
+  } else if (command.session != 0) {
+    sessions.renew_if_needed(command.session);
+  }
+  return {};
+}
+
+base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::string_view caller) {
+  Transaction rows(schema_, store().tables(), world_.loop.budget());
+  Command decoded = *decode(command);
+  decoded.stamp.wall = world_.clock.wall_now();
+  const bool renews = decoded.session != 0 && Sessions(schema_, rows, caller, header().now).needs_renewal(decoded.session);
+  std::string answer;
+  const base::Status called = call(rows, decoded, caller, answer);
+  drop_effects();
+  if (!called) return base::fail(called.error());
+  if (answer.front() == kWaitAnswer) return renews ? Trial{} : Trial{answer.substr(1)};
+  return Trial{std::nullopt, tables().growth(schema_.own_table_count()) > 0};
+}
+
+// --- handlers that no client has called -------------------------------------------------------------
+
+base::Result<Outcome> Machine::run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view whose, const RunningHandler& which,
+                                            const std::function<void(lockstep::Write&)>& handler) {
+  lockstep::Write at(effects_);
+  describe(at, {}, stamp);
+  const base::Duration spent_before = world_.loop.budget().spent();
+  const auto run = [&]() -> Outcome {
+    handler(at);
+    return {};
+  };
+  const auto watched_run = [&] { return run_watched(which, std::cref(run), wait_until_enabled); };
+  base::Result<Outcome> outcome = rows.run(std::cref(watched_run), at, true);
+  if (!outcome) return outcome;
+  if (outcome->index() != 0) drop_effects();
+  if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
+    world_.observer.log(io::Level::error, std::string(whose) + " handler failed, and its changes were dropped",
+                        {{"table", which.name}, {"error", error->message}});
+  }
+  warn_if_slow(which.name, spent_before);
+  return outcome;
+}
+
+base::Duration Machine::timer_cost(std::string_view table) const {
+  const std::optional<TableId> id = tables().find(table);
+  return id && *id < timer_costs_.size() ? timer_costs_[*id] : base::Duration();  // this build has no handler for the others
+}
+
+// Each timer is atomic by itself. One whose handler fails is gone all the same, or it would hold up all later ones.
+base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
+  for (std::uint64_t fired = 0; fired < command.number && !alarms().is_active(etcdserverpb::CORRUPT); ++fired) {
+    const std::optional<Deadline> due = first_deadline(schema_, tables());
+    if (!due || due->at > header().now) break;
+    const base::Duration spent_before = world_.loop.budget().spent();
+    rows.remove(*due);
+    commit(ChangeHistory::kNoMethod);
+    const std::optional<TableId> table = tables().find(due->table);
+    if (table == schema_.session_timeouts()) {
+      const std::optional<std::uint64_t> expired = Sessions(schema_, rows, {}, header().now).on_timer(due->key);
+      if (expired && listener_ != nullptr) listener_->on_session_changed(*expired);
+    } else if (table && *table < schema_.own_table_count() && schema_.definition().tables[*table].on_timer) {
+      const lockstep::detail::TableDefinition& timers = schema_.definition().tables[*table];
+      step_ = fired;
+      const RunningHandler which{
+          .kind = timers.has_tasks ? "task" : "timer", .name = due->table, .key = due->key, .key_text = timers.key_text};
+      const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, timers.has_tasks ? "a task's" : "a timer's", which,
+                                                         [&](lockstep::Write& at) { timers.on_timer(at, due->key); });
+      if (!outcome) return base::fail(outcome.error());
+      if (std::holds_alternative<lockstep::Wait>(*outcome)) {
+        const bool is_disabled = is_disabled_now(due->table);
+        rows.set_timer(*table, due->key, header().now + (is_disabled ? kDisabledTimerDelay : lockstep::detail::kTimerRetryDelay));
+      }
+    }
+    commit(ChangeHistory::kNoMethod);
+    // The estimate rises at once, and halves with each cheaper timer.
+    if (table && *table < timer_costs_.size()) {
+      timer_costs_[*table] = std::max(world_.loop.budget().spent() - spent_before, timer_costs_[*table] / 2);
+    }
+  }
+  return {};
+}
+
+base::Status Machine::set_version(Transaction& rows, const Command& command) {
+  const std::uint64_t before = header().version;
+  store().header().name = command.name;
+  if (command.number <= before) return {};  // two leaders may have proposed it
+  const std::vector<NamedHook> hooks = *decode_hooks(command.payload);
+  for (const NamedHook& hook : hooks) {
+    if (hook.version <= before) continue;
+    store().header().version = hook.version;
+    const base::Result<Outcome> outcome =
+        run_uncalled(rows, command.stamp, "a version's", {"version", hook.name}, find_hook(schema_.definition(), hook.name)->run);
+    if (!outcome) return base::fail(outcome.error());
+    if (std::holds_alternative<lockstep::Wait>(*outcome)) {
+      world_.observer.log(io::Level::error,
+                          "a version's handler used an index that is being filled, and its changes were dropped; start a task instead",
+                          {{"handler", hook.name}});
+    }
+    ++step_;
+    commit(ChangeHistory::kNoMethod);
+  }
+  store().header().version = command.number;
+  if (listener_ != nullptr) listener_->on_all_changed();
+  return {};
+}
+
+// Only the first result of a request finds its row. The request is gone even if its handler fails, or it would be delivered for ever.
+base::Status Machine::take_result(Transaction& rows, const Command& command, std::string& answer) {
+  if (alarms().is_active(etcdserverpb::CORRUPT)) {
+    answer = answer_of(status_of(node::ErrorId::corrupt));
+    return {};
+  }
+  const lockstep::detail::OutboxDefinition& outbox = *find_outbox(schema_.definition(), command.name);
+  const OutboxResult result = *decode_result(command);
+  const std::optional<std::string_view> value = rows.get(outbox.table, result.row);
+  const std::optional<lockstep::detail::OutboxRow> request = value ? lockstep::detail::decode_outbox_row(*value) : std::nullopt;
+  if (!request) return {};
+  rows.erase(outbox.table, result.row);
+  const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, "an outbox's result", {"result", command.name},
+                                                     [&](lockstep::Write& at) { outbox.on_result(at, request->request, result.response); });
+  if (!outcome) return base::fail(outcome.error());
+  if (std::holds_alternative<lockstep::Wait>(*outcome)) answer = kWaitAnswer;  // the leader proposes the result again
+  else if (outcome->index() != 0) rows.erase(outbox.table, result.row);
+  return {};
+}
+
+}  // namespace service

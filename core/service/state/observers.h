@@ -1,0 +1,56 @@
+// core/service/state/observers.h: how the process around a service sees its handlers run.
+//
+// A HandlerWatch knows which of the user's functions a thread is in, in case the process dies there. The daemon's watch then names the
+// handler in the log, and writes its crash record. The simulator's watch also makes handlers crash.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/service/crash/record.h"
+
+namespace service::inline lockstep_internal {
+
+struct RunningHandler {
+  std::string_view kind;  // `write`, `read`, `timer` and so on
+  std::string_view name;  // of the method, table, hook or gauge
+  std::string_view caller = {};
+  base::LogIndex entry = {};                                  // 0: it runs outside the log
+  std::string_view key = {};                                  // of a timer or a task
+  std::string (*key_text)(std::string_view bytes) = nullptr;  // null: it has no key
+  bool may_block = false;                                     // it runs on a thread of its own
+  std::optional<CrashRecord> record = {};                     // to write if the process dies here
+};
+
+class HandlerWatch {
+ public:
+  virtual ~HandlerWatch() = default;
+  // Any thread may call these, in pairs that do not nest. `handler` lives until leave().
+  virtual void enter(const RunningHandler& handler) = 0;
+  virtual void leave() = 0;
+};
+
+// Its lifetime is one run of a handler.
+class WatchedHandler {
+ public:
+  // `watch` may be null.
+  WatchedHandler(HandlerWatch* watch, const RunningHandler& handler) : watch_(watch), handler_(handler) {
+    if (watch_ != nullptr) watch_->enter(handler_);
+  }
+  WatchedHandler(const WatchedHandler&) = delete;
+  WatchedHandler& operator=(const WatchedHandler&) = delete;
+  ~WatchedHandler() {
+    if (watch_ != nullptr) watch_->leave();
+  }
+
+ private:
+  HandlerWatch* const watch_;
+  const RunningHandler handler_;
+};
+
+// Sees each change that an entry commits. An erased row has no value.
+using ChangeObserver = std::function<void(const std::string& table, std::string_view key, std::optional<std::string_view> value)>;
+
+}  // namespace service

@@ -1,0 +1,48 @@
+// core/service/state/read_set.h: the rows and ranges that one run of a handler has read. A change in one of them wakes its call.
+//
+// All tables and conditions share one space of *wake keys*. A set may cover more than was read, which costs only a needless run. That
+// limits its size to 64 ranges of short keys.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/node/range_index.h"
+#include "lockstep/definition.h"
+
+namespace service::inline lockstep_internal {
+
+using lockstep::detail::TableId;
+
+// Replace the contents of `out`.
+void set_wake_key(std::string& out, TableId table, std::string_view key);
+void set_condition_key(std::string& out, std::string_view condition);
+
+class ReadSet {
+ public:
+  void clear() { ranges_.clear(); }
+  void add_row(TableId table, std::string_view key);
+  // Without `end`, all keys from `first` on.
+  void add_range(TableId table, std::string_view first, const std::optional<std::string>& end);
+  void add_condition(std::string_view condition);
+
+  // Equal sets have equal encodings.
+  std::string encode();
+  // The ranges of an encoded set, in the form of node::RangeIndex. They point into `encoded`.
+  static std::vector<node::RangeBounds> decode(std::string_view encoded);
+
+ private:
+  struct Range {
+    std::string first;
+    std::string end;  // not included
+  };
+
+  void add(Range range);
+  void merge();
+
+  std::vector<Range> ranges_;
+};
+
+}  // namespace service

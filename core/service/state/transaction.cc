@@ -1,0 +1,135 @@
+#include "core/service/state/transaction.h"
+
+#include <tuple>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/utf8.h"
+#include "io/work_list.h"
+#include "lockstep/encoding.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+using lockstep::detail::Outcome;
+using DeadlineKey = std::tuple<lockstep::Time, std::string, std::string>;
+
+constexpr std::size_t kRowBytesMax = 64U << 20U;
+constexpr std::size_t kErrorBytesMax = 2000;  // gRPC clients reject trailers above 8 KiB, and a byte may take three there
+
+std::string deadline_key(lockstep::Time at, std::string_view table, std::string_view key) {
+  return lockstep::detail::encode(DeadlineKey(at, table, key));
+}
+
+}  // namespace
+
+std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const Deadline* after) {
+  const std::string passed = after != nullptr ? deadline_key(after->at, after->table, after->key) : std::string();
+  const std::optional<std::string> first = tables.seek(schema.deadlines(), passed, lockstep::detail::Seek::after);
+  DeadlineKey key;
+  if (!first || !lockstep::detail::decode(*first, key)) return std::nullopt;
+  return Deadline{std::get<0>(key), std::move(std::get<1>(key)), std::move(std::get<2>(key))};
+}
+
+Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budget) : schema_(schema), tables_(tables), budget_(budget) {
+  ASSERT(schema.definition().rows == nullptr);
+  schema.definition().rows = this;
+}
+
+Transaction::~Transaction() {
+  tables_.roll_back();
+  schema_.definition().rows = nullptr;
+}
+
+base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, lockstep::Write& its_at, bool may_write, ReadSet* reads) {
+  at = &its_at;
+  may_write_ = may_write;
+  reads_ = reads;
+  tracks_scans = reads != nullptr;
+  Outcome outcome = lockstep::detail::catch_exceptions(handler);
+  at = nullptr;
+  may_write_ = true;
+  reads_ = nullptr;
+  tracks_scans = false;
+  if (!status_) return base::fail(status_.error());
+  if (interruption_) outcome = *std::exchange(interruption_, std::nullopt);
+  if (auto* const error = std::get_if<lockstep::Error>(&outcome)) {
+    if (error->code < lockstep::Code::cancelled || error->code > lockstep::Code::unauthenticated) error->code = lockstep::Code::unknown;
+    error->message = base::to_valid_utf8(std::string_view(error->message).substr(0, kErrorBytesMax));
+  }
+  if (outcome.index() != 0) tables_.roll_back();
+  return outcome;
+}
+
+std::size_t Transaction::size(TableId table) {
+  if (reads_ != nullptr) reads_->add_range(table, {}, std::nullopt);
+  return tables_.size(table);
+}
+
+bool Transaction::contains(TableId table, std::string_view key) {
+  if (reads_ != nullptr) reads_->add_row(table, key);
+  budget_.pay(io::Work::operation);
+  return tables_.contains(table, key);
+}
+
+std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) {
+  if (reads_ != nullptr) reads_->add_row(table, key);
+  budget_.pay(io::Work::operation);
+  const base::Result<std::optional<std::string_view>> value = tables_.get(table, key);
+  if (value) return *value;
+  status_ = base::fail(value.error());
+  return std::string_view();  // the handler may rely on the row, and its result is dropped anyway
+}
+
+std::optional<std::string_view> Transaction::seek(TableId table, std::string_view key, lockstep::detail::Seek where) {
+  budget_.pay(io::Work::operation);
+  sought_key_ = tables_.seek(table, key, where);
+  return sought_key_;
+}
+
+void Transaction::put(TableId table, std::string_view key, std::string_view value) {
+  if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
+  if (table < schema_.own_table_count() && key.size() + value.size() > kRowBytesMax) {
+    refuse(lockstep::Code::resource_exhausted, table, "cannot hold a row of more than 64 MiB");
+  }
+  budget_.pay(io::Work::row_added);
+  budget_.pay(io::Work::kilobyte, value.size() / 1024);
+  tables_.put(table, key, value);
+}
+
+bool Transaction::erase(TableId table, std::string_view key) {
+  if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
+  if (reads_ != nullptr) reads_->add_row(table, key);  // the result says whether the row existed
+  budget_.pay(io::Work::row_added);
+  return tables_.erase(table, key);
+}
+
+bool Transaction::set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) {
+  const std::optional<std::string_view> before = get(table, key);
+  if (lockstep::Time old; before && lockstep::detail::decode(*before, old))
+    erase(schema_.deadlines(), deadline_key(old, tables_.name(table), key));
+  if (!deadline) return erase(table, key);
+  put(table, key, lockstep::detail::encode(*deadline));
+  put(schema_.deadlines(), deadline_key(*deadline, tables_.name(table), key), {});
+  return before.has_value();
+}
+
+void Transaction::remove(const Deadline& deadline) {
+  erase(schema_.deadlines(), deadline_key(deadline.at, deadline.table, deadline.key));
+  if (const std::optional<TableId> table = tables_.find(deadline.table)) erase(*table, deadline.key);
+}
+
+void Transaction::on_undecodable(TableId table) {
+  refuse(lockstep::Code::internal, table, "has a row that does not fit its types; a type has changed, or a string field is not UTF-8");
+}
+
+void Transaction::refuse(lockstep::Code code, TableId table, std::string_view why) {
+  interrupt(lockstep::Error{code, "lockstep: the table \"" + tables_.name(table) + "\" " + std::string(why)});
+}
+
+void Transaction::interrupt(Outcome outcome) {
+  if (!interruption_) interruption_ = std::move(outcome);
+}
+
+}  // namespace service

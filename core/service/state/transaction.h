@@ -1,0 +1,67 @@
+// core/service/state/transaction.h: the tables as one handler sees them. Its changes take effect together, or not at all.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/service/schema.h"
+#include "core/service/state/read_set.h"
+#include "core/service/state/store.h"
+
+namespace service::inline lockstep_internal {
+
+// A timer, from the table of deadlines.
+struct Deadline {
+  lockstep::Time at;
+  std::string table;
+  std::string key;
+};
+// With `after`, the first one behind that.
+std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const Deadline* after = nullptr);
+
+class Transaction final : public lockstep::detail::Rows {
+ public:
+  // The service's tables use it until it is destroyed, which drops the changes that were not committed.
+  Transaction(const Schema& schema, Tables& tables, io::Budget& budget);
+  ~Transaction();
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+
+  // Runs a handler. Unless the result is a success, it drops all changes. If `reads` is not null, it records what the handler reads. An
+  // error is the disk's, and the member must stop.
+  base::Result<lockstep::detail::Outcome> run(const std::function<lockstep::detail::Outcome()>& handler, lockstep::Write& its_at,
+                                              bool may_write, ReadSet* reads = nullptr);
+  // Of the calls below, outside run().
+  const base::Status& status() const { return status_; }
+
+  std::size_t size(TableId table) override;
+  bool contains(TableId table, std::string_view key) override;
+  std::optional<std::string_view> get(TableId table, std::string_view key) override;
+  std::optional<std::string_view> seek(TableId table, std::string_view key, lockstep::detail::Seek where) override;
+  void put(TableId table, std::string_view key, std::string_view value) override;
+  bool erase(TableId table, std::string_view key) override;
+  bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override;
+  void on_undecodable(TableId table) override;
+  void interrupt(lockstep::detail::Outcome outcome) override;
+  void on_scanned(TableId table, const lockstep::detail::KeyRange& /*whole*/, const lockstep::detail::KeyRange& part) override {
+    reads_->add_range(table, part.first, part.end);
+  }
+  // Removes a timer that is due, without reading the disk.
+  void remove(const Deadline& deadline);
+
+ private:
+  void refuse(lockstep::Code code, TableId table, std::string_view why);
+
+  const Schema& schema_;
+  Tables& tables_;
+  io::Budget& budget_;
+  bool may_write_ = true;
+  base::Status status_;
+  ReadSet* reads_ = nullptr;
+  std::optional<std::string> sought_key_;                  // the result of the last seek()
+  std::optional<lockstep::detail::Outcome> interruption_;  // replaces the handler's result
+};
+
+}  // namespace service
