@@ -9,6 +9,15 @@ import subprocess
 import tempfile
 
 SINCE = '1778173b62b665b9af97604d76c3d031e49283ae'
+# Old files that were moved, and differ too much from their originals for git to see that.
+MOVED = {
+    'core/etcd/kv/kv_service.h',
+    'io/real/wal_thread.cc',
+    'sim/etcd/sizes/sizes.h',
+    'sim/etcd/text/answer_text.cc',
+    'sim/node/sizes/extreme_sizes.h',
+    'sim/report/words.h',
+}
 
 
 class NoHistory(Exception):
@@ -40,4 +49,4 @@ def new_files(root: str, since: str = SINCE) -> list[str]:
         added = git(root, 'diff', '--name-only', '--diff-filter=A', '--find-copies', '-l0', '-z', since, index=index).split('\0')
     paths = sorted(path for path in added if path and os.path.isfile(os.path.join(root, path)))
     ids = git(root, 'hash-object', '--stdin-paths', stdin=''.join(f'{path}\n' for path in paths)).split()
-    return [path for path, blob in zip(paths, ids) if blob not in old]
+    return [path for path, blob in zip(paths, ids) if blob not in old and path not in MOVED]
