@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "apps/client/temporary_directory.h"
-#include "apps/daemon/settings/values.h"
+#include "apps/settings/values.h"
 #include "core/base/text.h"
 #include "io/real/errors.h"
 

@@ -3,9 +3,9 @@
 #include <utility>
 #include <vector>
 
-#include "apps/daemon/directory/data_directory_check.h"
-#include "apps/daemon/directory/log_directory.h"
-#include "apps/daemon/directory/paths.h"
+#include "apps/directory/data_directory_check.h"
+#include "apps/directory/log_directory.h"
+#include "apps/directory/paths.h"
 #include "io/address.h"
 #include "io/real/tls/credentials.h"
 

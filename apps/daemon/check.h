@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "apps/daemon/settings/command_line.h"
-#include "apps/daemon/settings/options.h"
-#include "apps/daemon/settings/refusal.h"
+#include "apps/settings/command_line.h"
+#include "apps/settings/options.h"
+#include "apps/settings/refusal.h"
 
 namespace shell::inline lockstep_internal {
 

@@ -3,12 +3,12 @@
 #include <csignal>
 
 #include "apps/daemon/check.h"
-#include "apps/daemon/directory/data_directory_check.h"
-#include "apps/daemon/directory/log_directory.h"
-#include "apps/daemon/directory/paths.h"
 #include "apps/daemon/process/allocator_messages.h"
 #include "apps/daemon/process/machine.h"
-#include "apps/daemon/settings/recorded_flags.h"
+#include "apps/directory/data_directory_check.h"
+#include "apps/directory/log_directory.h"
+#include "apps/directory/paths.h"
+#include "apps/flight/recorded_flags.h"
 #include "core/node/server/application.h"
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/issue.h"

@@ -4,15 +4,15 @@
 #include <memory>
 #include <optional>
 
-#include "apps/daemon/directory/volume_names.h"
 #include "apps/daemon/discovery.h"
-#include "apps/daemon/dns/host_names.h"
 #include "apps/daemon/process/handover.h"
 #include "apps/daemon/process/process_tools.h"
 #include "apps/daemon/process/supervisor.h"
-#include "apps/daemon/settings/options.h"
+#include "apps/directory/volume_names.h"
 #include "apps/flight/recorder.h"
 #include "apps/flight/renewal_trigger.h"
+#include "apps/settings/dns/host_names.h"
+#include "apps/settings/options.h"
 #include "core/base/result.h"
 #include "core/node/server/server.h"
 #include "io/completion.h"

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "apps/daemon/settings/discovery_options.h"
+#include "apps/settings/discovery_options.h"
 #include "core/base/result.h"
 #include "core/node/discovery/cluster_finder.h"
 #include "io/real/world.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/daemon/settings/small_file.h"
+#include "apps/settings/small_file.h"
 #include "core/node/jwt/jwt_claims.h"
 #include "core/node/jwt/jwt_keys.h"
 #include "lockstep/authentication.h"

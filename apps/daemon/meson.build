@@ -1,10 +1,10 @@
-# The shell around a node, which lockstepd and every service's daemon share (settings/program.h).
+# The shell around a node, which lockstepd and every service's daemon share (apps/settings/program.h).
 
 # The running process.
 shell_deps = [settings_dep, flight_dep]
 shell_lib = static_library('lockstep_shell',
   'check.cc', 'daemon.cc', 'discovery.cc', 'run.cc',
-  'directory/data_directory_check.cc',
+  '../directory/data_directory_check.cc',
   'process/directory_identity.cc', 'process/handover.cc', 'process/loaded_libraries.cc', 'process/machine.cc', 'process/memory_lock.cc',
   'process/process_tools.cc', 'process/supervisor.cc',
   kwargs: library_settings, dependencies: shell_deps)
@@ -24,9 +24,9 @@ daemon_dep = declare_dependency(dependencies: [serve_dep, allocator_dep])
 # Tests that use etcd's flags are in apps/lockstepd.
 test('shell', executable('shell_test',
   'service_program_test.cc',
-  'directory/log_directory_test.cc',
-  'dns/discovery_dns_test.cc', 'dns/service_records_test.cc',
+  'log_directory_test.cc',
+  '../settings/dns/discovery_dns_test.cc', '../settings/dns/service_records_test.cc',
   'process/machine_memory_test.cc', 'process/process_files_test.cc',
-  'settings/urls_test.cc', 'settings/values_test.cc',
+  '../settings/urls_test.cc', '../settings/values_test.cc',
   '../flight/replay/child_text_test.cc',
   implicit_include_directories: false, dependencies: [serve_dep, test_dep]))

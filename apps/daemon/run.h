@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/settings/program.h"
+#include "apps/settings/program.h"
 
 namespace shell::inline lockstep_internal {
 

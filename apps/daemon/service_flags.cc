@@ -3,7 +3,7 @@
 #include <set>
 #include <variant>
 
-#include "apps/daemon/settings/values.h"
+#include "apps/settings/values.h"
 #include "core/base/log_text.h"
 #include "core/base/overloaded.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "apps/daemon/settings/command_line.h"
+#include "apps/settings/command_line.h"
 #include "core/base/result.h"
 #include "lockstep/flags.h"
 

@@ -7,8 +7,8 @@
 
 #include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_flags.h"
-#include "apps/daemon/settings/options.h"
-#include "apps/daemon/settings/release.h"
+#include "apps/settings/options.h"
+#include "apps/settings/release.h"
 #include "core/base/text.h"
 #include "core/service/request/callers.h"
 #include "core/service/server/application.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/daemon/settings/program.h"
+#include "apps/settings/program.h"
 #include "lockstep/service.h"
 
 namespace shell::inline lockstep_internal {

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/directory/data_directory_check.h"
-#include "apps/daemon/directory/markers.h"
-#include "apps/daemon/settings/config_file.h"
-#include "apps/daemon/settings/foreign_variables.h"
-#include "apps/daemon/settings/options.h"
-#include "apps/daemon/settings/usage.h"
+#include "apps/directory/data_directory_check.h"
+#include "apps/directory/markers.h"
+#include "apps/settings/config_file.h"
+#include "apps/settings/foreign_variables.h"
+#include "apps/settings/options.h"
+#include "apps/settings/usage.h"
 #include "io/real/test_directory.h"
 
 namespace shell {

@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "apps/daemon/directory/paths.h"
-#include "apps/daemon/settings/values.h"
+#include "apps/directory/paths.h"
+#include "apps/settings/values.h"
 #include "core/base/text.h"
 #include "core/service/inspect/key_prefix.h"
 

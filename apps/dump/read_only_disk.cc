@@ -7,7 +7,7 @@
 #include <thread>
 #include <utility>
 
-#include "apps/daemon/directory/paths.h"
+#include "apps/directory/paths.h"
 #include "io/real/errors.h"
 #include "io/real/file.h"
 

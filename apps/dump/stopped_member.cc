@@ -5,7 +5,7 @@
 #include <span>
 #include <utility>
 
-#include "apps/daemon/directory/markers.h"
+#include "apps/directory/markers.h"
 #include "apps/dump/read_only_disk.h"
 #include "apps/dump/sources.h"
 #include "core/node/repair/files.h"

@@ -9,7 +9,6 @@
 
 namespace flight::inline lockstep_internal {
 
-inline constexpr const char* kShelfName = "flight";  // in the data directory, unless --flight-recorder-dir is set
 inline constexpr const char* kCurrent = "/current";
 
 bool has_ended_badly(const Recording& recording);

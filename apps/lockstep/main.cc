@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/settings/release.h"
+#include "apps/settings/release.h"
 #include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/commands.h"

@@ -1,4 +1,4 @@
-#include "apps/daemon/settings/command_line.h"
+#include "apps/settings/command_line.h"
 
 #include <doctest/doctest.h>
 

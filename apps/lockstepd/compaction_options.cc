@@ -7,7 +7,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "apps/daemon/settings/values.h"
+#include "apps/settings/values.h"
 
 namespace lockstepd {
 namespace {

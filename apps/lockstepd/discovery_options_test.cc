@@ -1,4 +1,4 @@
-#include "apps/daemon/settings/discovery_options.h"
+#include "apps/settings/discovery_options.h"
 
 #include <doctest/doctest.h>
 

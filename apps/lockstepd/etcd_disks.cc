@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "apps/daemon/directory/paths.h"
+#include "apps/directory/paths.h"
 #include "apps/lockstepd/program.h"
 
 namespace lockstepd {

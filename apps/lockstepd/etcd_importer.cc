@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "apps/daemon/daemon.h"
-#include "apps/daemon/directory/paths.h"
-#include "apps/daemon/directory/volume_names.h"
 #include "apps/daemon/process/supervisor.h"
+#include "apps/directory/paths.h"
+#include "apps/directory/volume_names.h"
 #include "apps/lockstepd/etcd_disks.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/options.h"

@@ -1,4 +1,4 @@
-#include "apps/daemon/settings/log_options.h"
+#include "apps/settings/log_options.h"
 
 #include <doctest/doctest.h>
 

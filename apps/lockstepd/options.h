@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "apps/daemon/settings/options.h"
+#include "apps/settings/options.h"
 #include "apps/flight/recording.h"
 #include "apps/lockstepd/program.h"
 #include "core/base/result.h"

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/settings/config_file.h"
-#include "apps/daemon/settings/recorded_flags.h"
+#include "apps/flight/recorded_flags.h"
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/program.h"
+#include "apps/settings/config_file.h"
 
 namespace lockstepd {
 namespace {

@@ -1,4 +1,4 @@
-#include "apps/daemon/settings/tls_options.h"
+#include "apps/settings/tls_options.h"
 
 #include <doctest/doctest.h>
 

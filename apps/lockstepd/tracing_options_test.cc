@@ -1,4 +1,4 @@
-#include "apps/daemon/settings/tracing_options.h"
+#include "apps/settings/tracing_options.h"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
 // apps/simulation/commands.h: the commands of a service's simulator that work on real members and on their records.
 #pragma once
 
-#include "apps/daemon/settings/program.h"
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
+#include "apps/settings/program.h"
 #include "sim/service/workload.h"
 
 namespace simulation::inline lockstep_internal {

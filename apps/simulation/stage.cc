@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "apps/daemon/settings/options.h"
-#include "apps/daemon/settings/recorded_flags.h"
 #include "apps/flight/incident/stage_command.h"
+#include "apps/flight/recorded_flags.h"
+#include "apps/settings/options.h"
 #include "apps/simulation/commands.h"
 #include "core/rpc/status.h"
 #include "sim/node/sizes/sizes.h"

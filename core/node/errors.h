@@ -147,17 +147,23 @@ struct ErrorId : WireError {  // NOLINTBEGIN(readability-identifier-naming): the
   // Downgrades.
   static constexpr WireError wrong_downgrade_version_format{Code::invalid_argument, "etcdserver: wrong downgrade target version format"};
   static constexpr WireError invalid_downgrade_target_version{Code::invalid_argument, "etcdserver: invalid downgrade target version"};
-  static constexpr WireError cluster_version_unavailable{Code::failed_precondition, "etcdserver: cluster version not found during downgrade"};
+  static constexpr WireError cluster_version_unavailable{Code::failed_precondition,
+                                                         "etcdserver: cluster version not found during downgrade"};
   static constexpr WireError downgrade_in_process{Code::failed_precondition, "etcdserver: cluster has a downgrade job in progress"};
   static constexpr WireError no_inflight_downgrade{Code::failed_precondition, "etcdserver: no inflight downgrade job"};
 
   // etcd does not have these.
   static constexpr WireError password_with_nul{Code::invalid_argument, "etcdserver: password contains a NUL byte"};
   static constexpr WireError name_too_long{Code::invalid_argument, "etcdserver: user or role name is longer than 32768 bytes"};
-  static constexpr WireError response_too_large{Code::resource_exhausted, "etcdserver: response is too large, nothing was changed; read fewer keys per request, or omit prev_kv"};
-  static constexpr WireError login_not_applied{Code::unavailable, "etcdserver: this member has not applied the token's login yet; try again"};
-  static constexpr WireError standby{Code::failed_precondition, "etcdserver: this cluster is a standby and serves only serializable reads and watches; use its source, or run `lockstep promote`"};
-  static constexpr WireError standby_copying{Code::failed_precondition, "etcdserver: this cluster is a standby and has not copied its source yet"};
+  static constexpr WireError response_too_large{
+      Code::resource_exhausted, "etcdserver: response is too large, nothing was changed; read fewer keys per request, or omit prev_kv"};
+  static constexpr WireError login_not_applied{Code::unavailable,
+                                               "etcdserver: this member has not applied the token's login yet; try again"};
+  static constexpr WireError standby{
+      Code::failed_precondition,
+      "etcdserver: this cluster is a standby and serves only serializable reads and watches; use its source, or run `lockstep promote`"};
+  static constexpr WireError standby_copying{Code::failed_precondition,
+                                             "etcdserver: this cluster is a standby and has not copied its source yet"};
 };  // NOLINTEND(readability-identifier-naming)
 
 // Flight recordings and released programs store positions in this list, so a new error goes at its end.

@@ -115,18 +115,18 @@ TABLE = {
     'sim/etcd/disaster': ['sim/etcd'],
     'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/quota', 'sim/etcd/metrics', 'sim/etcd/spans', 'sim/etcd/application', 'io/recording',
                           'core/etcd/redaction'],
-    'apps/flight': ['io/real', 'io/recording', 'core/node/server'],
-    'apps/daemon/dns': ['io/real', 'core/node/server'],
-    'apps/daemon/settings': ['apps/daemon/dns', 'apps/flight'],
-    'apps/daemon/directory': ['apps/daemon/settings'],
-    'apps/daemon/process': ['apps/daemon/settings'],
-    'apps/flight/replay': ['apps/daemon/settings', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
+    'apps/settings/dns': ['io/real', 'core/node/server'],
+    'apps/settings': ['apps/settings/dns'],
+    'apps/flight': ['apps/settings', 'io/recording'],
+    'apps/directory': ['apps/settings'],
+    'apps/daemon/process': ['apps/flight'],
+    'apps/flight/replay': ['apps/flight', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
     'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
     'apps/daemon/handlers': ['apps/flight', 'core/service/server'],
-    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/dump',
+    'apps/daemon': ['apps/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/dump',
                     'apps/archive'],
-    'apps/archive': ['apps/client', 'apps/daemon/settings', 'apps/runs', 'core/archive', 'core/service/server'],
-    'apps/dump': ['apps/client', 'apps/daemon/directory', 'apps/runs', 'core/service/server'],  # of apps/runs, only the command table
+    'apps/archive': ['apps/client', 'apps/settings', 'apps/runs', 'core/archive', 'core/service/server'],
+    'apps/dump': ['apps/client', 'apps/directory', 'apps/runs', 'core/service/server'],  # of apps/runs, only the command table
     'apps/dump/testing': ['core/service/testing'],
     'apps': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
@@ -147,7 +147,7 @@ TEST_HEADERS = ['property_tests/property.h']
 OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
     'rapidcheck': ['test', 'property_tests', 'apps/simulation'],
-    'cxxopts': ['apps', 'apps/daemon'],
+    'cxxopts': ['apps', 'apps/settings'],
     'nghttp2/': ['core/rpc', 'core/node', 'core/etcd/redaction', 'property_tests'],
     'curl/': ['apps/examples'],
     'zlib.h': ['core/rpc', 'io/real'],
@@ -156,7 +156,7 @@ OUTSIDE = {
     'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'property_tests'],
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs',
-                  'core/service', 'apps/archive', 'apps/dump', 'apps/simulation', 'property_tests', 'test'],
+                  'core/service', 'apps/archive', 'apps/dump', 'apps/settings', 'apps/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
                          'sim/service', 'apps/archive', 'apps/client', 'apps/dump', 'apps/simulation', 'property_tests'],
 }
@@ -164,7 +164,7 @@ OUTSIDE = {
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
 SYSTEM_ROOMS = ['io/real', 'apps', 'apps/archive', 'apps/client', 'apps/daemon', 'apps/dump', 'apps/flight', 'apps/runs',
-                'apps/simulation', 'property_tests']
+                'apps/directory', 'apps/settings', 'apps/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']
@@ -191,7 +191,7 @@ def room_of(path):
 
 def house_of(room):
     """Outside libraries belong to a folder with all its rooms."""
-    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'apps/daemon', 'apps/flight') if room.startswith(house + '/')), room)
+    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'apps/daemon', 'apps/flight', 'apps/settings') if room.startswith(house + '/')), room)
 
 
 def reachable(room):

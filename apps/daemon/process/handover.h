@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "apps/daemon/process/directory_identity.h"
-#include "apps/daemon/settings/command_line.h"
+#include "apps/settings/command_line.h"
 #include "core/base/result.h"
 #include "io/real/listener.h"
 

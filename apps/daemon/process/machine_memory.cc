@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string_view>
 
-#include "apps/daemon/settings/values.h"
+#include "apps/settings/values.h"
 
 namespace shell::inline lockstep_internal {
 namespace {

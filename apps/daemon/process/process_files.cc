@@ -14,7 +14,7 @@
 #include <system_error>
 #include <thread>
 
-#include "apps/daemon/settings/release.h"
+#include "apps/settings/release.h"
 
 namespace shell::inline lockstep_internal {
 namespace {

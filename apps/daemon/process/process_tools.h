@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/settings/program.h"
+#include "apps/settings/program.h"
 #include "core/node/debug/process_tools.h"
 #include "io/real/cpu_profiler.h"
 #include "io/real/world.h"

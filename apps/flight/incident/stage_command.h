@@ -3,12 +3,12 @@
 
 #include <functional>
 
-#include "apps/daemon/settings/program.h"
 #include "apps/flight/incident/replay_observer.h"
 #include "apps/flight/incident/staged_plan.h"
 #include "apps/flight/recording.h"
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
+#include "apps/settings/program.h"
 #include "core/base/result.h"
 #include "core/node/config.h"
 

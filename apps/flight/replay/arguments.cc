@@ -8,11 +8,12 @@
 #include <utility>
 
 #include "apps/flight/recording_directory.h"
+#include "apps/settings/options.h"
 
 namespace shell::inline lockstep_internal {
 
 std::string recording_directory_at(const std::string& path) {
-  const std::filesystem::path directory = std::filesystem::path(path) / flight::kShelfName;
+  const std::filesystem::path directory = std::filesystem::path(path) / shell::kFlightDirectoryName;
   std::error_code ignored;
   return std::filesystem::is_directory(directory, ignored) ? directory.string() : path;
 }

@@ -9,15 +9,15 @@
 #include <optional>
 #include <utility>
 
-#include "apps/daemon/settings/options.h"
-#include "apps/daemon/settings/recorded_flags.h"
 #include "apps/flight/blocks.h"
 #include "apps/flight/external_inputs.h"
 #include "apps/flight/fatal_signals.h"
+#include "apps/flight/recorded_flags.h"
 #include "apps/flight/replay/child_text.h"
 #include "apps/flight/replay/job_threads.h"
 #include "apps/flight/replay/replayed_state.h"
 #include "apps/flight/replay/scratch_files.h"
+#include "apps/settings/options.h"
 #include "core/base/mark.h"
 #include "core/node/server/application.h"
 #include "core/node/server/server.h"

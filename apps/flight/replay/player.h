@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <string>
 
-#include "apps/daemon/settings/program.h"
 #include "apps/flight/recording.h"
 #include "apps/flight/replay/replay_listener.h"
+#include "apps/settings/program.h"
 
 namespace shell::inline lockstep_internal {
 

@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "apps/daemon/settings/release.h"
 #include "apps/flight/replay/arguments.h"
 #include "apps/flight/replay/player.h"
 #include "apps/runs/executable_id.h"
+#include "apps/settings/release.h"
 #include "core/base/report_text.h"
 #include "io/real/log_line.h"
 

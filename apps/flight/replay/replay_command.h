@@ -1,9 +1,9 @@
 // apps/flight/replay/replay_command.h: the command `replay RECORDING`, of `lockstep` and of every service's daemon.
 #pragma once
 
-#include "apps/daemon/settings/program.h"
 #include "apps/flight/replay/replay_listener.h"
 #include "apps/runs/command_table.h"
+#include "apps/settings/program.h"
 
 namespace shell::inline lockstep_internal {
 

@@ -6,9 +6,9 @@
 #include <iterator>
 #include <utility>
 
-#include "apps/daemon/settings/values.h"
 #include "apps/lockstep/bench/options.h"
 #include "apps/runs/shell_word.h"
+#include "apps/settings/values.h"
 #include "core/base/text.h"
 
 namespace lockstep {

@@ -1,7 +1,6 @@
 // lockstep report RECORDING...
 #include <cstdio>
 
-#include "apps/daemon/settings/release.h"
 #include "apps/flight/incident/command_line.h"
 #include "apps/flight/incident/incident.h"
 #include "apps/lockstep/flight/commands.h"
@@ -9,6 +8,7 @@
 #include "apps/lockstepd/program.h"
 #include "apps/runs/report_data.h"
 #include "apps/runs/report_page.h"
+#include "apps/settings/release.h"
 #include "io/real/log_line.h"
 
 namespace lockstep {

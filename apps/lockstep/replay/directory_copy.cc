@@ -14,7 +14,7 @@
 #include <thread>
 #include <utility>
 
-#include "apps/daemon/directory/volume_names.h"
+#include "apps/directory/volume_names.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/replay/directory_kind.h"
 #include "io/real/descriptor.h"

@@ -6,8 +6,8 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/daemon/directory/markers.h"
-#include "apps/daemon/directory/volume_names.h"
+#include "apps/directory/markers.h"
+#include "apps/directory/volume_names.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/runs/shell_word.h"
 #include "core/etcd/restore/restore.h"

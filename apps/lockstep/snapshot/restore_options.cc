@@ -3,9 +3,9 @@
 #include <optional>
 #include <vector>
 
-#include "apps/daemon/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstepd/options.h"
+#include "apps/settings/values.h"
 #include "core/base/utf8.h"
 
 namespace lockstep {
