@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include <chrono>
+#include <nlohmann/json.hpp>
 
 #include "property_tests/formats/golden.h"
 #include "sim/etcd/history/history_text.h"
@@ -99,10 +100,22 @@ sim::etcd::History history() {
   return out;
 }
 
+// White space is not part of the format. The golden file has one line for each value.
+std::string in_golden_layout(const std::string& text) { return nlohmann::ordered_json::parse(text).dump(1, ' ', true) + "\n"; }
+
 }  // namespace
 
+TEST_CASE("a trace has one line for each element of an array") {
+  const std::string text = sim::encode(trace());
+  for (const char* const array : {"actions", "broken", "operations"}) {
+    const nlohmann::ordered_json elements = nlohmann::ordered_json::parse(text)[array];
+    REQUIRE_FALSE(elements.empty());
+    for (const auto& element : elements) CHECK_NE(text.find("\n  " + element.dump(-1, ' ', true)), std::string::npos);
+  }
+}
+
 TEST_CASE("a trace is that of version 1") {
-  check_golden(std::string(kTrace), sim::encode(trace()));
+  check_golden(std::string(kTrace), in_golden_layout(sim::encode(trace())));
   const std::string golden = read_golden(std::string(kTrace));
   const base::Result<sim::Trace> read = sim::decode_trace(golden);
   REQUIRE_MESSAGE(read, read.error().detail);
@@ -115,7 +128,7 @@ TEST_CASE("a trace is that of version 1") {
   CHECK(read->plan.broken[0].ailment == sim::Ailment::hanging);
   CHECK_EQ(read->plan.operations[1].what, "member remove");
   CHECK(read->digest == trace().digest);
-  CHECK_EQ(sim::encode(*read), golden);  // nothing was lost
+  CHECK_EQ(in_golden_layout(sim::encode(*read)), golden);  // nothing was lost
 }
 
 TEST_CASE("a history is that of version 1") {

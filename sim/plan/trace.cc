@@ -194,6 +194,22 @@ Operation decode_operation(Reader& reader, const Json& json) {
   return operation;
 }
 
+std::string one_line_of(const Json& json) { return json.dump(-1, ' ', true, Json::error_handler_t::replace); }
+
+// Each member of an object begins a line. Each element of an array is one whole line, which a user can search for or delete.
+std::string lines_of(const Json& json, std::size_t depth) {
+  if (!json.is_structured() || json.empty()) return one_line_of(json);
+  std::string lines;
+  for (const auto& item : json.items()) {
+    if (!lines.empty()) lines += ",\n";
+    lines.append(depth + 1, ' ');
+    if (json.is_array()) lines += one_line_of(item.value());
+    else lines += one_line_of(item.key()) + ": " + lines_of(item.value(), depth + 1);
+  }
+  lines += "\n" + std::string(depth, ' ');
+  return json.is_array() ? "[\n" + lines + "]" : "{\n" + lines + "}";
+}
+
 }  // namespace
 
 std::string encode(const Trace& trace) {
@@ -229,8 +245,7 @@ std::string encode(const Trace& trace) {
   }
   json["pins"] = Json::object();
   for (const auto& pin : plan.pins) json["pins"][hex16(pin.first)] = hex16(pin.second);
-  // One element a line where it matters to a reader, without a deep tree.
-  return json.dump(1, ' ', true, Json::error_handler_t::replace) + "\n";
+  return lines_of(json, 0) + "\n";
 }
 
 base::Result<Trace> decode_trace(std::string_view text) {

@@ -139,17 +139,17 @@ TEST_CASE("a trace that was edited into nonsense is refused with a reason") {
       {"unknown kind", "power_loss", "power_less", "power_less"},
       {"client out of range", "\"clients\": 2", "\"clients\": 1", "client that does not exist"},
       {"negative number", "\"seed\": 18446744073709551615", "\"seed\": -1", "`seed`"},
-      {"text for a number", "\"at_ns\": 1000000000", "\"at_ns\": \"soon\"", "`at_ns`"},
+      {"text for a number", "\"at_ns\":1000000000", "\"at_ns\":\"soon\"", "`at_ns`"},
       {"short digest", "\"digest\": \"0", "\"digest\": \"", "`digest`"},
       {"a clock that stands still", "-150000", "-1000000", "`drift_ppm`"},
       {"too many members", "\"members\": 5", "\"members\": 8", "`members`"},
       {"no member", "\"members\": 5", "\"members\": 0", "`members`"},
       {"a member that is not there", "\"members\": 5", "\"members\": 3", "a member that does not exist"},
-      {"an action of a client that is not there", "\"client\": 1,\n   \"", "\"client\": 7,\n   \"", "client that does not exist"},
-      {"a member in company of itself", "\"member\": 3,", "\"member\": 4,", "not ascending"},
+      {"an action of a client that is not there", "\"client\":1,\"", "\"client\":7,\"", "client that does not exist"},
+      {"a member in company of itself", "\"member\":3,", "\"member\":4,", "not ascending"},
       {"a shape that nobody knows", "bridge", "ferry", "ferry"},
       {"an ailment that nobody knows", "hanging", "sulking", "sulking"},
-      {"broken twice", "\"member\": 2,", "\"member\": 4,", "`broken` names a member twice"},
+      {"broken twice", "\"member\":2,", "\"member\":4,", "`broken` names a member twice"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);
