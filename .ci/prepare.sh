@@ -41,18 +41,13 @@ require_packages() {
     as_root=(sudo)
   fi
   echo "installing: ${missing[*]}"
-  local log=$root/build/packages.log
-  mkdir -p "$root/build"
-  # The lists of a fresh machine are empty or old; only then is an update worth its time.
-  if ! apt_install >"$log" 2>&1; then
-    if ! { "${as_root[@]}" apt-get update && apt_install; } >>"$log" 2>&1; then
-      tail -n 20 "$log"
-      echo "The packages could not be installed; the full log is in $log"
-      return 1
-    fi
-  fi
+  quietly "$root/build/packages.log" install_packages
 }
-# Uses `as_root` and `missing` of require_packages.
+# These two use `as_root` and `missing` of require_packages.
+install_packages() {
+  # The lists of a fresh machine are empty or old; only then is an update worth its time.
+  apt_install || { "${as_root[@]}" apt-get update && apt_install; }
+}
 apt_install() {
   "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "${missing[@]}"
 }
@@ -63,7 +58,7 @@ unpack() {
   local into=$root/build/$1 package=$2 program=$3
   [ ! -x "$into/$program" ] || return 0
   mkdir -p "$into"
-  if ! (cd "$into" && apt-get download "$package" && dpkg -x "$package"_*.deb .) >"$into/log" 2>&1; then
+  if ! (cd "$into" && apt-get download "$package" && dpkg -x "$package"_*.deb .) 2>&1 | tee "$into/log" | show_progress; then
     tail -n 5 "$into/log"
     echo "no package $package: the tests that need it are skipped"
   elif [ -f "$root/build/build.ninja" ]; then
@@ -127,17 +122,12 @@ configure() {
 # Two checkouts of the same source share what was compiled. So do ./run and ./test, though only ./test makes warnings errors.
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=-Werror
 
-# quietly LOG COMMAND...: the output goes to LOG; on a terminal its newest line is shown in place, and
-# if the command fails, its end is.
+# quietly LOG COMMAND...: sends the output to LOG, shows the progress, and prints the end of the output if the command fails.
 quietly() {
   local log=$1 status=0
   shift
   mkdir -p "$(dirname "$log")"
-  if [ -t 1 ]; then
-    "$@" 2>&1 | tee "$log" | show_newest_line || status=$?
-  else
-    "$@" >"$log" 2>&1 || status=$?
-  fi
+  "$@" 2>&1 | tee "$log" | show_progress || status=$?
   if [ $status -ne 0 ]; then
     # What ninja says about a failure begins with the first FAILED line.
     if grep -q '^FAILED: ' "$log"; then
@@ -150,10 +140,19 @@ quietly() {
   fi
   return $status
 }
-show_newest_line() {
-  local line
-  while IFS= read -r line; do
-    printf '\r\033[K%.*s' "$(( ${COLUMNS:-80} - 1 ))" "$line"
+# Shows the newest line of its input: in place on a terminal, and otherwise at intervals, also while no line arrives.
+progress_seconds=15
+show_progress() {
+  local line newest=working shown=$((SECONDS / progress_seconds))
+  # `read` returns more than 128 after its timeout, and 1 at the end of the input.
+  while IFS= read -r -t 1 line || [ $? -gt 128 ]; do
+    newest=${line:-$newest}
+    if [ -t 1 ]; then
+      printf '\r\033[K%.*s' "$(( ${COLUMNS:-80} - 1 ))" "$SECONDS s: $newest"
+    elif [ $((SECONDS / progress_seconds)) -ne $shown ]; then
+      shown=$((SECONDS / progress_seconds))
+      printf '  %.120s\n' "$SECONDS s: $newest"
+    fi
   done
-  printf '\r\033[K'
+  [ ! -t 1 ] || printf '\r\033[K'
 }

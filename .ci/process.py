@@ -21,6 +21,7 @@ PR_SET_CHILD_SUBREAPER = 36
 SECONDS_TO_END = 10.0
 FAILED_LINES = 80
 LAST_LINES = 40
+PROGRESS_SECONDS = 15.0
 
 
 class Stopped(Exception):
@@ -28,13 +29,16 @@ class Stopped(Exception):
 
 
 def run(command: Sequence[str], log: Path, until: float = math.inf, environment: Mapping[str, str] | None = None) -> int:
-    """The exit code of `command`. Its output goes to `log`, and on a terminal the newest line is shown in place.
+    """Returns the exit code. The output goes to `log`, whose newest line is shown in place on a terminal, and else at intervals.
 
     Raises Stopped if the command still runs at `until`, a time of time.monotonic().
     """
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     log.parent.mkdir(parents=True, exist_ok=True)
     on_terminal = sys.stdout.isatty()
+    begin = time.monotonic()
+    # The intervals do not begin with the command, so that a series of short commands shows progress too.
+    shown = begin // PROGRESS_SECONDS
     with open(log, 'wb') as output, \
             subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT, env={**os.environ, **(environment or {})}) as child:
         try:
@@ -43,8 +47,13 @@ def run(command: Sequence[str], log: Path, until: float = math.inf, environment:
                     return child.wait(max(0.0, min(0.5, until - time.monotonic())))
                 if time.monotonic() >= until:
                     raise Stopped
+                now = time.monotonic()
+                progress = f'{log.stem}, {now - begin:.0f} s: {_newest_line(log)}'
                 if on_terminal:
-                    _show_newest_line(log)
+                    print(f'\r\033[K{progress[:shutil.get_terminal_size().columns - 1]}', end='', flush=True)
+                elif now // PROGRESS_SECONDS != shown:
+                    shown = now // PROGRESS_SECONDS
+                    print(f'  {progress[:120]}', flush=True)
         finally:
             if on_terminal:
                 print('\r\033[K', end='', flush=True)
@@ -60,12 +69,11 @@ def explain(log: Path) -> None:
     print(f'the full log is in {log}')
 
 
-def _show_newest_line(log: Path) -> None:
+def _newest_line(log: Path) -> str:
     with open(log, 'rb') as file:
         file.seek(max(0, log.stat().st_size - 4096))
         lines = file.read().decode(errors='replace').splitlines()
-    if lines:
-        print(f'\r\033[K{lines[-1][:shutil.get_terminal_size().columns - 1]}', end='', flush=True)
+    return ' '.join(lines[-1].split()) if lines else 'working'
 
 
 def _end(child: 'subprocess.Popen[bytes]') -> None:

@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 """Tests of process.py."""
+import contextlib
 import os
 import signal
+import subprocess
 import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import process
 
@@ -41,6 +44,29 @@ class Processes(unittest.TestCase):
         with self.assertRaises(process.Stopped):
             process.run(['sh', '-c', orphan + 'exec sleep 60'], self.log, time.monotonic() + 0.5, {'LOG': str(self.log)})
         self.assertEqual(process.descendants(os.getpid()), [])
+
+
+class ProgressInAFile(unittest.TestCase):
+    """The command prints one line, and stays silent until that has been shown twice."""
+
+    def setUp(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.log = folder / 'build.log'
+        self.shown = folder / 'shown'
+        self.output = self.enterContext(open(self.shown, 'w', encoding='utf-8'))
+        script = 'echo "[1/2] compiling"; until [ "$(grep -c compiling "$0")" -ge 2 ]; do sleep 0.05; done; exit 3'
+        self.command = ['sh', '-c', script, str(self.shown)]
+
+    def test_of_a_stage(self) -> None:
+        with mock.patch.object(process, 'PROGRESS_SECONDS', 0.1), contextlib.redirect_stdout(self.output):
+            self.assertEqual(process.run(self.command, self.log), 3)
+        self.assertRegex(self.shown.read_text(encoding='utf-8'), r'  build, \d+ s: \[1/2\] compiling\n')
+
+    def test_of_the_set_up(self) -> None:
+        script = 'root=.; . "$0"; progress_seconds=1; quietly "$@"'
+        command = ['bash', '-euo', 'pipefail', '-c', script, str(Path(__file__).with_name('prepare.sh')), str(self.log), *self.command]
+        self.assertEqual(subprocess.run(command, stdout=self.output, check=False).returncode, 3)
+        self.assertRegex(self.shown.read_text(encoding='utf-8'), r'  \d+ s: \[1/2\] compiling\n')
 
 
 if __name__ == '__main__':
