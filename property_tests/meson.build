@@ -72,9 +72,6 @@ subdir('formats')
 # The same requests to ours and to etcd.
 subdir('differential')
 
-# What others build on stays.
-subdir('released')
-
 # Members of different versions, in one cluster.
 subdir('upgrade')
 
@@ -90,6 +87,9 @@ subdir('service')
 subdir('crashes')
 subdir('archive')
 subdir('campaign')
+
+# The programs and the data of the releases keep working.
+subdir('released')
 
 # The page of a report in a headless browser, which ./test --nightly installs. A good build has no broken promise to show: a service
 # that executes retries again brings one.

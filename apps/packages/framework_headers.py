@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the headers to install, one a line: those that the manual and the examples name, and all that these include.
+"""Prints the headers to install, one a line: those that the manual, the examples and the releases name, and all that these include.
 
 usage: framework_headers.py SOURCE_ROOT
 """
@@ -29,7 +29,7 @@ def framework_headers(root: Path) -> list[str]:
     """Without those that protoc writes."""
     examples = [path for path in root.glob('apps/examples/**/*') if path.suffix in {'.h', '.cc'}]
     added = named_headers(root) | found_in(root, INCLUDE, examples)
-    added.add('core/base/inline_namespace.h')  # released programs name it in a compiler flag
+    added |= set(PATH.findall((root / 'property_tests/released/headers.txt').read_text(encoding='utf-8')))
     # The released paths of headers that have moved.
     added |= {str(path.relative_to(root)) for path in root.glob('sim/**/*.h') if 'pragma: export' in path.read_text(encoding='utf-8')}
     found: set[str] = set()

@@ -94,16 +94,19 @@ install_data('cmake/LockstepProto.cmake', install_dir: cmake_dir)
 test('public_headers', python, args: [files('public_headers_test.py'), cpp.cmd_array()], suite: 'tree')
 
 # --- packages -----------------------------------------------------------------------------------------
+installed_targets = [lockstepd_exe, lockstep_exe, framework_lib, generated_help]
+# Tests discard their packages, and strong compression would take longer than the rest of making them.
+quick_packages = {'DPKG_DEB_COMPRESSOR_LEVEL': '0'}
 packages = run_target('packages',
   command: [python, files('make_packages.py'), meson.project_build_root(), version_text],
-  depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help])
-test('packages', python, suite: 'promise', timeout: 1200, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
+  depends: installed_targets)
+test('packages', python, suite: 'promise', timeout: 1200, depends: installed_targets, env: quick_packages,
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
 test('commit', python, suite: 'tree', args: files('commit_test.py'))
 test('distribution', python, suite: 'promise', timeout: 300, args: [files('distribution_test.py'), lockstepd_exe, lockstep_exe])
 
 # A user's project on the installed framework, with this build's compiler.
-test('own_project', python, suite: 'promise', timeout: 600, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
+test('own_project', python, suite: 'promise', timeout: 600, depends: installed_targets,
   args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix')])
 
 # --- the container image ------------------------------------------------------------------------------
@@ -112,7 +115,7 @@ image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.
 run_target('image-root', command: [python, files('make_image.py'), 'root', image_arguments], depends: [lockstepd_exe, lockstep_exe])
 run_target('image', command: [python, files('make_image.py'), 'archive', image_arguments], depends: [lockstepd_exe, lockstep_exe])
 test('image', python, suite: 'long', timeout: 600, depends: [lockstepd_exe, lockstep_exe], args: [files('image_test.py'), image_arguments])
-test('new_image', python, suite: 'long', timeout: 1800, is_parallel: false, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
+test('new_image', python, suite: 'long', timeout: 1800, is_parallel: false, depends: installed_targets,
   args: [files('new_image_test.py'), meson.project_build_root(), version_text])
 
 # Builds a fresh clone, and a third-party project that uses it as a subproject.

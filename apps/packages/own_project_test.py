@@ -3,9 +3,11 @@
 
 usage: own_project_test.py BUILD PREFIX
 
-It needs no Debian packages, and takes the compiler from $CXX, so it also runs with other toolchains.
+It needs no Debian packages, and takes the compiler from $CXX, so it also runs with other toolchains. Without $CXX, Meson's
+project uses Clang if that is installed.
 """
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -83,6 +85,8 @@ class OwnProjectTest(unittest.TestCase):
         check_new_project(self, self.project, lambda *words: list(words))
 
     def test_with_meson(self) -> None:
+        if shutil.which('clang++'):
+            self.environment.setdefault('CXX', 'clang++')
         self.run_in(self.project, 'meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false')
         self.run_in(self.project, 'meson', 'compile', '-C', 'build')
         check_new_project(self, self.project, lambda *words: list(words))

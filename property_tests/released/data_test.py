@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Today's programs open the data directories and backups that the releases wrote (traces/released/README.md).
 
-usage: data_test.py DATA LOCKSTEPD LOCKSTEP QUEUED
+usage: data_test.py DATA LOCKSTEPD LOCKSTEP QUEUED ORDERSD
 """
 import json
 import lzma
@@ -9,20 +9,25 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import threading
 import unittest
 import urllib.request
 from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'apps/examples/orders'))
+from demo import Payments  # noqa: E402
 from etcdctl import etcdctl  # noqa: E402
-from member import Member, ServerProcess  # noqa: E402
+from member import Member, ServerProcess, wait_until  # noqa: E402
 from nameserver import enter_network  # noqa: E402
 
-DATA, LOCKSTEPD, LOCKSTEP, QUEUED = (Path(path).resolve() for path in sys.argv[1:])
+DATA, LOCKSTEPD, LOCKSTEP, QUEUED, ORDERSD = (Path(path).resolve() for path in sys.argv[1:])
 # The client ports of a, b and c. Each peer port is one higher, and is stored in the data.
 ETCD_PORTS = (31379, 32379, 33379)
 QUEUE_PORTS = (30179, 30279, 30379)
+ORDERS_PORT = 30479
+WITHOUT_LINEAGE = ('1778173', 'a10446b', 'bbeee1ff')
 ROOT_USER = ('--user', 'root:root')
 TIMEOUT_SECONDS = 60
 
@@ -31,19 +36,21 @@ class ReleasedData(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
+    def start_member(self, program: Path, name: str, suffix: str, port: int, *flags: str) -> Any:
+        client, peer = f'http://127.0.0.1:{port}', f'http://127.0.0.1:{port + 1}'
+        return self.enterContext(ServerProcess([
+            program, '--name', name, '--data-dir', self.folder / f'{name}.{suffix}', '--listen-client-urls', client,
+            '--advertise-client-urls', client, '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, *flags]))
+
     def start_cluster(self, program: Path, release: Path, suffix: str, ports: tuple[int, ...]) -> None:
         with tarfile.open(release / 'three-members.tar.xz') as archive:
             archive.extractall(self.folder)
-        members = []
-        for name, port in zip('abc', ports):
-            client, peer = f'http://127.0.0.1:{port}', f'http://127.0.0.1:{port + 1}'
-            members.append(self.enterContext(ServerProcess([
-                program, '--name', name, '--data-dir', self.folder / f'{name}.{suffix}', '--listen-client-urls', client,
-                '--advertise-client-urls', client, '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer])))
+        members = [self.start_member(program, name, suffix, port) for name, port in zip('abc', ports)]
         for member in members:
             member.wait_for_log()
-        for member in members:
-            member.wait_for_log("adopted the cluster's lineage")
+        if release.relative_to(DATA).parts[0] in WITHOUT_LINEAGE:
+            for member in members:
+                member.wait_for_log("adopted the cluster's lineage")
 
     def restore(self, program: Path, backup: Path) -> Any:
         """Returns a running member with the state of the backup."""
@@ -85,13 +92,39 @@ class ReleasedData(unittest.TestCase):
     def test_the_third_release(self) -> None:
         self.check_etcd('bbeee1ff', 1603649190, ROOT_USER)
 
-    def test_a_service_of_the_third_release(self) -> None:
-        release = DATA / 'bbeee1ff/queue'
+    def test_the_fourth_release(self) -> None:
+        self.check_etcd('d22e892d', 733208883, ROOT_USER)
+
+    def check_queue(self, release: Path) -> None:
         self.start_cluster(QUEUED, release, 'queue', QUEUE_PORTS)
         restored = self.restore(QUEUED, release / 'backup.xz')
         for url in (*(f'http://127.0.0.1:{port}' for port in QUEUE_PORTS), restored.client_url):
             with urllib.request.urlopen(f'{url}/jobs.Queue/Size', b'{}', timeout=TIMEOUT_SECONDS) as response:
                 self.assertEqual(json.load(response), json.loads((release / 'size.json').read_bytes()), url)
+
+    def test_a_service_of_the_third_release(self) -> None:
+        self.check_queue(DATA / 'bbeee1ff/queue')
+
+    def test_a_service_of_the_fourth_release(self) -> None:
+        self.check_queue(DATA / 'd22e892d/queue')
+
+    def test_an_archive_and_an_outbox_of_the_fourth_release(self) -> None:
+        with tarfile.open(DATA / 'd22e892d/orders/member-and-archive.tar.xz') as archive:
+            archive.extractall(self.folder)
+        rows = [json.loads(line) for line in (self.folder / 'rows.json').read_bytes().splitlines()]
+        subprocess.run([ORDERSD, 'archive', 'restore', 'archive', '--latest', '--output', 'backup'], cwd=self.folder, check=True)
+        for source in ('a.orders', 'backup'):
+            dumped = subprocess.check_output([ORDERSD, 'dump', source], cwd=self.folder)
+            self.assertEqual([json.loads(line) for line in dumped.splitlines()], rows, source)
+
+        payments = self.enterContext(Payments(0))
+        threading.Thread(target=payments.serve_forever, daemon=True).start()
+        self.addCleanup(payments.shutdown)
+        member = self.start_member(ORDERSD, 'a', 'orders', ORDERS_PORT, f'--payment-url=http://127.0.0.1:{payments.server_port}/',
+                                   f'--jwt-key-file={self.folder / "jwt.key"}', '--jwt-sign-method=HS256')
+        undelivered = {row['value']['delivery_key'] for row in rows if row['table'] == 'charges'}
+        self.assertEqual(len(undelivered), 10)
+        wait_until(lambda: set(payments.statuses) == undelivered, 'the delivery of each charge with its key', details=member.output)
 
 
 if __name__ == '__main__':
