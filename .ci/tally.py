@@ -3,9 +3,13 @@
 A doctest program counts with its cases, a Python unittest program with its tests, anything else as one. A program that says all is well
 and yet ends badly (a crash after the summary, a sanitizer report) counts one failure more; one that crashed or timed out before its
 summary counts as one failure. One that was interrupted, because there was no time left for it, counts only if it had found something.
+
+A skipped case must say why, or it counts as a failure. A program prints `SKIP: REASON` before it exits with 77, a doctest case calls
+MESSAGE("SKIP: REASON") before it returns, and unittest prints its reasons with `verbosity=2`.
 """
 import json
 import re
+from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -13,6 +17,7 @@ DOCTEST = re.compile(r'\[doctest\] test cases:\s*(\d+)\s*\|\s*(\d+) passed\s*\|\
 UNITTEST_RAN = re.compile(r'^Ran (\d+) tests? in ', re.MULTILINE)
 UNITTEST_BAD = re.compile(r'^FAILED \((.*)\)$', re.MULTILINE)
 UNITTEST_SKIPPED = re.compile(r'skipped=(\d+)')
+SKIP_REASON = re.compile(r'''SKIP: (.+)|\bskipped ['"](.+)['"]''')
 # A simulation says so at once, and goes on.
 SEED_FAILED = re.compile(r'^seed \d+ (?:failed|is not deterministic)', re.MULTILINE)
 SHOWN_LINES = 120
@@ -30,8 +35,11 @@ def count(result: str, output: str) -> tuple[int, int, int]:
         passed += int(match.group(2))
         failed += int(match.group(3))
         counted = True
+    if counted:
+        skipped = output.count('MESSAGE: SKIP: ')
+        passed -= skipped
     for match in UNITTEST_RAN.finditer(output):
-        rest = output[match.end():]
+        rest = UNITTEST_RAN.split(output[match.end():], maxsplit=1)[0]  # a script may run several programs
         bad_match = UNITTEST_BAD.search(rest)
         bad = 0
         if bad_match:
@@ -77,7 +85,11 @@ def tally(log: Path, label: str) -> Tally:
             print(f'--- {label}: {name}: {result}, exit {program.get("returncode")}, {failed} failed')
             print('    ' + '\n    '.join(output.strip().splitlines()[-SHOWN_LINES:]))
         if skipped:
-            reasons = re.findall(r"^.*(?:SKIP|skipped '?).*$", output, re.MULTILINE)
-            print(f'    {skipped} skipped in {name}', *(reason.strip() for reason in reasons), sep=': ')
+            reasons = Counter(''.join(groups) for groups in SKIP_REASON.findall(output))
+            for reason, cases in reasons.items():
+                print(f'    {cases} skipped in {name}: {reason}')
+            if reasons.total() < skipped:
+                print(f'--- {label}: {name} skipped a case without a reason. .ci/tally.py describes how to give one.')
+                total.failed += 1
     print(f'{label}: {total.passed} passed, {total.failed} failed, {total.skipped} skipped in {len(total.seconds)} programs')
     return total

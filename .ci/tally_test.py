@@ -48,9 +48,12 @@ class Count(unittest.TestCase):
 class Log(unittest.TestCase):
     """What meson writes about all of them."""
 
+    def setUp(self) -> None:
+        self.printed = io.StringIO()
+
     def tally(self, *programs: dict[str, object], end: str = '') -> Tally:
         """The log has one line for each of `programs`, and then `end`."""
-        with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()):
+        with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(self.printed):
             log = Path(folder) / 'testlog.json'
             log.write_text(''.join(json.dumps(program) + '\n' for program in programs) + end, encoding='utf-8')
             return tally(log, 'tests')
@@ -59,6 +62,20 @@ class Log(unittest.TestCase):
         total = self.tally({'name': 'lockstep:long / a', 'result': 'OK', 'duration': 1.5, 'stdout': GOOD},
                            {'name': 'b', 'result': 'FAIL', 'duration': 2, 'stdout': BAD})
         self.assertEqual(total, Tally(passed=22, failed=2, seconds={'a': 1.5, 'b': 2}))
+
+    def test_each_kind_of_skipped_case_is_printed_with_its_reason(self) -> None:
+        python = "test_a (A.test_a) ... skipped 'needs root'\nRan 2 tests in 0.1s\n\nOK (skipped=1)\n"
+        total = self.tally({'name': 'a', 'result': 'OK', 'duration': 1, 'stderr': 'Ran 3 tests in 0.1s\n\nOK\n' + python},
+                           {'name': 'b', 'result': 'OK', 'duration': 1, 'stdout': 'b.cc:7: MESSAGE: SKIP: needs a disk\n' + GOOD},
+                           {'name': 'c', 'result': 'SKIP', 'duration': 1, 'stdout': 'SKIP: needs etcd\n'})
+        self.assertEqual((total.passed, total.failed, total.skipped), (15, 0, 3))
+        self.assertEqual(self.printed.getvalue().splitlines()[:3],
+                         ['    1 skipped in a: needs root', '    1 skipped in b: needs a disk', '    1 skipped in c: needs etcd'])
+
+    def test_a_skipped_case_without_a_reason_is_a_failure(self) -> None:
+        total = self.tally({'name': 'a', 'result': 'OK', 'duration': 1, 'stderr': 'Ran 2 tests in 0.1s\n\nOK (skipped=1)\n'},
+                           {'name': 'b', 'result': 'SKIP', 'duration': 1, 'stdout': ''})
+        self.assertEqual(total.failed, 2)
 
     def test_an_interrupted_program_has_no_time(self) -> None:
         self.assertEqual(self.tally({'name': 'a', 'result': 'INTERRUPT', 'duration': 1.5, 'stdout': ''}), Tally())

@@ -125,4 +125,4 @@ class AddProtoTest(unittest.TestCase):
 
 if __name__ == '__main__':
     enter_namespace()
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

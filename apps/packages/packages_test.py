@@ -224,4 +224,4 @@ if __name__ == '__main__':
     enter_namespace()
     subprocess.run([sys.executable, HERE / 'make_packages.py', BUILD, VERSION], stdout=subprocess.DEVNULL, check=True)
     os.umask(0o022)
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -146,4 +146,4 @@ class Lives(FlightTest):
 if __name__ == '__main__':
     mounts.enter_namespace()
     LIVES, SEED = int(sys.argv[4]), int((sys.argv[5:] or ['1'])[0])
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -43,6 +43,6 @@ class Renewals(FlightTest):
 
 if __name__ == '__main__':
     if shutil.which('go') is None or not (MODULE / 'go.mod').exists():
-        print('skipped: needs Go and a module with etcd\'s client')
+        print('SKIP: needs Go and a module with etcd\'s client')
         sys.exit(77)
     unittest.main(argv=sys.argv[:1], verbosity=2)

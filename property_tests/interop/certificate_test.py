@@ -268,5 +268,6 @@ class CertificateTest(ServerTest):
 
 if __name__ == '__main__':
     if not all(map(os.path.exists, PROGRAMS[1:])):
+        print(f'SKIP: {PROGRAMS[1]} is not installed')
         sys.exit(77)
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -266,4 +266,4 @@ class Incidents(DoctorTest):
 if __name__ == '__main__':
     if not IS_ETCD and not IS_SHORT:
         enter_namespace()
-    unittest.main(argv=sys.argv[:1], defaultTest=['Quick'] if IS_SHORT else None)
+    unittest.main(argv=sys.argv[:1], defaultTest=['Quick'] if IS_SHORT else None, verbosity=2)

@@ -320,4 +320,4 @@ if __name__ == '__main__':
         sys.exit(77)
     if 'LOCKSTEP_IN_NAMESPACE' not in os.environ:
         os.execvpe('unshare', ['unshare', '-rn', sys.executable, *sys.argv], {**os.environ, 'LOCKSTEP_IN_NAMESPACE': '1'})
-    unittest.main(argv=[sys.argv[0], *sys.argv[6:]])
+    unittest.main(argv=[sys.argv[0], *sys.argv[6:]], verbosity=2)

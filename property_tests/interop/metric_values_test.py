@@ -175,7 +175,7 @@ class MetricValuesTest(unittest.TestCase):
 
 if __name__ == '__main__':
     if len(sys.argv) < 3 or not os.access(sys.argv[2], os.X_OK):
-        print('skipped: etcd 3.7.1 is missing')
+        print('SKIP: etcd 3.7.1 is missing')
         sys.exit(77)
     MetricValuesTest.program, MetricValuesTest.etcd = (os.path.abspath(path) for path in sys.argv[1:3])
     unittest.main(argv=sys.argv[:1])

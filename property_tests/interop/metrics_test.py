@@ -225,4 +225,4 @@ if __name__ == '__main__':
         write_record(ARGUMENTS[1])
         sys.exit()
     MetricsTest.program, MetricsTest.etcd = ARGUMENTS[0], ''.join(ARGUMENTS[1:2])
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

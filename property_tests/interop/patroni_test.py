@@ -76,6 +76,6 @@ class Patroni(unittest.TestCase):
 
 if __name__ == '__main__':
     if importlib.util.find_spec('patroni') is None:
-        print('no patroni here: apt-get install --no-install-recommends patroni')
+        print('SKIP: needs patroni: apt-get install --no-install-recommends patroni')
         sys.exit(SKIPPED)
     unittest.main(argv=sys.argv[:1])

@@ -49,5 +49,6 @@ class PeerNamesTest(ServerTest):
 
 if __name__ == '__main__':
     if not all(map(os.path.exists, PROGRAMS[1:])) or not enter_network():
+        print('SKIP: needs network namespaces', *PROGRAMS[1:], sep=', and ')
         sys.exit(77)
     unittest.main(argv=sys.argv[:1])

@@ -232,5 +232,6 @@ class Limits(Case):
 
 if __name__ == '__main__':
     if IS_ETCD and not os.path.exists(PROGRAM):
+        print(f'SKIP: {PROGRAM} is not installed')
         sys.exit(77)
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -240,4 +240,4 @@ class Threads(Case):
 
 if __name__ == '__main__':
     enter_namespace()
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -16,7 +16,7 @@ patches = sorted(glob.glob(os.path.join(root, 'sim', 'bugs', '*.patch')))
 if not patches:
     sys.exit('there are no patches in sim/bugs')
 if shutil.which('git') is None:
-    print('git is not there to apply them')
+    print('SKIP: needs git')
     sys.exit(SKIPPED)
 stale = [os.path.basename(patch) for patch in patches
          if subprocess.run(['git', 'apply', '--check', patch], cwd=root, check=False).returncode != 0]

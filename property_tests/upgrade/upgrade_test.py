@@ -183,4 +183,4 @@ class UpgradeTest(unittest.TestCase):
 
 if __name__ == '__main__':
     enter_namespace()
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

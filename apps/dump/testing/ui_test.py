@@ -132,6 +132,6 @@ class UiTest(unittest.TestCase):
 
 if __name__ == '__main__':
     if not chromium.find():
-        print('skipped: no Chromium is installed')
+        print('SKIP: no Chromium is installed')
         sys.exit(77)
     unittest.main(argv=sys.argv[:1] + sys.argv[2:])
