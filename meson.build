@@ -11,7 +11,7 @@ project('lockstep', 'cpp',
     # Two thirds of the time that a file takes go into its headers; files that are compiled together read them once
     # (docs/decisions/0007-unity-builds.md).
     'unity=on',
-    'unity_size=24',
+    'unity_size=56',
   ])
 
 cpp = meson.get_compiler('cpp')
@@ -48,7 +48,7 @@ light_optimization = get_option('optimization') in ['2', '3'] ? ['optimization=1
 # In another project (docs/operating/install.md) only those libraries are built that its programs link. `unity` is of the whole build there, so each
 # library asks for it; and warnings of a compiler that nobody tried here are no errors.
 is_subproject = meson.is_subproject()
-library_options = is_subproject ? ['unity=on', 'unity_size=24', 'werror=false'] : []
+library_options = is_subproject ? ['unity=on', 'unity_size=56', 'werror=false'] : []
 library_settings = {
   'include_directories': root_inc,
   'implicit_include_directories': false,
@@ -56,6 +56,16 @@ library_settings = {
   'override_options': library_options + ['unity_size=@0@'.format(get_option('server_unity_size'))],
 }
 judge_settings = library_settings + {'override_options': library_options + light_optimization}
+# For targets whose files are slow to compile. A change to one file should not take more than half a minute.
+small_units = is_subproject or get_option('unity_size') <= 38 ? [] : ['unity_size=38']
+
+# gold links in a third of the default linker's time.
+if not is_subproject and cpp.get_linker_id() == 'ld.bfd'
+  add_project_link_arguments(cpp.get_supported_link_arguments('-fuse-ld=gold'), language: 'cpp')
+endif
+# Line numbers are four fifths of a program's size. Tests and examples keep only the names of functions, unless they are built for debugging.
+keeps_lines = get_option('debug') or get_option('b_sanitize') != 'none'
+without_lines = keeps_lines ? declare_dependency() : declare_dependency(compile_args: '-g0', link_args: '-Wl,--strip-debug')
 
 xxhash_dep = dependency('libxxhash')
 sqlite_dep = dependency('sqlite3', include_type: 'system')
@@ -81,7 +91,7 @@ else
     include_directories: root_inc, implicit_include_directories: false)
   # Tests are mostly doctest's and rapidcheck's templates, which take half as long again with -O1 and twice as long with -O2; what they
   # test is optimised. Where a debugger stops for a failed assertion is all that DOCTEST_CONFIG_SUPER_FAST_ASSERTS changes.
-  test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep],
+  test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep, without_lines],
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
 endif
 
@@ -89,11 +99,6 @@ endif
 subdir('core/base')
 subdir('core/api')
 subdir('io')
-subdir('io/tls')
-subdir('io/real')
-subdir('io/sim')
-subdir('io/recording')
-subdir('io/real/tls')
 subdir('core/raft')
 subdir('storage/wal')
 subdir('storage/sqlite')
@@ -107,13 +112,10 @@ subdir('core/archive')
 subdir('lockstep')
 subdir('core/service')
 subdir('core/etcd')
-subdir('core/etcd/import')
-subdir('core/etcd/redaction')
 subdir('sim')
 subdir('sim/node')
 subdir('sim/service')
 subdir('sim/etcd')
-subdir('sim/etcd/import')
 subdir('apps')
 if is_subproject
   # Under these names the installed package has them too (apps/packages/meson.build).
@@ -127,7 +129,7 @@ if is_subproject
   elif yaml_dep.found()
     meson.override_dependency('lockstep-simulation', public_simulation_dep)
   endif
-  meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep, tls_dep]))
+  meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep]))
   meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [peer_dep, runs_dep]))
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
 else

@@ -1,11 +1,13 @@
 """A build directory: how it is configured and built, and which tests it has."""
 import json
+import os
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
+JOBS = os.environ.get('BUILD_JOBS', '1')  # prepare.sh sets it
 CONFIGURE = 'root=$1; . "$root/.ci/prepare.sh"; configure "${@:2}"'
 
 
@@ -37,7 +39,7 @@ class Build:
                 '-Dwerror=true', *self.options]
 
     def ninja_command(self, arguments: Iterable[str]) -> list[str]:
-        return [*self.launcher, 'ninja', '-C', str(self.directory), *arguments]
+        return [*self.launcher, 'ninja', '-j', JOBS, '-C', str(self.directory), *arguments]
 
     def test_command(self, arguments: Sequence[str]) -> list[str]:
         return [*self.launcher, 'env', *self.environment, 'meson', 'test', '-C', str(self.directory), '--no-rebuild',

@@ -20,7 +20,7 @@ shares=(50 30 10 10)
 
 require_packages "${packages_build[@]}" libcurl4-openssl-dev
 configure build g++
-quietly "$root/build/build.log" ninja -C build "${simulators[@]}"
+quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build "${simulators[@]}"
 status=0
 for i in "${!simulators[@]}"; do
   "build/${simulators[i]}" campaign "build/campaign/$(basename "${simulators[i]}")" --cpu-limit $((seconds * shares[i] / 100)) "$@" || status=1

@@ -109,9 +109,7 @@ configure() {
   shift 2
   mkdir -p "$directory"
   if [ ! -f "$directory/build.ninja" ]; then
-    if [ -n "$compiler" ] && command -v ccache >/dev/null; then
-      compiler="ccache $compiler"
-    fi
+    [ -z "$compiler" ] || compiler=$(compiler_command "$compiler")
     quietly "$directory/setup.log" env CXX="${compiler:-$CXX}" meson setup "$directory" "$root" "$@"
   elif [ $# -gt 0 ] && [ "$*" != "$(cat "$directory/options.txt" 2>/dev/null)" ]; then
     quietly "$directory/setup.log" meson setup --reconfigure "$directory" "$root" "$@"
@@ -119,8 +117,33 @@ configure() {
   [ $# -eq 0 ] || echo "$*" >"$directory/options.txt"
 }
 
+# compiler_command COMPILER: prints how to call it. These settings save time, and do not change the objects.
+compiler_command() {
+  local words=("$1") allocator=(env LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always)
+  # GCC collects no garbage until its heap has twice this many KiB.
+  [ "$1" != g++ ] || words+=(--param=ggc-min-heapsize=655360)
+  ! command -v ccache >/dev/null || words=(ccache "${words[@]}")
+  # jemalloc with huge pages, unless the loader or jemalloc reports a problem.
+  [ -n "$("${allocator[@]}" env true 2>&1)" ] || words=("${allocator[@]}" "${words[@]}")
+  echo "${words[*]}"
+}
+
+# Prints how many compilers may run at once: one for each core, and for each 2.5 GiB of the machine's or the container's memory.
+default_jobs() {
+  local kib limit jobs
+  kib=$(awk '/^MemTotal:/ { print $2 }' /proc/meminfo)
+  limit=$(cat /sys/fs/cgroup/memory.max 2>/dev/null || true)
+  if [[ $limit =~ ^[0-9]+$ ]] && ((limit / 1024 < kib)); then
+    kib=$((limit / 1024))
+  fi
+  jobs=$((kib / (2560 * 1024)))
+  ((jobs <= $(nproc))) || jobs=$(nproc)
+  echo $((jobs > 0 ? jobs : 1))
+}
+export BUILD_JOBS=${BUILD_JOBS:-$(default_jobs)}
+
 # Two checkouts of the same source share what was compiled. So do ./run and ./test, though only ./test makes warnings errors.
-export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=-Werror
+export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS='-Werror --param=ggc-*'
 
 # quietly LOG COMMAND...: sends the output to LOG, shows the progress, and prints the end of the output if the command fails.
 quietly() {

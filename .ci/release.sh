@@ -21,7 +21,7 @@ fi
 
 configure build g++
 rm -rf build/release build/image
-quietly "$root/build/build.log" ninja -C build packages image
+quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build packages image
 mkdir build/release
 cp build/packages/* build/image/*.oci.tar build/release
 cd build/release

@@ -29,10 +29,9 @@ GCC_14 = conda_build('build-gcc14', 'gcc')
 CLANG_18 = conda_build('build-clang18', 'clang')
 
 # The code that parses bytes from clients, peers and disks, or stores them. ASan finds most here.
-ASAN_TESTS = ('base', 'tls', 'rpc', 'peer', 'node', 'service', 'service_features', 'etcd', 'redaction', 'wal', 'sqlite_backend', 'mvcc',
-              'bbolt', 'replica', 'io_real')
+ASAN_TESTS = ('base', 'rpc', 'peer', 'node', 'service', 'etcd', 'wal', 'sqlite_backend', 'mvcc', 'bbolt', 'replica', 'io_real')
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
-TSAN_TESTS = ('io_real', 'sqlite_backend', 'sqlite_shm_stress', 'worlds_real', 'worlds_tls_real', 'flight')
+TSAN_TESTS = ('io_real', 'sqlite_backend', 'worlds_real', 'worlds_tls_real', 'flight')
 # What another protobuf could break, beyond the quick tests.
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.

@@ -3,7 +3,7 @@ endpoint_lib = static_library('lockstep_endpoint', 'backup_source.cc', 'endpoint
 endpoint_dep = declare_dependency(link_with: endpoint_lib, include_directories: root_inc, dependencies: io_dep)
 
 # lockstep/client.h
-client_deps = [service_client_dep, endpoint_dep, tls_dep]
+client_deps = [service_client_dep, endpoint_dep, io_real_dep]
 client_lib = static_library('lockstep_client', 'client.cc', 'client_world.cc', 'setup.cc', kwargs: library_settings, dependencies: client_deps)
 client_dep = declare_dependency(link_with: client_lib, include_directories: root_inc, dependencies: client_deps)
 

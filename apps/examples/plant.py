@@ -207,8 +207,7 @@ def planted(name: str, source: Path, text: str, right: str, wrong: str) -> str:
 
 
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
-    folders = ('.', 'crash', 'state', 'request', 'leader', 'recovery', 'backup', 'inspect', 'ui', 'server', 'client')
-    patterns = ('lockstep/*.cc', *(f'core/service/{folder}/*.cc' for folder in folders))
+    patterns = ('lockstep/*.cc', 'core/service/**/*.cc')
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h')]
@@ -221,7 +220,7 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     joined = ''.join(f'#line 1 "{path.relative_to(root)}"\n{text}' for path, text in texts.items())
     output.write_text(SWITCH + joined + MAIN, encoding='utf-8')
     # A meson.build changes when a source is added.
-    inputs = [*texts, *(root / folder / 'meson.build' for folder in ('lockstep', 'core/service', 'core/service/client'))]
+    inputs = [*texts, *(root / folder / 'meson.build' for folder in ('lockstep', 'core/service'))]
     depfile.write_text(f'{output}: ' + ' '.join(str(path).replace(' ', '\\ ') for path in inputs) + '\n', encoding='utf-8')
 
 

@@ -1,12 +1,12 @@
 # Recordings on disk. They need no server, so the build with TSan can afford their test.
-flight_files_deps = [io_recording_dep, io_real_dep, json_dep]
+flight_files_deps = [io_real_dep, json_dep]
 flight_files_lib = static_library('lockstep_flight_files', 'blocks.cc', 'copy_on_write_disk.cc', 'file_calls.cc', 'kept_recordings.cc',
   'old_pages.cc', 'recording.cc', 'recording_directory.cc', 'recording_writer.cc', kwargs: library_settings, dependencies: flight_files_deps)
 flight_files_dep = declare_dependency(link_with: flight_files_lib, include_directories: root_inc, dependencies: flight_files_deps)
 
 # The daemon's recorder.
-flight_deps = [flight_files_dep, node_dep]
-flight_lib = static_library('lockstep_flight', 'fatal_signals.cc', 'external_inputs.cc', 'recorder.cc', 'renewal_trigger.cc',
+flight_deps = [flight_files_dep, settings_dep]
+flight_lib = static_library('lockstep_flight', 'fatal_signals.cc', 'external_inputs.cc', 'recorded_flags.cc', 'recorder.cc', 'renewal_trigger.cc',
   kwargs: library_settings, dependencies: flight_deps)
 flight_dep = declare_dependency(link_with: flight_lib, include_directories: root_inc, dependencies: flight_deps)
 

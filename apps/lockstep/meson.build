@@ -1,107 +1,103 @@
-# bench/, and the parts of client/ that every command needs to reach a server.
-bench_deps = [cli_dep, endpoint_dep, rpc_dep, api_dep, tls_dep, io_real_dep, io_dep, base_dep, json_dep]
-bench_lib = static_library('lockstep_bench', 'bench/figures.cc', 'bench/lease.cc', 'bench/lease_tracker.cc', 'bench/lease_report.cc',
-  'bench/load.cc', 'client/login.cc', 'bench/options.cc', 'client/server_process.cc', 'bench/report.cc', 'bench/run.cc', 'client/session.cc', 'bench/target.cc',
-  'bench/watch.cc', 'bench/watch_tracker.cc', 'bench/watch_report.cc', 'bench/precise_timer.cc',
-  include_directories: root_inc, implicit_include_directories: false, dependencies: bench_deps)
-bench_dep = declare_dependency(link_with: bench_lib, include_directories: root_inc, dependencies: bench_deps)
+# These generate load and copy stores, so they are optimised like the server.
+tool_client_deps = [cli_dep, endpoint_dep, service_dep, flags_dep]
+tool_client_lib = static_library('lockstep_tool_client',
+  'bench/figures.cc', 'bench/lease.cc', 'bench/lease_report.cc', 'bench/lease_tracker.cc', 'bench/load.cc', 'bench/options.cc',
+  'bench/precise_timer.cc', 'bench/report.cc', 'bench/run.cc', 'bench/target.cc', 'bench/watch.cc', 'bench/watch_report.cc',
+  'bench/watch_tracker.cc',
+  'client/client_flags.cc', 'client/login.cc', 'client/server_process.cc', 'client/session.cc', 'client/value_output.cc',
+  'snapshot/advertised_check.cc', 'snapshot/export.cc', 'snapshot/fetch.cc', 'snapshot/hashkv.cc', 'snapshot/member_copy.cc',
+  'snapshot/new_data_directory.cc', 'snapshot/restore.cc', 'snapshot/restore_options.cc', 'snapshot/save.cc', 'snapshot/skipping_rows.cc',
+  'snapshot/status.cc',
+  kwargs: library_settings, dependencies: tool_client_deps)
 
-test('bench', executable('bench_test', 'bench/lease_tracker_test.cc', 'bench/lease_report_test.cc', 'bench/lease_test.cc', 'bench/load_test.cc', 'client/login_test.cc',
-  'bench/options_test.cc', 'bench/report_test.cc', 'bench/run_test.cc', 'bench/watch_tracker_test.cc', 'bench/watch_report_test.cc', 'bench/watch_test.cc',
-  implicit_include_directories: false, dependencies: [bench_dep, test_dep]))
-
-# snapshot/, and the parts of client/ that imitate etcdctl's flags and output.
-snapshot_deps = [bench_dep, etcd_dep, service_dep, flags_dep, json_dep]
-snapshot_lib = static_library('lockstep_snapshot', 'snapshot/fetch.cc', 'snapshot/save.cc',
-  'snapshot/advertised_check.cc', 'client/client_flags.cc', 'snapshot/new_data_directory.cc', 'snapshot/restore_options.cc', 'snapshot/hashkv.cc', 'snapshot/restore.cc',
-  'snapshot/status.cc', 'snapshot/export.cc', 'snapshot/member_copy.cc', 'snapshot/skipping_rows.cc', 'client/value_output.cc',
-  include_directories: root_inc, implicit_include_directories: false, dependencies: snapshot_deps)
-snapshot_dep = declare_dependency(link_with: snapshot_lib, include_directories: root_inc, dependencies: snapshot_deps)
-
-test('snapshot', executable('snapshot_test', 'client/client_flags_test.cc', 'snapshot/part_file_test.cc', 'snapshot/fetch_test.cc',
-  'client/value_output_test.cc', implicit_include_directories: false,
-  dependencies: [snapshot_dep, test_dep]))
-
-subdir('doctor')
-subdir('cluster')
-subdir('replay')
-subdir('flight')
+# All other commands.
 subdir('new')
-
-# drive/: `lockstep drive` and `lockstep check`.
-drive_deps = [bench_dep, sim_etcd_dep]
-drive_lib = static_library('lockstep_drive', 'drive/client.cc', 'drive/log.cc', 'drive/reads.cc', 'drive/recorder.cc', 'drive/report.cc',
-  'drive/history_file.cc', include_directories: root_inc, implicit_include_directories: false, dependencies: drive_deps,
-  override_options: light_optimization)
-drive_dep = declare_dependency(link_with: drive_lib, include_directories: root_inc, dependencies: drive_deps)
-
-test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_include_directories: false, dependencies: [drive_dep, test_dep]))
-
-# The tool: the command table in main.cc, and mutation/ (`lockstep bugs`, `mutate` and `faults`).
-lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc', 'promote_command.cc',
+tool_deps = tool_client_deps + [incident_dep, sim_etcd_dep, sim_import_dep]
+tool_lib = static_library('lockstep_tool',
+  'arguments.cc', 'promote_command.cc',
   'archive/etcd_archive.cc', 'archive/follow_command.cc',
-  'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
-  'mutation/patch_switches.cc', 'mutation/process_pool.cc', 'mutation/switch_search.cc', 'mutation/isolation.cc', 'mutation/joint_search.cc', new_sources,
-  implicit_include_directories: false,
-  dependencies: [runs_dep, drive_dep, archive_commands_dep, sim_import_dep, snapshot_dep, doctor_dep, cluster_admin_dep, replay_dep, player_dep, json_dep],
+  'bench/bench_command.cc',
+  'cluster/admin_client.cc', 'cluster/admin_commands.cc', 'cluster/admin_errors.cc', 'cluster/admin_options.cc', 'cluster/changes.cc',
+  'cluster/crash_commands.cc', 'cluster/member_list.cc', 'cluster/new_member.cc', 'cluster/status_report.cc',
+  'doctor/agreement_rules.cc', 'doctor/bundle.cc', 'doctor/cluster_rules.cc', 'doctor/crash_rules.cc', 'doctor/doctor_command.cc',
+  'doctor/facts.cc', 'doctor/finding.cc', 'doctor/gather.cc', 'doctor/http_fetch.cc', 'doctor/listener_rules.cc', 'doctor/member_rules.cc',
+  'doctor/metrics.cc', 'doctor/probe.cc', 'doctor/process_rules.cc', 'doctor/report.cc', 'doctor/rules.cc', 'doctor/standby_rules.cc',
+  'doctor/store_rules.cc', 'doctor/tar.cc',
+  'drive/check_command.cc', 'drive/client.cc', 'drive/drive_command.cc', 'drive/history_file.cc', 'drive/log.cc', 'drive/reads.cc',
+  'drive/recorder.cc', 'drive/report.cc',
+  'flight/copies.cc', 'flight/etcd_hooks.cc', 'flight/finder.cc', 'flight/flight_command.cc', 'flight/redact_segment.cc',
+  'flight/redact_store.cc', 'flight/report_command.cc', 'flight/staged_requests.cc',
+  'mutation/bugs_command.cc', 'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/isolation.cc', 'mutation/joint_search.cc',
+  'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/patch_switches.cc', 'mutation/planted_bugs.cc',
+  'mutation/process_pool.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc', 'mutation/switch_search.cc',
+  'replay/directory_copy.cc', 'replay/directory_kind.cc', 'replay/examination.cc', 'replay/lone_start.cc', 'replay/member_facts.cc',
+  'replay/replay_command.cc', 'replay/replay_page.cc', 'replay/replay_text.cc',
+  new_sources, link_with: tool_client_lib, dependencies: tool_deps,
+  kwargs: judge_settings + {'override_options': light_optimization + ['unity_size=26']})
+tool_dep = declare_dependency(link_with: [tool_lib, tool_client_lib], include_directories: root_inc, dependencies: tool_deps)
+
+lockstep_exe = executable('lockstep', 'main.cc', implicit_include_directories: false, dependencies: tool_dep,
   override_options: light_optimization, install: true)
 
+test('tool', executable('tool_test',
+  'bench/lease_report_test.cc', 'bench/lease_test.cc', 'bench/lease_tracker_test.cc', 'bench/load_test.cc', 'bench/options_test.cc',
+  'bench/report_test.cc', 'bench/run_test.cc', 'bench/watch_report_test.cc', 'bench/watch_test.cc', 'bench/watch_tracker_test.cc',
+  'client/client_flags_test.cc', 'client/login_test.cc', 'client/value_output_test.cc',
+  'cluster/admin_errors_test.cc', 'cluster/member_list_test.cc', 'cluster/new_member_test.cc', 'cluster/status_report_test.cc',
+  'doctor/metrics_test.cc', 'doctor/report_test.cc', 'doctor/rules_test.cc',
+  'drive/recorder_test.cc',
+  'flight/incident_test.cc', 'flight/staged_requests_test.cc',
+  'mutation/fault_table_test.cc', 'mutation/isolation_test.cc', 'mutation/mutants_test.cc', 'mutation/mutations_test.cc',
+  'mutation/patch_switches_test.cc', 'mutation/scoreboard_test.cc',
+  'replay/directory_copy_test.cc', 'replay/examination_test.cc', 'replay/lone_start_test.cc',
+  'snapshot/fetch_test.cc', 'snapshot/part_file_test.cc',
+  implicit_include_directories: false, dependencies: [tool_dep, test_dep]), workdir: meson.project_source_root(), timeout: 120)
 test('new', find_program('python3'), args: [files('new/new_test.py'), lockstep_exe])
 
-test('scoreboard', executable('scoreboard_test', 'mutation/scoreboard.cc', 'mutation/scoreboard_test.cc', implicit_include_directories: false,
-  include_directories: root_inc, dependencies: [json_dep, test_dep]))
-
-test('mutants', executable('mutants_test', 'mutation/mutants.cc', 'mutation/mutants_test.cc', 'mutation/mutations.cc', 'mutation/mutations_test.cc', 'mutation/planted_bugs.cc',
-  'mutation/patch_switches.cc', 'mutation/patch_switches_test.cc', 'mutation/isolation.cc', 'mutation/isolation_test.cc',
-  implicit_include_directories: false, include_directories: root_inc, dependencies: [base_dep, json_dep, test_dep]),
-  workdir: meson.project_source_root())
-
 # The fault catalogue: kinds, words and patches are those of the table in the document.
-test('fault_table', executable('fault_table_test', 'mutation/fault_table.cc', 'mutation/fault_table_test.cc', 'mutation/planted_bugs.cc', implicit_include_directories: false,
-  include_directories: root_inc, dependencies: [sim_dep, json_dep, test_dep]))
 test('fault table of the document', lockstep_exe, args: ['faults', '--source', meson.project_source_root()])
 
 # The simulator at work. Each seed runs twice, and both runs must have one digest.
-test('single', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('single', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--seeds', '1..60', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('single_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '1001..2000', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('bug_traces', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['bugs', '--only-traces', '--source', meson.project_source_root(), '--work', meson.current_build_dir() / 'bug-traces'])
-test('focused', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('focused', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'cluster', '--focused', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sweep_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['sim', '--scenario', 'cluster', '--sweep', '--seeds', '1..800', '--jobs', '2', '--traces', meson.current_build_dir()])
-test('sweep', find_program('python3'), suite: 'sim', timeout: 600, is_parallel: false, args: [files('sweep_test.py'), lockstep_exe])
+test('sweep', find_program('python3'), suite: 'sim', timeout: 600, args: [files('sweep_test.py'), lockstep_exe])
 test('rot', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'rot', '--seeds', '1..300', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('checks', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('checks', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'checks', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('checks_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'checks', '--seeds', '1001..1300', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('cluster', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('cluster', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'cluster', '--seeds', '1..60', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('cluster_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['sim', '--scenario', 'cluster', '--seeds', '1001..1400', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('membership', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('membership', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'membership', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('membership_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['sim', '--scenario', 'membership', '--seeds', '401..640', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_sparse', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_sparse', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'sparse', '--seeds', '1..16', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_discovery', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_discovery', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'discovery', '--seeds', '1..8', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_import', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_import', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'import', '--seeds', '1..40', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_repair', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_repair', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'repair', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_lineage', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_lineage', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'lineage', '--seeds', '1..14', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_disaster', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_disaster', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'disaster', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_renewal', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_renewal', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'renewal', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_standby', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+test('sim_standby', lockstep_exe, suite: 'sim', timeout: 600,
   args: ['sim', '--scenario', 'standby', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_standby_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'standby', '--seeds', '1001..1200', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -1,5 +1,5 @@
 # What lockstepd adds to the daemon shell. The tool `lockstep` uses it too.
-flags_deps = [settings_dep, etcd_dep, redaction_dep]
+flags_deps = [flight_dep, etcd_dep]
 flags_lib = static_library('lockstepd_flags', 'auth_options.cc', 'compaction_options.cc', 'etcd_files.cc', 'feature_gates.cc', 'options.cc',
   'program.cc', 'renamed_flags.cc', 'standby_options.cc', include_directories: root_inc, implicit_include_directories: false,
   dependencies: flags_deps)
@@ -11,4 +11,4 @@ test('lockstepd', executable('lockstepd_test', 'log_options_test.cc', 'tracing_o
   implicit_include_directories: false, dependencies: [flags_dep, test_dep]))
 
 lockstepd_exe = executable('lockstepd', 'etcd_disks.cc', 'etcd_importer.cc', 'main.cc', include_directories: root_inc,
-  implicit_include_directories: false, dependencies: [flags_dep, import_dep, shell_dep, allocator_dep], install: true)
+  implicit_include_directories: false, dependencies: [flags_dep, shell_dep, allocator_dep], install: true)

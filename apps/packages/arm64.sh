@@ -45,10 +45,10 @@ INI
 fi
 programs=(apps/lockstepd/lockstepd apps/lockstep/lockstep)
 [ -f "$build/build.ninja" ] || quietly "$build/setup.log" meson setup --cross-file "$build/cross.ini" "$build"
-quietly "$build/build.log" ninja -C "$build" "${programs[@]}"
+quietly "$build/build.log" ninja -j "$BUILD_JOBS" -C "$build" "${programs[@]}"
 printf 'build-arm64/%s\n' "${programs[@]}"
 [ "$*" = --test ] || exit 0
 
 configure build g++
-quietly "$root/build/build.log" ninja -C build "${programs[@]}"
+quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build "${programs[@]}"
 exec python3 apps/packages/arm64_test.py "$root/build" "$build"

@@ -42,14 +42,11 @@ install_data('lockstepd.yml', install_dir: get_option('sysconfdir') / 'lockstep'
 framework_lib = custom_target('framework', output: 'liblockstep.a', install: true, install_dir: get_option('libdir'),
   command: [python, files('merge_archives.py'), find_program('ar'), '@OUTPUT@', '@INPUT@'],
   input: [
-    base_lib, api_lib, io_lib, io_tls_lib, io_real_lib, tls_lib, io_recording_lib, wal_lib, sqlite_backend_lib,
-    raft_lib, replica_lib, rpc_lib, peer_lib, peer_proto_lib, node_lib, credentials_lib,
-    public_lib, sessions_lib, service_lib, service_protocol_lib, service_client_lib, reflection_lib, reflection_messages_lib,
-    crashes_messages_lib,
-    cli_lib, flight_files_lib, flight_lib, playback_lib, settings_lib, release_lib, shell_lib, serve_lib, endpoint_lib, client_lib, dump_lib,
-    archive_lib, archive_commands_lib,
+    base_lib, api_lib, io_lib, io_real_lib, wal_lib, sqlite_backend_lib, raft_lib, replica_lib, rpc_lib, peer_lib, node_lib,
+    public_lib, sessions_lib, service_lib, service_client_lib, service_messages_lib,
+    cli_lib, flight_files_lib, flight_lib, settings_lib, release_lib, shell_lib, serve_lib, endpoint_lib, client_lib, archive_lib, commands_lib,
     # The linker takes a template's instance from the first object that has it. So what a service's daemon does not need comes last.
-    plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib, redaction_lib,
+    plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib,
     io_sim_lib, sim_lib, sim_node_lib, sim_service_lib, sim_etcd_lib, runs_lib, incident_lib, simulation_lib, property_lib,
   ])
 test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe])

@@ -34,12 +34,16 @@ etcd_sources = files(
   'standby/promotion.cc', 'standby/session.cc', 'standby/silence_check.cc', 'standby/snapshot_copy.cc', 'standby/snapshot_file.cc',
   'standby/source_link.cc', 'standby/status.cc', 'standby/endpoint_probe.cc', 'standby/majority_check.cc', 'standby/shared_history.cc',
   'standby/source_member.cc',
-  'import/import_announcer.cc', 'import/import_record.cc',  # the rest of that folder is a library of its own
+  'import/import_announcer.cc', 'import/import_record.cc',
+  'import/commands.cc', 'import/conversion.cc', 'import/database_digest.cc', 'import/directory_switch.cc', 'import/etcd_directory.cc',
+  'import/etcd_members.cc', 'import/import.cc', 'import/source_choice.cc', 'import/wal_reader.cc',
+  'redaction/redaction.cc', 'redaction/json.cc', 'redaction/message.cc', 'redaction/packets.cc',
 )
 ui_files = files('ui/page.html', 'ui/page.css', 'ui/bytes.js', 'ui/standby.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
 ui_assets = custom_target('ui_assets', output: 'ui_assets.cc', input: ui_shared_files + ui_files,
   command: ui_assemble + ['@OUTPUT@', 'etcd', '@INPUT@'])
-etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: library_settings, dependencies: etcd_deps)
+etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: library_settings + {'override_options': library_options + small_units},
+  dependencies: etcd_deps)
 etcd_dep = declare_dependency(link_with: etcd_lib, include_directories: root_inc, dependencies: etcd_deps)
 
 test('etcd', executable('etcd_test',
@@ -66,5 +70,8 @@ test('etcd', executable('etcd_test',
   'maintenance/snapshot_operation_test.cc',
   'restore/file_hash_test.cc', 'restore/restore_test.cc',
   'tracing/busy_groups_test.cc', 'tracing/key_groups_test.cc', 'ui/pages_test.cc', 'state/apply_standby_test.cc', 'standby/source_member_test.cc',
-  implicit_include_directories: false,
+  'import/database_digest_test.cc', 'import/etcd_members_test.cc', 'import/import_test.cc', 'import/source_choice_test.cc',
+  'import/wal_reader_test.cc',
+  'redaction/redaction_test.cc',
+  implicit_include_directories: false, override_options: small_units,
   dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 120)

@@ -35,13 +35,10 @@ node_lib = static_library('lockstep_node',
   'repair/store_repair.cc', 'repair/successors.cc', 'repair/survey.cc',
   'restart/planned_restart.cc',
   'ui/health_facts.cc', 'ui/json_endpoint.cc', 'ui/ui_page.cc',
-  kwargs: library_settings, dependencies: node_deps)
-# Verifies tokens, and keeps them out of recordings.
-credentials_lib = static_library('lockstep_credentials',
   'jwt/jwt_claims.cc', 'jwt/jwt_keys.cc', 'jwt/jwt_signature.cc',
   'redaction/hpack.cc', 'redaction/http1.cc', 'redaction/http2.cc', 'redaction/query.cc', 'redaction/redaction.cc',
   kwargs: library_settings, dependencies: node_deps)
-node_dep = declare_dependency(link_with: [node_lib, credentials_lib], include_directories: root_inc, dependencies: node_deps)
+node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc, dependencies: node_deps)
 
 # An application's /ui begins with these parts.
 ui_shared_files = files('ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/members.js')

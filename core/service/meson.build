@@ -1,23 +1,37 @@
 # Clients link this without the rest.
-service_protocol_lib = static_library('lockstep_service_protocol', 'protocol.cc', kwargs: library_settings, dependencies: [rpc_dep, public_dep])
-service_protocol_dep = declare_dependency(link_with: service_protocol_lib, dependencies: [rpc_dep, public_dep])
+service_client_deps = [rpc_dep, public_dep]
+service_client_lib = static_library('lockstep_service_client',
+  'protocol.cc', 'client/client.cc', 'client/failover.cc', 'client/metadata.cc', 'client/stream_client.cc',
+  kwargs: library_settings, dependencies: service_client_deps)
+service_client_dep = declare_dependency(link_with: service_client_lib, include_directories: root_inc, dependencies: service_client_deps)
+
+# The generated code is a library of its own, because apps/examples/planted replaces all other sources.
 subdir('reflection')
 subdir('crash')
+service_messages_lib = static_library('lockstep_service_messages', crashes_proto, reflection_proto, kwargs: library_settings,
+  cpp_args: ['-w'], dependencies: protobuf_dep)
+service_messages_dep = declare_dependency(link_with: service_messages_lib, sources: [crashes_proto[1], reflection_proto[1]],
+  dependencies: protobuf_dep)
 
 service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', command: ui_assemble + ['@OUTPUT@', 'service', '@INPUT@'],
   input: ui_shared_files + files('ui/page.html', 'ui/page.css', 'ui/metrics.js', 'ui/health.js', 'ui/methods.js', 'ui/tables.js', 'ui/main.js'))
-service_deps = [node_dep, reflection_dep, crashes_messages_dep, service_protocol_dep, absl_btree_dep]
+service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_dep]
 service_lib = static_library('lockstep_service',
-  'state/change_history.cc', 'command.cc', 'fingerprint.cc', 'state/handler_reports.cc', 'state/header.cc', 'state/machine.cc', 'state/machine_crashes.cc',
-  'state/machine_handlers.cc',
-  'state/read_set.cc', 'schema.cc', 'state/sessions.cc', 'state/store.cc', 'state/tables.cc', 'state/transaction.cc', 'validation.cc',
-  'request/call_context.cc', 'request/callers.cc', 'request/cursor_stream.cc', 'request/held_calls.cc', 'request/live_query.cc', 'request/methods.cc', 'request/read_call.cc', 'request/stream.cc',
-  'request/waiters.cc', 'request/write_call.cc',
-  'server/application.cc', 'backup/backup.cc', 'leader/divergence_search.cc', 'leader/outbox_sender.cc', 'server/running_service.cc', 'leader/ticker.cc',
-  'recovery/build_monitor.cc', 'recovery/crash_service.cc', 'state/crash_tables.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc',
-  'recovery/recovery.cc', 'backup/backup_file.cc',
-  'inspect/catalog.cc', 'inspect/datum.cc', 'inspect/key_prefix.cc', 'inspect/row_json.cc', 'ui/rows_endpoint.cc', 'ui/ui.cc', service_ui_assets,
-  kwargs: library_settings, dependencies: service_deps)
+  'command.cc', 'fingerprint.cc', 'schema.cc', 'validation.cc',
+  'backup/backup.cc', 'backup/backup_file.cc',
+  'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc',
+  'inspect/catalog.cc', 'inspect/datum.cc', 'inspect/key_prefix.cc', 'inspect/row_json.cc',
+  'leader/divergence_search.cc', 'leader/outbox_sender.cc', 'leader/ticker.cc',
+  'recovery/build_monitor.cc', 'recovery/crash_service.cc', 'recovery/recovery.cc',
+  'reflection/reflection.cc', 'reflection/standard_services.cc',
+  'request/call_context.cc', 'request/callers.cc', 'request/cursor_stream.cc', 'request/held_calls.cc', 'request/live_query.cc',
+  'request/methods.cc', 'request/read_call.cc', 'request/stream.cc', 'request/waiters.cc', 'request/write_call.cc',
+  'server/application.cc', 'server/running_service.cc',
+  'state/change_history.cc', 'state/crash_tables.cc', 'state/handler_reports.cc', 'state/header.cc', 'state/machine.cc',
+  'state/machine_crashes.cc', 'state/machine_handlers.cc', 'state/read_set.cc', 'state/sessions.cc', 'state/store.cc', 'state/tables.cc',
+  'state/transaction.cc',
+  'ui/rows_endpoint.cc', 'ui/ui.cc',
+  service_ui_assets, kwargs: library_settings + {'override_options': library_options + small_units}, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
 
 features_proto = custom_target('features_proto', input: 'features.proto', output: ['features.pb.cc', 'features.pb.h'],
@@ -25,21 +39,23 @@ features_proto = custom_target('features_proto', input: 'features.proto', output
 features_dep = declare_dependency(sources: features_proto[1], include_directories: '.',
   link_with: static_library('features', features_proto, dependencies: protobuf_dep, build_by_default: false))
 
-test('service', executable('service_test', 'state/garbage_test.cc', 'schema_test.cc', 'state/tables_test.cc', 'state/timers_test.cc', 'request/write_call_test.cc',
-  'state/releases_test.cc', 'crash/judgement_test.cc', 'recovery/recovery_test.cc', 'backup/backup_file_test.cc', proto_code.process('script.proto', 'releases.proto'),
-  implicit_include_directories: false, dependencies: [service_dep, io_sim_dep, test_dep]), timeout: 120)
-
-
-# After the test, so that clang-tidy reads testing/ with the flags of that test.
-subdir('client')
-
-test('service_features', executable('service_features_test', 'request/callers_test.cc', 'state/index_test.cc', 'leader/outbox_sender_test.cc',
-  'request/read_call_test.cc', 'state/read_set_test.cc', 'request/stream_test.cc', implicit_include_directories: false,
-  dependencies: [features_dep, service_dep, service_client_dep, io_sim_dep, test_dep]), timeout: 120)
-
 kinds_proto = custom_target('kinds_proto', input: 'kinds.proto', output: ['kinds.pb.cc', 'kinds.pb.h'],
   command: api_generate + [protoc, meson.current_source_dir(), '@OUTDIR@', 'kinds.proto'])
 kinds_dep = declare_dependency(sources: kinds_proto[1], dependencies: features_dep,
   link_with: static_library('kinds', kinds_proto, dependencies: protobuf_dep, build_by_default: false))
-test('service_inspect', executable('service_inspect_test', 'inspect/inspect_test.cc', 'ui/rows_endpoint_test.cc',
-  implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]))
+
+test('service', executable('service_test',
+  'schema_test.cc',
+  'backup/backup_file_test.cc',
+  'client/client_test.cc',
+  'crash/judgement_test.cc',
+  'inspect/inspect_test.cc',
+  'leader/outbox_sender_test.cc',
+  'recovery/recovery_test.cc',
+  'reflection/reflection_test.cc',
+  'request/callers_test.cc', 'request/read_call_test.cc', 'request/stream_test.cc', 'request/write_call_test.cc',
+  'state/garbage_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
+  'state/timers_test.cc',
+  'ui/rows_endpoint_test.cc',
+  proto_code.process('script.proto', 'releases.proto', 'tokens.proto'), override_options: 'unity_size=12',
+  implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]), timeout: 120)

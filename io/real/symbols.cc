@@ -12,7 +12,6 @@
 #include <fstream>
 #include <memory>
 #include <string_view>
-#include <string_view>
 
 namespace io::real::inline lockstep_internal {
 

@@ -1,5 +1,5 @@
 faulty_sim_exe = executable('faulty_sim', 'faulty_sim.cc', proto_code.process('faulty.proto'),
-  implicit_include_directories: false, dependencies: simulation_dep, override_options: 'optimization=0')
+  implicit_include_directories: false, dependencies: [simulation_dep, without_lines], override_options: 'optimization=0')
 test('campaign', python, args: [files('campaign_test.py'), faulty_sim_exe], suite: 'sim', timeout: 600)
 test('campaign_workflow', python, args: [files('workflow_test.py'), lockstep_exe])
 

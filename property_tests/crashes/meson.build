@@ -1,12 +1,12 @@
 # Handlers that really crash: on members, in the simulator and in the property test.
 faulty_exe = executable('faulty', 'faulty.cc', proto_code.process('faulty.proto'), implicit_include_directories: false,
-  dependencies: [daemon_dep, simulation_dep], override_options: 'optimization=0')
+  dependencies: [daemon_dep, simulation_dep, without_lines], override_options: 'optimization=0')
 crashes_test = [files('crashes_test.py'), faulty_exe, lockstep_exe]
 foreach part : ['Naming', 'Automatic', 'Operator']
   test('crashes_' + part.to_lower(), python, args: crashes_test + [part + 'Test'], suite: 'process', timeout: 300)
 endforeach
 
-test('crashes_sim', features_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
+test('crashes_sim', features_sim_exe, suite: 'sim', timeout: 300,
   args: ['sim', '--scenario', 'crashes', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 # Failures that were fixed (traces/README.md).
 foreach name : ['seed-9649203211857-kill-while-a-record-is-removed', 'seed-5544423772804-handover-to-a-hung-voter',

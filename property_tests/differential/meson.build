@@ -6,11 +6,11 @@ differential_lib = static_library('lockstep_differential', 'auth_expected.cc', '
   include_directories: root_inc, implicit_include_directories: false, dependencies: [api_dep, rpc_dep, io_real_dep],
   override_options: light_optimization)
 differential_dep = declare_dependency(link_with: differential_lib, dependencies: [api_dep, rpc_dep, io_real_dep])
-differential_exe = executable('differential', 'main.cc', implicit_include_directories: false, dependencies: [differential_dep])
+differential_exe = executable('differential', 'main.cc', implicit_include_directories: false, dependencies: [differential_dep, without_lines])
 differential_members_exe = executable('differential_members', 'member_main.cc', implicit_include_directories: false,
-  dependencies: [differential_dep])
-differential_watches_exe = executable('differential_watches', 'watch_main.cc', implicit_include_directories: false, dependencies: [differential_dep])
-differential_auth_exe = executable('differential_auth', 'auth_main.cc', implicit_include_directories: false, dependencies: [differential_dep])
+  dependencies: [differential_dep, without_lines])
+differential_watches_exe = executable('differential_watches', 'watch_main.cc', implicit_include_directories: false, dependencies: [differential_dep, without_lines])
+differential_auth_exe = executable('differential_auth', 'auth_main.cc', implicit_include_directories: false, dependencies: [differential_dep, without_lines])
 
 test('differential_parts', executable('differential_parts_test', 'expected_test.cc', 'lease_test.cc', 'member_test.cc', 'request_test.cc', 'shrink_test.cc',
   implicit_include_directories: false, dependencies: [differential_dep, test_dep]))

@@ -11,7 +11,7 @@
 
 namespace {
 
-void check(const rpc::HttpRequest& request, const rpc::HttpLimits& limits) {
+void check_http(const rpc::HttpRequest& request, const rpc::HttpLimits& limits) {
   ASSERT(!request.method.empty());
   ASSERT(request.path == "*" || request.path.starts_with('/'));
   ASSERT(request.path.size() + request.query.size() <= limits.head_bytes_max);
@@ -36,7 +36,7 @@ std::string outcome(std::string_view bytes, std::size_t piece_bytes, const rpc::
       parser.feed(piece);
       if (!parser.is_done()) continue;
       const rpc::HttpRequest& request = parser.request();
-      check(request, limits);
+      check_http(request, limits);
       out += request.method + '\n' + request.path + '\n' + request.query + '\n' + request.body + (parser.keeps_alive() ? "\n+\n" : "\n-\n");
       for (const rpc::HttpHeader& one : request.headers) out += one.name + '=' + one.value + '\n';
       parser.reset();

@@ -20,7 +20,7 @@
 
 namespace {
 
-constexpr std::array<const char*, 8> kPaths = {
+constexpr std::array<const char*, 8> kMemberPaths = {
     "/etcdserverpb.KV/Range",         "/etcdserverpb.KV/Put",       "/etcdserverpb.KV/DeleteRange",  "/etcdserverpb.KV/Txn",
     "/etcdserverpb.Maintenance/Status", "/etcdserverpb.KV/Compact", "/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Maintenance/HashKV"};
 
@@ -51,7 +51,7 @@ class Member final : private node::ServerListener {
   void run(fuzz::Input& input) {
     while (!input.is_empty()) {
       switch (input.below(16)) {
-        case 0: call(kPaths[input.below(kPaths.size())], std::string(input.bytes())); break;
+        case 0: call(kMemberPaths[input.below(kMemberPaths.size())], std::string(input.bytes())); break;
         case 1: sim_.run_for(std::chrono::milliseconds(input.below(500))); break;
         case 2:
           if (input.below(8) != 7) break;
@@ -61,14 +61,14 @@ class Member final : private node::ServerListener {
           break;
         case 3:
         case 4:
-        case 5: call(kPaths[0], range(input).SerializeAsString()); break;
+        case 5: call(kMemberPaths[0], range(input).SerializeAsString()); break;
         case 6:
         case 7:
-        case 8: call(kPaths[1], put(input).SerializeAsString()); break;
+        case 8: call(kMemberPaths[1], put(input).SerializeAsString()); break;
         case 9:
-        case 10: call(kPaths[2], erase(input).SerializeAsString()); break;
+        case 10: call(kMemberPaths[2], erase(input).SerializeAsString()); break;
         case 11: compact(input); break;
-        default: call(kPaths[3], txn(input, 2).SerializeAsString()); break;
+        default: call(kMemberPaths[3], txn(input, 2).SerializeAsString()); break;
       }
     }
   }
@@ -102,7 +102,7 @@ class Member final : private node::ServerListener {
     etcdserverpb::CompactionRequest request;
     request.set_revision(static_cast<std::int64_t>(input.number()));
     request.set_physical(input.below(2) == 1);
-    call(kPaths[5], request.SerializeAsString());
+    call(kMemberPaths[5], request.SerializeAsString());
   }
 
   // Few keys, so that requests meet.

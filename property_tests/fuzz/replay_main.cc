@@ -1,6 +1,6 @@
 // Runs a fuzz target on files, in builds without libFuzzer: every input of the corpus stays a test with any compiler.
 //
-//   x_fuzz_replay FILE_OR_DIRECTORY...
+//   fuzz_replay TARGET FILE_OR_DIRECTORY...
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -10,12 +10,17 @@
 #include <string>
 #include <vector>
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
+#include "property_tests/fuzz/targets.h"
 
 int main(int argc, char** argv) {
   namespace fs = std::filesystem;
+  const fuzz::Targets targets = fuzz::targets();
+  if (argc < 3 || !targets.contains(argv[1])) {
+    std::fprintf(stderr, "usage: fuzz_replay TARGET FILE_OR_DIRECTORY...\nA target is named like its folder in corpus/.\n");
+    return 2;
+  }
   std::vector<fs::path> inputs;
-  for (const char* const name : std::vector<const char*>(argv + 1, argv + argc)) {
+  for (const char* const name : std::vector<const char*>(argv + 2, argv + argc)) {
     if (!fs::is_directory(name)) inputs.emplace_back(name);
     else std::copy(fs::directory_iterator(name), fs::directory_iterator(), std::back_inserter(inputs));
   }
@@ -29,7 +34,7 @@ int main(int argc, char** argv) {
     }
     std::printf("%s\n", path.filename().c_str());
     std::fflush(stdout);  // the last line names the input that ended the process
-    LLVMFuzzerTestOneInput(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+    targets.at(argv[1])(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
   }
   return inputs.empty() ? 1 : 0;
 }

@@ -70,13 +70,13 @@ class Released(unittest.TestCase):
     def build_and_check(self, *configure: str) -> None:
         """Builds the project, and runs all its simulators and unit tests."""
         self.output(*configure)
-        self.output('ninja', '-C', 'build', f'-j{len(os.sched_getaffinity(0))}')
-        for pattern, arguments in (('*_sim', ['sim', '--seeds', '1..5', '--jobs', '2', '--twice']), ('*_test', [])):
+        self.output('ninja', '-C', 'build', '-j', os.environ.get('BUILD_JOBS', '2'))
+        for pattern, arguments in (('*_sim', 'sim --seeds 1..5 --jobs 2 --twice'), ('*_test', '')):
             programs = sorted((self.project / 'build').glob(pattern))
             self.assertTrue(programs, pattern)
             for program in programs:
                 with self.subTest(program.name):
-                    self.output(program, *arguments)
+                    self.output(program, *arguments.split())
 
     def start(self, daemon: str, *flags: str) -> str:
         """Returns the client URL of a member that is ready."""

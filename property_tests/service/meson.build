@@ -5,13 +5,13 @@ test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_orde
   dependencies: [jobs_dep, simulation_dep, test_dep]))
 
 # Streams, outboxes, tasks, indexes and authentication.
-featuresd_exe = executable('featuresd', 'featuresd.cc', dependencies: [features_dep, daemon_dep])
-features_sim_exe = executable('features_sim', 'features_sim.cc', dependencies: [features_dep, simulation_dep],
+featuresd_exe = executable('featuresd', 'featuresd.cc', dependencies: [features_dep, daemon_dep, without_lines])
+features_sim_exe = executable('features_sim', 'features_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
   override_options: light_optimization)
-features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep])
+features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep, without_lines])
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
 test('orders', python, args: [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
-test('features_sim', features_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
+test('features_sim', features_sim_exe, suite: 'sim', timeout: 300,
   args: ['sim', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('features_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])
@@ -21,8 +21,8 @@ queue2 = custom_target('queue2', output: ['queue2.cc', 'jobs2.proto', 'queue2_si
   depend_files: files('../../apps/examples/queue/queue.h', '../../apps/examples/queue/jobs.proto'))
 queue2_messages = custom_target('queue2_messages', input: queue2[1], output: ['jobs2.pb.cc', 'jobs2.pb.h'],
   command: api_generate + [protoc, '@OUTDIR@', '@OUTDIR@', 'jobs2.proto'])
-queued2_exe = executable('queued2', queue2[0], queue2_messages, cpp_args: '-w', dependencies: daemon_dep, override_options: 'optimization=0')
-queue2_sim_exe = executable('queue2_sim', queue2[2], queue2_messages, cpp_args: '-w', dependencies: simulation_dep,
+queued2_exe = executable('queued2', queue2[0], queue2_messages, cpp_args: '-w', dependencies: [daemon_dep, without_lines], override_options: 'optimization=0')
+queue2_sim_exe = executable('queue2_sim', queue2[2], queue2_messages, cpp_args: '-w', dependencies: [simulation_dep, without_lines],
   override_options: 'optimization=0')
 
 queue_test = [files('queue_test.py'), queued_exe, queued2_exe, lockstep_exe]
@@ -49,9 +49,9 @@ catalog_old_proto = custom_target('catalog_old_proto', input: 'catalog.proto', o
   command: ['grep', '-v', '// new$', '@INPUT@'])
 catalog_old_messages = custom_target('catalog_old_messages', input: catalog_old_proto, output: ['catalog.pb.cc', 'catalog.pb.h'],
   command: api_generate + [protoc, '@OUTDIR@', '@OUTDIR@', 'catalog.proto'])
-catalog_old_exe = executable('catalog_old', 'catalog.cc', catalog_old_messages, dependencies: daemon_dep, override_options: 'optimization=0')
+catalog_old_exe = executable('catalog_old', 'catalog.cc', catalog_old_messages, dependencies: [daemon_dep, without_lines], override_options: 'optimization=0')
 catalog_new_exe = executable('catalog_new', 'catalog.cc', proto_code.process('catalog.proto'), implicit_include_directories: false,
-  dependencies: daemon_dep, override_options: 'optimization=0')
+  dependencies: [daemon_dep, without_lines], override_options: 'optimization=0')
 catalog_test = files('catalog_test.py')
 test('catalog', python, args: [catalog_test, catalog_old_exe, catalog_new_exe], suite: 'process', timeout: 120)
 # For a build with another protobuf: one of the two programs is that of build/.

@@ -14,7 +14,14 @@ UNNAMED = re.compile(r'^namespace \{\n(.*?)^\}  // namespace$', re.DOTALL | re.M
 TYPE = re.compile(r'^(?:struct|class|enum class) (\w+)', re.MULTILINE)
 CONSTANT = re.compile(r'^(?:constexpr|const) [^=({\[\n]*\b(k[A-Z]\w*)', re.MULTILINE)
 FUNCTION = re.compile(r'^(?!TEST_CASE|PROPERTY|static_assert|using|struct|class|return)[A-Za-z_][\w:<>,&*\s]*?[\s&*>](?!k[A-Z])(\w+)\(', re.MULTILINE)
-PROGRAM = re.compile(r'^(int main|extern "C" int LLVMFuzzerTestOneInput)\(', re.MULTILINE)
+PROGRAM = re.compile(r'^int main\(', re.MULTILINE)
+# Folders that are compiled with the files of another, beyond those that house_of() knows.
+LIBRARIES = {'apps/lockstep/': 'apps/lockstep', 'apps/directory/': 'apps/settings', 'sim/node/': 'sim/node',
+             'sim/oracles/': 'sim', 'sim/plan/': 'sim', 'sim/report/': 'sim'}
+
+
+def library_of(path):
+    return next((library for folder, library in LIBRARIES.items() if path.startswith(folder)), house_of(os.path.dirname(path)))
 
 
 def check(sources):
@@ -25,7 +32,7 @@ def check(sources):
         for unnamed in UNNAMED.finditer(source.text):
             for declared in (match for kind in (TYPE, CONSTANT, FUNCTION) for match in kind.finditer(unnamed.group(1))):
                 name = declared.group(1)
-                home = homes.setdefault((house_of(os.path.dirname(source.path)), source.is_test, name), source.path)
+                home = homes.setdefault((library_of(source.path), source.is_test, name), source.path)
                 if home != source.path:
                     line = source.text.count('\n', 0, unnamed.start(1) + declared.start(1)) + 1
                     yield Finding(source.path, line, f'{name} stands in an unnamed namespace of {home} as well: one of them needs another name')

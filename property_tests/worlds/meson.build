@@ -13,7 +13,7 @@ test('worlds_sim', executable('worlds_sim_test', 'sim_world.cc', implicit_includ
 # Of these only what concerns the network.
 worlds_of_tls = ['--test-case=network:*,stream:*']
 test('worlds_tls_real', executable('worlds_tls_real_test', 'tls_real_world.cc', implicit_include_directories: false,
-  dependencies: [worlds_test_dep, tls_dep]), args: worlds_of_tls, timeout: 120)
+  dependencies: [worlds_test_dep, io_real_dep]), args: worlds_of_tls, timeout: 120)
 test('worlds_tls_sim', executable('worlds_tls_sim_test', 'tls_sim_world.cc', implicit_include_directories: false,
   dependencies: [worlds_test_dep, io_sim_dep]), args: worlds_of_tls, timeout: 120)
 

@@ -1,5 +1,5 @@
 # One library; a line or more for each of its folders (docs/architecture.md).
-sim_etcd_deps = [sim_node_dep, etcd_dep, redaction_dep]
+sim_etcd_deps = [sim_node_dep, etcd_dep]
 sim_etcd_sources = files(
   'application/application_run.cc', 'application/kv.cc',
   'auth/auth_client.cc', 'auth/auth_clients.cc', 'auth/auth_oracle.cc', 'auth/auth_plan.cc', 'auth/signed_tokens.cc',
@@ -31,10 +31,11 @@ sim_etcd_sources = files(
   'standby/second_faults.cc', 'standby/source_front.cc',
   'kv/slow_reads.cc',
 )
-# Meson 1.0 names one object too many in apps/packages for such a library.
-assert(sim_etcd_sources.length() % 24 != 0, 'the number of sources must not be a multiple of the unity size')
-sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources, kwargs: judge_settings, dependencies: sim_etcd_deps)
+sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources,
+  kwargs: judge_settings + {'override_options': judge_settings['override_options'] + small_units}, dependencies: sim_etcd_deps)
 sim_etcd_dep = declare_dependency(link_with: sim_etcd_lib, include_directories: root_inc, dependencies: sim_etcd_deps)
+
+subdir('import')
 
 test('sim_etcd', executable('sim_etcd_test',
   'application/application_test.cc',
@@ -57,8 +58,10 @@ test('sim_etcd', executable('sim_etcd_test',
   'spans/span_oracle_test.cc', 'standby/standby_oracle_test.cc',
   'text/answer_text_test.cc', 'text/command_text_test.cc', 'text/json_text_test.cc', 'text/wire_field_test.cc',
   'watch/watch_oracle_test.cc', 'watch/watch_plan_test.cc', 'watch/watcher_test.cc',
+  'import/import_oracle_test.cc',
   sim_node_tests,
-  implicit_include_directories: false, dependencies: [sim_etcd_dep, test_dep]), timeout: 180)
+  override_options: small_units,
+  implicit_include_directories: false, dependencies: [sim_etcd_dep, sim_import_dep, test_dep]), timeout: 180)
 
 # The state machine against the model, without a cluster. Copying and comparing the model is most of its time, so it is optimised.
 state_model_lib = static_library('lockstep_state_model', 'state/state_reference.cc', 'state/state_requests.cc', 'state/state_model_test.cc',

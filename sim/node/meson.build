@@ -1,5 +1,5 @@
 # What the runs of every application on core/node share; a line or more for each of its folders (docs/architecture.md).
-sim_node_deps = [sim_dep, archive_dep, io_recording_dep]
+sim_node_deps = [sim_dep, archive_dep]
 sim_node_lib = static_library('lockstep_sim_node',
   'archive/archive_clients.cc', 'archive/archive_oracle.cc', 'archive/archive_plan.cc',
   'backup/backup_clients.cc', 'backup/backup_plan.cc', 'backup/restored_cluster.cc', 'backup/saver.cc',

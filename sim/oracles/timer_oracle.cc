@@ -8,7 +8,7 @@ constexpr base::Duration kBeginning = std::chrono::seconds(8);
 // As much of a member's time as certainly passed on it: its clock may run fast by a fifth.
 base::Duration true_time(base::Duration local) { return local * 4 / 5; }
 
-std::string milliseconds(base::Duration time) { return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count()) + " ms"; }
+std::string whole_milliseconds(base::Duration time) { return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count()) + " ms"; }
 }  // namespace
 
 void TimerOracle::on_start(std::string_view name) { members_[std::string(name)] = {truth_.now(), std::nullopt}; }
@@ -30,8 +30,8 @@ void TimerOracle::on_event(std::string_view name, const io::Event& event) {
   }
   const bool is_sooner = member.voted && now - *member.voted < true_time(least_);
   if (taken->part == io::Part::candidate && is_sooner && !taken->is_asked && now - member.started > kBeginning && !is_sole_voter(name)) {
-    findings_.safety(kName, "member " + std::string(name) + " campaigned " + milliseconds(now - *member.voted) +
-                                " after it voted for another member; the minimum election timeout is " + milliseconds(least_));
+    findings_.safety(kName, "member " + std::string(name) + " campaigned " + whole_milliseconds(now - *member.voted) +
+                                " after it voted for another member; the minimum election timeout is " + whole_milliseconds(least_));
   }
   if (taken->part != io::Part::follower || taken->leader != base::MemberId::none) member.voted.reset();
 }

@@ -8,8 +8,6 @@ sqlite_backend_dep = declare_dependency(link_with: sqlite_backend_lib, include_d
 
 test('sqlite_backend', executable('sqlite_backend_test', 'backend_test.cc', 'crash_test.cc', 'damage_test.cc', 'files_test.cc',
   'misread_test.cc', 'page_test.cc', 'recent_rows_test.cc', 'row_snapshot_test.cc', 'scrub_test.cc', 'snapshot_format_test.cc', 'snapshot_test.cc', 'tail_test.cc', 'volumes_test.cc', 'writer_test.cc',
+  'shm_stress_test.cc',
   implicit_include_directories: false,
   dependencies: [sqlite_backend_dep, io_sim_dep, test_dep]))
-test('sqlite_shm_stress', executable('sqlite_shm_stress_test', 'shm_stress_test.cc',
-  implicit_include_directories: false,
-  dependencies: [sqlite_backend_dep, threads_dep, test_dep]))

@@ -1,1 +1,1 @@
-kvd_exe = executable('kvd', 'main.cc', proto_code.process('kv.proto'), implicit_include_directories: false, dependencies: daemon_dep)
+kvd_exe = executable('kvd', 'main.cc', proto_code.process('kv.proto'), implicit_include_directories: false, dependencies: [daemon_dep, without_lines])

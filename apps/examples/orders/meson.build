@@ -5,11 +5,11 @@ orders_dep = declare_dependency(link_with: static_library('orders', orders_proto
 
 # Only this example needs libcurl. Without it there is no `ordersd`, and no test of it.
 curl_dep = dependency('libcurl', include_type: 'system', required: false, disabler: true)
-ordersd_exe = executable('ordersd', 'main.cc', dependencies: [orders_dep, daemon_dep, curl_dep])
-orders_sim_exe = executable('orders_sim', 'sim_main.cc', dependencies: [orders_dep, simulation_dep], override_options: light_optimization)
+ordersd_exe = executable('ordersd', 'main.cc', dependencies: [orders_dep, daemon_dep, curl_dep, without_lines])
+orders_sim_exe = executable('orders_sim', 'sim_main.cc', dependencies: [orders_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 test('orders_property', executable('orders_test', 'orders_test.cc', dependencies: [orders_dep, simulation_dep, test_dep]))
-test('orders_sim', orders_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
+test('orders_sim', orders_sim_exe, suite: 'sim', timeout: 300,
   args: ['sim', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('orders_sim_long', orders_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])

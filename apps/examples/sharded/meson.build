@@ -3,8 +3,8 @@ sharded_proto = custom_target('sharded_proto', input: 'sharded.proto', output: [
 sharded_dep = declare_dependency(link_with: static_library('sharded', sharded_proto, dependencies: protobuf_dep), sources: sharded_proto[1],
   include_directories: '.')
 
-shardd_exe = executable('shardd', 'main.cc', dependencies: [sharded_dep, daemon_dep], override_options: light_optimization)
-shard_sim_exe = executable('shard_sim', 'sim_main.cc', dependencies: [sharded_dep, simulation_dep], override_options: light_optimization)
+shardd_exe = executable('shardd', 'main.cc', dependencies: [sharded_dep, daemon_dep, without_lines], override_options: light_optimization)
+shard_sim_exe = executable('shard_sim', 'sim_main.cc', dependencies: [sharded_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 test('shard_sim', shard_sim_exe, suite: 'sim', timeout: 300, args: ['sim', '--seeds', '1..6', '--traces', meson.current_build_dir()])
 test('sharding_page', bank_python, suite: 'process', timeout: 300,

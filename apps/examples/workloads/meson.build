@@ -4,8 +4,8 @@ workloads = ['queue', 'tickets', 'lock']
 workload_args = '-DWORKLOAD_BUILD="' + build_text + '"'
 workload_deps = [sim_etcd_dep, runs_dep]
 foreach name : workloads
-  workload_exe = executable(name + '_sim', name + '_sim.cc', cpp_args: workload_args, implicit_include_directories: false, dependencies: workload_deps)
-  test(name + '_sim', workload_exe, suite: 'sim', timeout: 300, is_parallel: false,
+  workload_exe = executable(name + '_sim', name + '_sim.cc', cpp_args: workload_args, implicit_include_directories: false, dependencies: [workload_deps, without_lines])
+  test(name + '_sim', workload_exe, suite: 'sim', timeout: 300,
     args: ['sim', '--seeds', '1..10', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
   test(name + '_sim_long', workload_exe, suite: 'long', timeout: 1800, is_parallel: false,
     args: ['sim', '--seeds', '1001..1200', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
@@ -15,6 +15,6 @@ endforeach
 queue_mistaken = custom_target('queue_repeats', input: 'queue_sim.cc', output: 'queue_repeats.cc',
   command: [bank_python, files('../plant.py'), 'repeats', '@INPUT@', '@OUTPUT@'])
 queue_sim_repeats_exe = executable('queue_sim_repeats', queue_mistaken, cpp_args: workload_args, implicit_include_directories: false,
-  dependencies: workload_deps)
+  dependencies: [workload_deps, without_lines])
 test('queue_mistake_repeats', bank_python, suite: 'sim', timeout: 300,
   args: [files('../mistakes_test.py'), queue_sim_repeats_exe, 'queue'])

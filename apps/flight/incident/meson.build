@@ -1,5 +1,5 @@
 # Turns recordings into timelines and simulator plans, for the tool and for a service's simulator. No daemon links it.
-incident_deps = [playback_dep, runs_dep, sim_node_dep]
+incident_deps = [commands_dep, runs_dep, sim_node_dep]
 incident_lib = static_library('lockstep_incident',
   'command_line.cc', 'incident.cc', 'incident_log.cc', 'replay_observer.cc', 'stage_command.cc', 'staged_plan.cc',
   kwargs: judge_settings, dependencies: incident_deps)

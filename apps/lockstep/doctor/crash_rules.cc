@@ -10,7 +10,7 @@ namespace lockstep {
 
 namespace {
 
-std::string whole_number(double value) { return std::to_string(static_cast<std::uint64_t>(value)); }
+std::string integer_text(double value) { return std::to_string(static_cast<std::uint64_t>(value)); }
 
 void judge_blocked(const ClusterFacts& facts, Findings& findings) {
   Finding finding{Cause::crashed_entry};
@@ -29,7 +29,7 @@ void judge_blocked(const ClusterFacts& facts, Findings& findings) {
     }
   }
   if (entry == 0) return;
-  finding.what = "A handler has crashed in log entry " + whole_number(entry) + ", so " + joined(finding.members) + " cannot serve clients";
+  finding.what = "A handler has crashed in log entry " + integer_text(entry) + ", so " + joined(finding.members) + " cannot serve clients";
   finding.todo = "The log of " + unit_of(facts) +
                  " has the stack trace. Start the members that are down, or run a build that does not crash in this entry. As the last "
                  "resort, `lockstep crashes skip` fails the entry, which may lose an acknowledged write";
@@ -63,10 +63,10 @@ void judge_crashes(const ClusterFacts& facts, Findings& findings) {
          .commands = {command(facts, "crashes enable " + shell_word(name))}});
   }
   for (const Metrics::Sample& last : newest->metrics.all("lockstep_service_last_skipped_entry")) {
-    const std::string count = whole_number(newest->metrics.sum("lockstep_service_skipped_entries_total"));
+    const std::string count = integer_text(newest->metrics.sum("lockstep_service_skipped_entries_total"));
     findings.push_back({.cause = Cause::entry_skipped,
                         .what = "The cluster has skipped handlers that crashed (" + count + " so far)",
-                        .seen = "the last was " + std::string(last.label("method")) + " in log entry " + whole_number(last.value) +
+                        .seen = "the last was " + std::string(last.label("method")) + " in log entry " + integer_text(last.value) +
                                 ", as the " + std::string(last.label("decided_by")) + " decided",
                         .todo = "Fix the handler, and make up for any timer, task or outbox result that was dropped",
                         .commands = {command(facts, "crashes list")}});

@@ -9,7 +9,7 @@ namespace lockstep {
 
 namespace {
 
-constexpr std::size_t kColumns = 110;
+constexpr std::size_t kReportWidth = 110;
 constexpr std::string_view kIndent = "          ";
 constexpr std::string_view kLookedAt =
     "availability, leader, voters, alarms, quotas, disks, peer connections, file descriptors, versions, clocks, certificates";
@@ -38,7 +38,7 @@ std::string paragraph(std::string_view title, const std::string& text) {
   for (std::size_t at = 0; at < words.size();) {
     const std::size_t end = std::min(words.find(' ', at), words.size());
     const bool is_first = out.size() - line_begin == kIndent.size();
-    if (!is_first && out.size() - line_begin + 1 + end - at > kColumns) {
+    if (!is_first && out.size() - line_begin + 1 + end - at > kReportWidth) {
       out.append("\n").append(kIndent);
       line_begin = out.size() - kIndent.size();
     } else if (!is_first) {

@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 
 // An idle member writes a few times a minute. A busy one never stops.
 constexpr int kAttemptsMax = 5;
-constexpr std::chrono::milliseconds kPause(200);
+constexpr std::chrono::milliseconds kCopyPause(200);
 // File timestamps advance in coarse steps, so a second change to a file that just changed could go unnoticed.
 constexpr std::int64_t kStepNanoseconds = 20'000'000;
 
@@ -142,7 +142,7 @@ base::Result<DirectoryCopy> copy(const std::string& root, const Scan& files) {
 base::Result<DirectoryCopy> copy_directory(const std::string& path, std::uint64_t bytes_max) {
   if (base::Status checked = check_data_directory(path); !checked) return base::fail(checked.error());
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    if (attempt > 0) std::this_thread::sleep_for(kPause);
+    if (attempt > 0) std::this_thread::sleep_for(kCopyPause);
     const base::Result<Scan> before = scan(path);
     if (!before) return base::fail(before.error());
     if (const std::uint64_t bytes = bytes_of(*before); bytes > bytes_max) {

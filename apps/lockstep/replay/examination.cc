@@ -41,7 +41,7 @@ std::vector<GroupFact> group_of(const raft::Configuration& configuration) {
   return out;
 }
 
-LogFacts facts_of(const wal::State& state) {
+LogFacts log_facts_of(const wal::State& state) {
   LogFacts facts;
   facts.cluster = base::to_text(state.identity.cluster);
   facts.member = id_text(state.identity.member);
@@ -174,7 +174,7 @@ LogFacts read_log(const std::vector<io::sim::StoredFile>& files) {
   LogFacts facts;
   if (!is_read) facts.failure = "reading the WAL timed out";
   else if (!*listener.state) facts.failure = listener.state->error().detail;
-  else facts = facts_of(**listener.state);
+  else facts = log_facts_of(**listener.state);
   return facts;
 }
 

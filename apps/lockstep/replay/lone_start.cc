@@ -23,7 +23,7 @@ constexpr base::Duration kObservationTime = std::chrono::seconds(10);
 // A member scrubs its whole store continuously, one MiB at a time (sqlite/scrub.h).
 constexpr base::Duration kPerMebibyte = std::chrono::milliseconds(300);
 // Generous, because a slow disk or a long WAL is not a failure.
-constexpr base::Duration kStartTimeout = std::chrono::hours(100);
+constexpr base::Duration kLoneStartTimeout = std::chrono::hours(100);
 
 std::uint16_t port_of(const std::vector<std::string>& urls) {
   const base::Result<base::Url> url = urls.empty() ? base::Result<base::Url>(base::Url()) : base::parse_url(urls[0]);
@@ -156,7 +156,7 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
   std::optional<std::string> failed_;
   bool is_cut_short_ = false;
   base::Duration observation_time_ = kObservationTime;
-  io::sim::VirtualTime until_{kStartTimeout};
+  io::sim::VirtualTime until_{kLoneStartTimeout};
   std::unique_ptr<sim::Recorder> recorder_;  // must outlive the simulation, whose network it observes
   io::sim::Simulation sim_;
   io::sim::Node& node_;

@@ -7,7 +7,7 @@
 namespace etcd {
 
 namespace {
-const std::string kToTheEnd(1, '\0');
+const std::string kUnbounded(1, '\0');
 }
 
 TEST_CASE("adjacent and overlapping ranges are merged") {
@@ -17,15 +17,15 @@ TEST_CASE("adjacent and overlapping ranges are merged") {
   ranges.add("bb", "bc");
   ranges.add("d", "");
   ranges.add(std::string("d\0", 2), "e");  // the first key after d
-  ranges.add("x", kToTheEnd);
+  ranges.add("x", kUnbounded);
   CHECK(ranges.covers("a", ""));
   CHECK(ranges.covers("a", "c"));
   CHECK(ranges.covers("d", "e"));
-  CHECK(ranges.covers("z", kToTheEnd));
+  CHECK(ranges.covers("z", kUnbounded));
   CHECK(ranges.covers("x", "y"));
   CHECK_FALSE(ranges.covers("c", ""));
   CHECK_FALSE(ranges.covers("a", "d"));
-  CHECK_FALSE(ranges.covers("a", kToTheEnd));
+  CHECK_FALSE(ranges.covers("a", kUnbounded));
   CHECK_FALSE(ranges.covers("", ""));
 }
 

@@ -38,7 +38,8 @@ void ImportOracle::on_rejected(std::uint32_t member) {
 bool ImportOracle::on_refused(std::uint32_t member, const std::string& error) {
   const std::optional<DivergedMember>& diverged = etcd_.diverged;
   // Damage that the import itself notices ends one attempt. The next may do without the damaged file.
-  const bool has_met_damage = has_damaged_file_ || (diverged && diverged->kind == Divergence::changes_later && diverged->member == member);
+  const bool has_met_damage =
+      has_damaged_file_ || (diverged && diverged->kind == EtcdDivergence::changes_later && diverged->member == member);
   if (has_met_damage && !std::exchange(has_retried_, true)) return true;
   if (!has_damaged_file_ && (!diverged || diverged->is_outvoted)) {
     report(member, "refuses to run, although a majority of the voters has sound files: " + error);

@@ -72,7 +72,7 @@ TEST_CASE_FIXTURE(ImportOracleFixture, "an import refuses, or rejects a database
     CHECK(has_found("has a sound etcd database"));
   }
   SUBCASE("a majority outvotes the diverged member") {
-    etcd.diverged = {0, Divergence::lost_write, "", 0, true};
+    etcd.diverged = {0, EtcdDivergence::lost_write, "", 0, true};
     oracle.on_rejected(0);
     REQUIRE(findings.is_clean());
     CHECK_FALSE(oracle.on_refused(0, "why"));

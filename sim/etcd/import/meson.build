@@ -1,8 +1,5 @@
-# A library of its own, like core/etcd/import.
-sim_import_deps = [sim_dep, import_dep]
+# A library of its own, because it uses test fixtures, which the installed library must not contain.
+sim_import_deps = [sim_dep, etcd_dep]
 sim_import_lib = static_library('lockstep_sim_import', 'import_oracle.cc', 'import_scenario.cc', 'step_faults.cc', 'stopped_etcd.cc',
   kwargs: judge_settings, dependencies: sim_import_deps)
 sim_import_dep = declare_dependency(link_with: sim_import_lib, include_directories: root_inc, dependencies: sim_import_deps)
-
-test('sim_import_oracle', executable('sim_import_test', 'import_oracle_test.cc', implicit_include_directories: false,
-  dependencies: [sim_import_dep, test_dep]))

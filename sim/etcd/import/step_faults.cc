@@ -63,7 +63,8 @@ void StepFaults::damage_once(io::sim::Node& node, std::uint32_t member) {
 bool StepFaults::damage(io::sim::Node& node, std::uint32_t member) {
   const std::optional<DivergedMember>& diverged = etcd_.diverged;
   if (diverged) {
-    return diverged->kind == Divergence::changes_later && diverged->member == member && node.rot_at(diverged->path, diverged->offset, 0);
+    return diverged->kind == EtcdDivergence::changes_later && diverged->member == member &&
+           node.rot_at(diverged->path, diverged->offset, 0);
   }
   const auto kind = static_cast<StepDamage>(size_of(plan_, kStepDamage));
   io::sim::Decisions& decisions = node.host().decisions();

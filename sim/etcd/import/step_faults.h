@@ -18,7 +18,7 @@ namespace sim::etcd::inline lockstep_internal {
 inline constexpr const char* kStepFaults = "import_step_faults";  // 1: disks fill up or fail at a step, until the faults end
 inline constexpr const char* kStepDamage = "import_step_damage";
 
-// Where one bit flips, once in a run. Divergence::changes_later does the same to etcd's database.
+// Where one bit flips, once in a run. EtcdDivergence::changes_later does the same to etcd's database.
 enum class StepDamage : std::uint8_t { none, etcd_wal, own_store, own_wal };
 inline constexpr std::uint64_t kStepDamageCount = 4;
 

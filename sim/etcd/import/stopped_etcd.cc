@@ -146,17 +146,17 @@ class EtcdDraft {
   // The divergence is one that the databases show: at least one other voter has applied the affected put. After a lost put, both have also
   // applied a later one, or the same entries.
   void draw_divergence() {
-    const auto kind = static_cast<Divergence>(size_of(plan_, kEtcdDivergence));
+    const auto kind = static_cast<EtcdDivergence>(size_of(plan_, kEtcdDivergence));
     std::vector<std::size_t> puts;  // newest first, because only current values show in a read
     for (std::size_t at = committed_; at-- > 0;) {
       if (!history_[at].value.empty()) puts.push_back(at);
     }
     const std::uint32_t voters = voters_of(plan_);
-    if (kind == Divergence::none || puts.empty() || voters < 2) return;
+    if (kind == EtcdDivergence::none || puts.empty() || voters < 2) return;
     const std::size_t age = below("etcd-diverged-put", 0, std::min<std::size_t>(puts.size(), 3));
     diverged_at_ = puts[age];
     witnessed_ = diverged_at_ + 1;
-    if (kind == Divergence::lost_write) witnessed_ = age == 0 ? committed_ : puts[age - 1] + 1;
+    if (kind == EtcdDivergence::lost_write) witnessed_ = age == 0 ? committed_ : puts[age - 1] + 1;
     // The first member wins a tie between equal logs.
     const auto member = static_cast<std::uint32_t>(below("etcd-first-diverges", 0, 2) * below("etcd-diverged-member", 0, voters));
     const bool do_others_lag = size_of(plan_, kEtcdWitnessesLag) > 0;
@@ -170,12 +170,12 @@ class EtcdDraft {
     std::string& bytes = out_.files.back()[path];
     const bool has_diverged = out_.diverged && out_.diverged->member == member;
     std::vector<Step> applied(steps.begin(), steps.end());
-    if (has_diverged && out_.diverged->kind == Divergence::lost_write) applied[diverged_at_] = {};
+    if (has_diverged && out_.diverged->kind == EtcdDivergence::lost_write) applied[diverged_at_] = {};
     bytes = database_after(applied, static_cast<std::int64_t>(below("etcd-deleted-up-to", member, history_.size())));
-    if (!has_diverged || out_.diverged->kind == Divergence::lost_write) return;
+    if (!has_diverged || out_.diverged->kind == EtcdDivergence::lost_write) return;
     out_.diverged->path = path;
     out_.diverged->offset = bytes.find(steps[diverged_at_].value);
-    if (out_.diverged->kind == Divergence::changed_value) bytes.at(out_.diverged->offset) ^= 1;
+    if (out_.diverged->kind == EtcdDivergence::changed_value) bytes.at(out_.diverged->offset) ^= 1;
   }
 
   // The entries that a deposed leader appended after `log`, which the next leader replaces.

@@ -26,7 +26,7 @@ inline constexpr const char* kEtcdDivergence = "etcd_divergence";
 inline constexpr const char* kEtcdWitnessesLag = "etcd_witnesses_lag";  // 1: perhaps only one other voter has applied the affected write
 std::uint64_t size_of(const Plan& plan, const char* name);
 
-enum class Divergence : std::uint8_t {
+enum class EtcdDivergence : std::uint8_t {
   none,
   lost_write,     // the database lacks a put, but has counted it as applied
   changed_value,  // a bit of a value has flipped
@@ -36,7 +36,7 @@ inline constexpr std::uint64_t kDivergenceCount = 4;
 
 struct DivergedMember {
   std::uint32_t member = 0;
-  Divergence kind = Divergence::none;
+  EtcdDivergence kind = EtcdDivergence::none;
   std::string path;          // of its current database
   std::uint64_t offset = 0;  // of the affected value in that file, unless the write is lost
   bool is_outvoted = false;  // a majority of the voters have applied the write, so the import must succeed

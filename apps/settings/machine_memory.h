@@ -1,4 +1,4 @@
-// apps/daemon/process/machine_memory.h: finds out how much memory is available to the daemon.
+// apps/settings/machine_memory.h: finds out how much memory is available to the daemon.
 #pragma once
 
 #include <cstdint>

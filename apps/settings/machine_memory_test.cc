@@ -1,4 +1,4 @@
-#include "apps/daemon/process/machine_memory.h"
+#include "apps/settings/machine_memory.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
