@@ -57,7 +57,7 @@ library_settings = {
 }
 judge_settings = library_settings + {'override_options': library_options + light_optimization}
 # For targets whose files are slow to compile. A change to one file should not take more than half a minute.
-small_units = is_subproject or get_option('unity_size') <= 38 ? [] : ['unity_size=38']
+small_units = is_subproject or get_option('unity_size') > 38 ? ['unity_size=38'] : []
 
 # gold links in a third of the default linker's time.
 if not is_subproject and cpp.get_linker_id() == 'ld.bfd'
@@ -93,6 +93,7 @@ else
   # test is optimised. Where a debugger stops for a failed assertion is all that DOCTEST_CONFIG_SUPER_FAST_ASSERTS changes.
   test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep, without_lines],
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
+  simulate = find_program('property_tests/simulate.sh')
 endif
 
 # Each folder comes after those that it may include (docs/architecture.md).

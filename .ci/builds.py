@@ -18,6 +18,7 @@ class Test:
     suite: str  # empty for unit tests
     command: tuple[str, ...] = ()
     targets: tuple[str, ...] = ()  # what it needs built, as paths in the build directory
+    is_slow: bool = False  # it has `slow` as its second suite
 
 
 @dataclass(frozen=True)
@@ -54,5 +55,5 @@ class Build:
         outputs = {target['id']: [str(Path(name).relative_to(self.directory)) for name in target['filename']]
                    for target in self.introspect('targets')}
         return [Test(test['name'], test['suite'][0].partition(':')[2], tuple(test['cmd']),
-                     tuple(output for target in test['depends'] for output in outputs[target]))
+                     tuple(output for target in test['depends'] for output in outputs[target]), test['suite'][-1].endswith(':slow'))
                 for test in self.introspect('tests')]

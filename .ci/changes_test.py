@@ -18,7 +18,7 @@ class Changes(SampleProjectTest):
             'expected.txt': 'script tidy',
             'traces/one.json': 'replay tidy',
             'README.md': 'tidy',
-            'high/meson.build': 'low high script replay tidy fails skips',
+            'high/meson.build': 'low high script replay tidy fails short skips',
         }.items():
             with self.subTest(path):
                 self.assertCountEqual([test.name for test in changes.affected(self.build.tests(), dependencies, {path})], expected.split())

@@ -87,19 +87,19 @@ def run_changed(runner: Runner, since: str) -> None:
     tests = runner.configure(GCC)
     affected = changes.affected(tests, changes.Dependencies(ROOT, GCC.directory, files), changed)
     # The test `lint` reads all new files. Below, only the changed ones are linted.
-    fast = [test for test in affected if stages.is_fast(test) and test.name != 'lint']
-    print(f'Changed files: {len(changed)}. They can affect {len(fast)} of {sum(map(stages.is_fast, tests))} fast test programs.')
+    regular = [test for test in affected if stages.is_regular(test) and test.name != 'lint']
+    print(f'Changed files: {len(changed)}. They can affect {len(regular)} of {sum(map(stages.is_regular, tests))} test programs.')
 
     # The parts come in the order in which they are likely to find a bug. Each part runs only if the earlier ones found nothing.
-    first = changes.nearest(fast, changed)
+    first = changes.nearest(regular, changed)
     some_cases = changes.case_filter(first, changed)
-    others = [test for test in fast if some_cases or test not in first]
+    others = [test for test in regular if some_cases or test not in first]
     if first:
         runner.run(Stage('nearest', GCC, first.__contains__, test_arguments=some_cases))
     if not runner.failed:
         lint(runner, sorted(path for path in changed if (ROOT / path).is_file()))
     if others and not runner.failed:
-        runner.run(Stage('affected', GCC, others.__contains__))
+        runner.run(Stage('affected', GCC, others.__contains__, extra_slots=stages.FULL.extra_slots))
 
     for mode, known in (('--all', stages.ALL[1:]), ('--nightly', stages.nightly(tests))):
         covering = [stage.name for stage in known if any(map(stage.selects, affected))]

@@ -11,8 +11,7 @@ from builds import Build, Test
 from stages import GCC, Stage
 from tally import tally
 
-# One test more at a time than there are cores: those of real processes mostly wait.
-SLOTS = len(os.sched_getaffinity(0)) + 1
+CORES = len(os.sched_getaffinity(0))
 # The exit code of a command that needs a program that is not installed.
 SKIPPED = 77
 
@@ -83,8 +82,9 @@ class Runner:
         name, build = stage.name, stage.build
         results, log = build.directory / 'meson-logs' / f'{name}.json', build.directory / f'{name}.log'
         results.unlink(missing_ok=True)
-        options = ['--num-processes', str(SLOTS), '--logbase', name, f'--test-args={shlex.join(stage.test_arguments)}']
-        command = build.test_command([*options, *(test.name for test in tests)])
+        options = ['--num-processes', str(CORES + stage.extra_slots), '--logbase', name, f'--test-args={shlex.join(stage.test_arguments)}']
+        form = 'SHORT_TESTS=1' if stage.is_short else '--unset=SHORT_TESTS'
+        command = ['env', form, *build.test_command([*options, *(test.name for test in tests)])]
         begin = time.monotonic()
         try:
             status = process.run(command, log, self.deadline)

@@ -5,6 +5,7 @@ import io
 import os
 import unittest
 from dataclasses import replace
+from unittest import mock
 
 from builds import ROOT
 from progress import Progress
@@ -32,6 +33,11 @@ class Running(SampleProjectTest):
         self.assertEqual(self.outcome(Runner(), 'tidy', 'fails'), (False, 1, 1, 0))
         self.assertEqual(self.outcome(Runner(), 'skips'), (False, 0, 0, 1))
         self.assertEqual(list(self.build.directory.glob('*/*.out')), [])
+
+    def test_only_the_stage_selects_the_short_form(self) -> None:
+        self.assertTrue(Runner().run(Stage('stage', self.build, named('short'), is_short=True)))
+        with mock.patch.dict(os.environ, SHORT_TESTS='1'):
+            self.assertEqual(self.outcome(Runner(), 'short'), (False, 0, 1, 0))
 
     def test_a_failed_build_is_one_failure(self) -> None:
         (self.root / 'low/low.cc').unlink()

@@ -16,6 +16,7 @@ test('script', python, args: [files('script.py'), high], suite: 'process')
 test('replay', python, args: ['-c', '', meson.project_source_root() / 'traces'], suite: 'sim')
 test('tidy', python, args: ['-c', '', meson.project_source_root()], suite: 'tree')
 test('fails', python, args: ['-c', 'exit(1)'], suite: 'long')
+test('short', python, args: ['-c', 'import os; os.environ["SHORT_TESTS"]'], suite: ['sim', 'slow'])
 test('skips', python, args: ['-c', 'print("SKIP: a sample"); exit(77)'], suite: 'long')
 ''',
     'low/meson.build': '''low = custom_target('low', input: 'low.cc', output: 'low.out', command: ['cp', '@INPUT@', '@OUTPUT@'])

@@ -28,17 +28,21 @@ def conda_build(folder: str, compiler: str) -> Build:
 GCC_14 = conda_build('build-gcc14', 'gcc')
 CLANG_18 = conda_build('build-clang18', 'clang')
 
+# Raft, the WAL, and a real server with real clients and `kill -9`. They need little more than ./run builds.
+QUICK_TESTS = ('raft', 'raft_scripts', 'raft_nemesis', 'wal', 'clients', 'watch_clients', 'gateway', 'kill')
 # The code that parses bytes from clients, peers and disks, or stores them. ASan finds most here.
 ASAN_TESTS = ('base', 'rpc', 'peer', 'node', 'service', 'etcd', 'wal', 'sqlite_backend', 'mvcc', 'bbolt', 'replica', 'io_real')
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
 TSAN_TESTS = ('io_real', 'sqlite_backend', 'worlds_real', 'worlds_tls_real', 'flight')
-# What another protobuf could break, beyond the quick tests.
+# What another protobuf could break, beyond the basic tests.
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.
 MIXED_PROTOBUF_TESTS = ('catalog_from_gcc', 'catalog_to_gcc')
 CATALOGS = ('property_tests/service/catalog_old', 'property_tests/service/catalog_new')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
 SIMULATOR = ('apps/lockstep/lockstep',)
+# The manual uses these after ./test, but no fast test does.
+EXAMPLES = ('apps/examples/kv/kvd', 'apps/examples/queue/queue', 'apps/examples/seats/seatsd')
 EVERYTHING = ('all',)
 
 Selection = Callable[[Test], bool]
@@ -53,16 +57,20 @@ def named(*names: str) -> Selection:
 
 
 # property_tests/meson.build describes the suites.
-is_fast = suites('', 'tree', 'corpus', 'sim', 'process', 'preload')
+is_regular = suites('', 'tree', 'corpus', 'sim', 'process', 'preload')
 
 
-def is_quick(test: Test) -> bool:
+def is_fast(test: Test) -> bool:
+    return is_regular(test) and not test.is_slow
+
+
+def is_basic(test: Test) -> bool:
     """Most unit tests, the fuzzers' corpora, the checks of the tree, and a few real clients."""
     return test.name == 'clients' or (test.suite in ('', 'tree', 'corpus') and test.name not in ('sim_etcd', 'lint', 'lint_samples'))
 
 
 def is_toolchain_test(test: Test) -> bool:
-    return is_quick(test) or test.name in TOOLCHAIN_TESTS
+    return is_basic(test) or test.name in TOOLCHAIN_TESTS
 
 
 def is_other_unit_test(test: Test) -> bool:
@@ -78,13 +86,16 @@ class Stage:
     targets: tuple[str, ...] = ()  # built in addition
     gcc_targets: tuple[str, ...] = ()  # what the tests use from the GCC build
     test_arguments: tuple[str, ...] = ()  # for each test program
+    is_short: bool = False  # it runs the short form of each test
+    extra_slots: int = 1  # how many more tests run at once than there are cores; those of real processes mostly wait
 
 
-FAST = Stage('fast', GCC, is_fast, EVERYTHING)
-QUICK = Stage('quick', GCC, is_quick)
+FAST = Stage('fast', GCC, is_fast, EXAMPLES, is_short=True, extra_slots=3)
+QUICK = Stage('quick', GCC, named(*QUICK_TESTS))
+FULL = Stage('full', GCC, is_regular, EVERYTHING, extra_slots=3)
 
 ALL = (
-    FAST,
+    FULL,
     Stage('promises', GCC, suites('promise')),
     Stage('asan', ASAN, named(*ASAN_TESTS)),
     # One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
@@ -98,7 +109,7 @@ NIGHTLY_BUILDS = (
     Stage('asan-sim', ASAN, suites('sim')),
     Stage('asan-process', ASAN, suites('process')),
     Stage('fuzzers', FUZZERS, suites('fuzz', 'corpus')),
-    Stage('clang-14', CLANG, lambda test: is_quick(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
+    Stage('clang-14', CLANG, lambda test: is_basic(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
     Stage('file-by-file', FILE_BY_FILE, named('tidy'), PROGRAMS),
     Stage('gcc-14', GCC_14, lambda test: is_toolchain_test(test) or test.name in MIXED_PROTOBUF_TESTS, EVERYTHING, CATALOGS),
     Stage('clang-18', CLANG_18, is_toolchain_test, EVERYTHING),
@@ -113,6 +124,8 @@ def nightly(tests: Sequence[Test]) -> list[Stage]:
 def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:
     """What each name on the command line stands for. `long` is all stages of long tests."""
     names = {stage.name: [stage] for stage in known}
+    if FULL in known:
+        names['fast'] = [FULL]  # its name in release 0.4.0
     if long := [stage for stage in known if stage not in (*ALL, *NIGHTLY_BUILDS)]:
         names['long'] = long
     return names

@@ -32,10 +32,21 @@ class Stages(unittest.TestCase):
     def test_the_tests_that_stages_name_exist(self) -> None:
         self.assertLessEqual({*stages.ASAN_TESTS, *stages.TSAN_TESTS, *stages.TOOLCHAIN_TESTS}, {test.name for test in TESTS})
 
-    def test_quick_leaves_the_slow_suites_out(self) -> None:
+    def test_each_tier_is_part_of_the_next(self) -> None:
+        quick, fast, full = (set(filter(stage.selects, TESTS)) for stage in (stages.QUICK, stages.FAST, stages.FULL))
+        self.assertEqual({test.name for test in quick}, set(stages.QUICK_TESTS))
+        self.assertLess(quick, fast)
+        self.assertLess(fast, full)
+
+    def test_ci_runs_each_slow_test_and_no_short_form(self) -> None:
+        self.assertIn(stages.FULL, stages.ALL)
+        self.assertEqual([test.name for test in TESTS if test.is_slow and not stages.FULL.selects(test)], [])
+        self.assertEqual([stage.name for stage in (*stages.ALL, *NIGHTLY) if stage.is_short], [])
+
+    def test_other_compilers_leave_the_slow_suites_out(self) -> None:
         tests = [Test('base', ''), Test('sim_etcd', ''), Test('tidy', 'tree'), Test('clients', 'process'), Test('kill', 'process'),
                  Test('cluster', 'sim'), Test('rot', 'long')]
-        self.assertEqual([test.name for test in tests if stages.is_quick(test)], ['base', 'tidy', 'clients'])
+        self.assertEqual([test.name for test in tests if stages.is_basic(test)], ['base', 'tidy', 'clients'])
 
 
 class Workflows(unittest.TestCase):

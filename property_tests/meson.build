@@ -3,7 +3,7 @@
 # A test's suite decides when it runs (.ci/stages.py):
 #
 #   ./test            unit tests, which have no suite; `tree`, which reads the sources; `corpus`, `sim`, `process` and `preload`
-#   ./test --all      also `promise` (released programs, packages) and `clang_tidy`
+#   ./test --all      also those with the second suite `slow`; `promise` (released programs, packages) and `clang_tidy`
 #   ./test --nightly  `long`
 #
 # `compilers` and `fuzz` run only in builds with other compilers.
@@ -201,13 +201,13 @@ test('hashkv', python, args: [files('interop/hashkv_test.py'), lockstepd_exe] + 
 test('drive_servers', python, suite: 'process', timeout: 600,
   args: [files('interop/drive_test.py'), lockstep_exe, lockstepd_exe] + (etcd.found() ? [etcd.full_path()] : []))
 # A short one for every day; in the long one the oracle must be content with etcd too, or it is worth nothing.
-test('restart', python, suite: 'process', timeout: 200, args: [files('interop/restart_test.py'), lockstep_exe, lockstepd_exe])
+test('restart', python, suite: ['process', 'slow'], timeout: 200, args: [files('interop/restart_test.py'), lockstep_exe, lockstepd_exe])
 # The same story for etcd, or it would not be etcd's.
 test('member_changes', python, suite: 'process', timeout: 300, args: [files('interop/member_changes_test.py'), lockstepd_exe])
 # To five members and back, under load.
 membership_test = [files('interop/membership_test.py'), lockstep_exe]
-test('membership_under_load', python, suite: 'process', timeout: 300, args: membership_test + [lockstepd_exe])
-test('member_changes_etcd', needs, suite: 'process', timeout: 300, args: with_etcd_3_4 + [files('interop/member_changes_test.py'), etcd_3_4])
+test('membership_under_load', python, suite: ['process', 'slow'], timeout: 300, args: membership_test + [lockstepd_exe])
+test('member_changes_etcd', needs, suite: ['process', 'slow'], timeout: 300, args: with_etcd_3_4 + [files('interop/member_changes_test.py'), etcd_3_4])
 test('membership_under_load_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_4 + membership_test + [etcd_3_4, '60'])
 cluster_test = [files('interop/cluster_test.py'), lockstep_exe]
 test('cluster_faults', python, suite: 'process', timeout: 400, args: cluster_test + [lockstepd_exe, '20', '1'])

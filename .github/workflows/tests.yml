@@ -31,7 +31,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stages: [fast, promises, asan digests, clang-tidy, tsan]
+        stages: [full, promises, asan digests, clang-tidy, tsan]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -58,47 +58,34 @@ test('new', find_program('python3'), args: [files('new/new_test.py'), lockstep_e
 test('fault table of the document', lockstep_exe, args: ['faults', '--source', meson.project_source_root()])
 
 # The simulator at work. Each seed runs twice, and both runs must have one digest.
-test('single', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--seeds', '1..60', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('single', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '60'])
 test('single_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '1001..2000', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('bug_traces', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['bugs', '--only-traces', '--source', meson.project_source_root(), '--work', meson.current_build_dir() / 'bug-traces'])
-test('focused', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'cluster', '--focused', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('focused', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '20', '--scenario', 'cluster', '--focused'])
 test('sweep_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['sim', '--scenario', 'cluster', '--sweep', '--seeds', '1..800', '--jobs', '2', '--traces', meson.current_build_dir()])
 test('sweep', find_program('python3'), suite: 'sim', timeout: 600, args: [files('sweep_test.py'), lockstep_exe])
 test('rot', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'rot', '--seeds', '1..300', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('checks', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'checks', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('checks', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '20', '--scenario', 'checks'])
 test('checks_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'checks', '--seeds', '1001..1300', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('cluster', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'cluster', '--seeds', '1..60', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('cluster', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '60', '--scenario', 'cluster'])
 test('cluster_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['sim', '--scenario', 'cluster', '--seeds', '1001..1400', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('membership', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'membership', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('membership', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '20', '--scenario', 'membership'])
 test('membership_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['sim', '--scenario', 'membership', '--seeds', '401..640', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_sparse', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'sparse', '--seeds', '1..16', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_discovery', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'discovery', '--seeds', '1..8', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_import', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'import', '--seeds', '1..40', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_repair', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'repair', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_lineage', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'lineage', '--seeds', '1..14', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_disaster', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'disaster', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_renewal', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'renewal', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('sim_standby', lockstep_exe, suite: 'sim', timeout: 600,
-  args: ['sim', '--scenario', 'standby', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_sparse', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '16', '--scenario', 'sparse'])
+test('sim_discovery', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '8', '--scenario', 'discovery'])
+test('sim_import', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '40', '--scenario', 'import'])
+test('sim_repair', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'repair'])
+test('sim_lineage', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '14', '--scenario', 'lineage'])
+test('sim_disaster', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'disaster'])
+test('sim_renewal', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'renewal'])
+test('sim_standby', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'standby'])
 test('sim_standby_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'standby', '--seeds', '1001..1200', '--jobs', '2', '--traces', meson.current_build_dir()])
 test('sim_import_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,

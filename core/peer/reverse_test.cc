@@ -57,7 +57,7 @@ struct Question final : rpc::ClientCall {
 
 }  // namespace
 
-TEST_CASE("a member that can dial the others takes part although they cannot dial it") {
+TEST_CASE("a member that can dial the others takes part although they cannot dial it" * doctest::test_suite("slow")) {
   for (const Dialing dialing : {Dialing::refused, Dialing::silent}) {
     Group group(3);
     hide(group, 3, dialing);

@@ -8,7 +8,7 @@ namespace peer::testing {
 
 using io::sim::CrashKind;
 
-TEST_CASE("a connection that breaks anywhere ends the attempt on both sides, and the next one succeeds") {
+TEST_CASE("a connection that breaks anywhere ends the attempt on both sides, and the next one succeeds" * doctest::test_suite("slow")) {
   std::size_t broken = 0;
   for (int i = 0; i < 60; ++i) {
     CAPTURE(i);
@@ -37,7 +37,7 @@ TEST_CASE("a connection that breaks anywhere ends the attempt on both sides, and
   CHECK_GE(broken, 30);
 }
 
-TEST_CASE("changed bytes, resets, stalls: what counts as whole is what was sent") {
+TEST_CASE("changed bytes, resets, stalls: what counts as whole is what was sent" * doctest::test_suite("slow")) {
   std::size_t whole = 0, refused = 0, other = 0;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);

@@ -164,7 +164,7 @@ TEST_CASE("only a client that leaves a large response unread while others wait f
   CHECK_FALSE(idle.done());
 }
 
-TEST_CASE("unread streams get smaller buffers, and other streams still receive their messages") {
+TEST_CASE("unread streams get smaller buffers, and other streams still receive their messages" * doctest::test_suite("slow")) {
   constexpr std::size_t kStreams = 500;
   LimitedServer limited(4'000'000);
   std::deque<TestCall> calls(kStreams + 1);

@@ -258,7 +258,7 @@ TEST_CASE("handlers see the metadata, and who calls") {
   CHECK_EQ(seen, std::string("abc|\0\xFF|none|", 12));
 }
 
-TEST_CASE("a message that no client could receive fails the call, as grpc-go says it") {
+TEST_CASE("a message that no client could receive fails the call, as grpc-go says it" * doctest::test_suite("slow")) {
   Cluster cluster;
   std::string room;
   room.reserve(kSendBytesMax + 1);  // never touched

@@ -20,6 +20,7 @@ from typing import Any
 
 from archive_rig import Archiver, ServiceCluster, command, free_port, now_text, requests_of, wait_until
 from etcdctl import etcdctl, retry_etcdctl
+from forms import slow
 from member import Member
 from rig import OPENER
 
@@ -235,6 +236,7 @@ class OperatorTest(ArchiveCase):
         self.assertIn(', revision 1002.', self.restore('--latest'))
         self.assertIn(', revision 3.', self.restore('--latest', '--history', 1))
 
+    @slow  # type: ignore[misc]
     def test_a_gap_is_recorded(self) -> None:
         url = self.start(1).client_url('m0')
         archiver = self.follow(url)

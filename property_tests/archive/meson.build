@@ -11,8 +11,7 @@ test('archive_service_long', python, args: archive_service_test + ['200', '10000
 test('archive_namespace', python, args: [files('namespace_test.py'), lockstepd_exe, lockstep_exe], suite: 'long', timeout: 900)
 
 foreach name, program : {'etcd': lockstep_exe, 'service': features_sim_exe}
-  test('archive_sim_' + name, program, suite: 'sim', timeout: 300,
-    args: ['sim', '--scenario', 'archive', '--seeds', '1..6', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+  test('archive_sim_' + name, simulate, suite: 'sim', timeout: 300, args: [program, '6', '--scenario', 'archive'])
   test('archive_sim_' + name + '_long', program, suite: 'long', timeout: 1800, is_parallel: false,
     args: ['sim', '--scenario', 'archive', '--seeds', '7..300', '--jobs', '2', '--traces', meson.current_build_dir()])
 endforeach

@@ -14,6 +14,7 @@ from pathlib import Path
 from archive_rig import Archiver, ServiceCluster, applied_index, command, requests_of, retry, wait_until
 from bare_grpc import Connection
 from certificates import Authority
+from forms import slow
 
 FAULTY, LOCKSTEP = sys.argv[1:3]
 POINTS, REQUESTS = map(int, sys.argv[3:5])
@@ -101,6 +102,7 @@ class ServiceTest(unittest.TestCase):
                          [('ann', 'Put', '(11 bytes)')])
         self.assertIn('called by ann', command(FAULTY, 'simulator', 'archive', 'bisect', self.archive, code=3))
 
+    @slow  # type: ignore[misc]
     def test_rehearse_and_bisect_name_the_request(self) -> None:
         cluster, archiver = self.start(1)
         connection = Connection(cluster.client_ports['m0'])

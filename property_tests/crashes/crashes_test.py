@@ -23,6 +23,7 @@ import grpc
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'service'))
 from rig import ROOT, ServiceCluster, messages_of, run, wait_until  # noqa: E402
+from forms import slow  # noqa: E402
 
 FAULTY, LOCKSTEP = (str(Path(word).resolve()) for word in sys.argv[1:3])
 CHECKS = messages_of(ROOT / 'core/api/checks.proto')
@@ -159,6 +160,7 @@ class NamingTest(CrashTest):
                 self.assertIn(function, line.get('stacktrace', ''))  # no unwinder gets past a call through a null pointer
                 self.assertIn(cause, line['error'])
 
+    @slow  # type: ignore[misc]
     def test_a_handler_that_runs_for_seconds_is_named_and_is_no_crash_without_a_limit(self) -> None:
         with SupervisedCluster(self.directory, 1) as cluster:
             cluster.wait_until_all_serve()
@@ -180,6 +182,7 @@ class NamingTest(CrashTest):
         text = run('prlimit', '--core=0', FAULTY, 'property', FAULTY_BUGS='null').stderr
         self.assertRegex(text, r'Faulty::put.* at faulty\+0x(.|\n)*the handler Put has crashed.*\n.*RC_PARAMS=seed=')
 
+    @slow  # type: ignore[misc]
     def test_replay_tells_nondeterminism_from_another_build(self) -> None:
         with SupervisedCluster(self.directory, 1, '--flight-recorder-bytes', '100MiB') as cluster:
             cluster.bugs['m0'] = 'random'
@@ -263,6 +266,7 @@ class OperatorTest(CrashTest):
         self.assert_equal_state(cluster, a='before', null='')
         self.assertEqual(cluster.fatal_lines('m2'), [])
 
+    @slow  # type: ignore[misc]
     def test_a_new_build_that_crashes_in_a_replay_is_rolled_back(self) -> None:
         cluster = self.cluster(3, bugs=dict.fromkeys(['m0', 'm1', 'm2'], ''))
         new_build = another_build(self.directory)

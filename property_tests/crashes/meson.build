@@ -6,8 +6,7 @@ foreach part : ['Naming', 'Automatic', 'Operator']
   test('crashes_' + part.to_lower(), python, args: crashes_test + [part + 'Test'], suite: 'process', timeout: 300)
 endforeach
 
-test('crashes_sim', features_sim_exe, suite: 'sim', timeout: 300,
-  args: ['sim', '--scenario', 'crashes', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('crashes_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12', '--scenario', 'crashes'])
 # Failures that were fixed (traces/README.md).
 foreach name : ['seed-9649203211857-kill-while-a-record-is-removed', 'seed-5544423772804-handover-to-a-hung-voter',
                 'seed-9649203214757-stream-lost-after-a-goaway', 'seed-9649203211991-restart-before-readiness']

@@ -19,13 +19,13 @@ test('differential_parts', executable('differential_parts_test', 'expected_test.
 test('differential', needs, args: [etcd_3_4, differential_exe, lockstepd_exe, etcd_3_4], suite: 'process', timeout: 600)
 test('differential_50000', needs, suite: 'long', timeout: 1800,
   args: [etcd_3_4, differential_exe, lockstepd_exe, etcd_3_4, '--requests', '50000', '--seed', '2', '--each', '20'])
-test('differential_watches', needs, args: [etcd_3_4, differential_watches_exe, lockstepd_exe, etcd_3_4, '--requests', '600', '--epoch', '300'], suite: 'process', timeout: 600)
+test('differential_watches', needs, args: [etcd_3_4, differential_watches_exe, lockstepd_exe, etcd_3_4, '--requests', '600', '--epoch', '300'], suite: ['process', 'slow'], timeout: 600)
 test('differential_watches_8000', needs, suite: 'long', timeout: 1800,
   args: [etcd_3_4, differential_watches_exe, lockstepd_exe, etcd_3_4, '--requests', '8000', '--seed', '2', '--each', '5'])
 # Memberships are mostly waiting: for connections to be old enough, and for elections.
-test('differential_members', needs, suite: 'process', timeout: 300,
+test('differential_members', needs, suite: ['process', 'slow'], timeout: 300,
   args: [etcd_3_4, differential_members_exe, lockstepd_exe, etcd_3_4, '--first', '3', '--epochs', '5'])
-test('differential_members_healthy', needs, suite: 'process', timeout: 300,
+test('differential_members_healthy', needs, suite: ['process', 'slow'], timeout: 300,
   args: [etcd_3_4, differential_members_exe, lockstepd_exe, etcd_3_4, '--first', '1', '--epochs', '2'])
 test('differential_members_26', needs, suite: 'long', timeout: 1800,
   args: [etcd_3_4, differential_members_exe, lockstepd_exe, etcd_3_4, '--epochs', '26', '--seed', '2'])

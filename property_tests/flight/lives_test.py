@@ -24,6 +24,7 @@ from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RECORDS, TROUBLES, Cluster, Fligh
 
 import mounts
 from etcdctl import start_etcdctl
+from forms import slow
 from member import wait_until
 
 KINDS = ['kill -9', 'SIGSTOP', 'full disk', 'descriptors', 'failing syncs', 'overload']
@@ -125,6 +126,7 @@ class Lives(FlightTest):
             bench(member.client_port, 'put', 100)
         self.assertIn('its disk is nearly full', self.assert_done('replay', self.current, code=2))
 
+    @slow  # type: ignore[misc]
     def test_every_life_replays(self) -> None:
         chance = random.Random(SEED)
         may_mount = mounts.IN_NAMESPACE in os.environ

@@ -19,6 +19,7 @@ from rig import (LOCKSTEPD, PATIENCE, RENEWS, TROUBLES, Cluster, FlightTest, Mem
 
 from certificates import Authority
 from etcdctl import start_watch
+from forms import slow
 from member import free_port, metric, wait_until
 
 ALONE = [*RENEWS, '--flight-recorder-renew-without-quorum']
@@ -103,6 +104,7 @@ class OneMember(FlightTest):
                 etcdctl(member.client_url, 'put', 'a', 'b')
                 self.assertEqual(renewals(member.client_url), 0)
 
+    @slow  # type: ignore[misc]
     def test_it_waits_while_it_could_not_start_again(self) -> None:
         certificate, key = Authority(str(self.scratch)).issue('server')
         member = self.member(SMALL, *ALONE, '--cert-file', certificate, '--key-file', key)
@@ -172,6 +174,7 @@ class LateCrash(FlightTest):
 
 
 class ThreeMembers(FlightTest):
+    @slow  # type: ignore[misc]
     def test_the_leader_renews_only_when_all_others_are_back(self) -> None:
         with Cluster(LOCKSTEPD, str(self.scratch), 3, flags=[SMALL, *RENEWS]) as cluster:
             wait_for(cluster)

@@ -20,6 +20,7 @@ import etcd3.etcdrpc as rpc
 import grpc
 from certificates import Authority
 from cluster import Cluster
+from forms import slow
 from member import WAIT_SECONDS_MAX, ServerProcess, environment, free_port, retry, wait_until
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'apps/examples/orders'))
@@ -121,6 +122,7 @@ class AdminTest(unittest.TestCase):
 
 @unittest.skipIf(HAS_AUTHENTICATOR, 'it needs credentials')
 class Members(AdminTest):
+    @slow
     def test_grow_from_one_to_three_then_remove_the_leader_then_lose_the_quorum(self) -> None:
         processes = dict(self.start(1).processes)
         self.refused('member remove m0', 'add another voter')
@@ -148,6 +150,7 @@ class Members(AdminTest):
         self.assertIn('may be outdated', listed.stderr)
         self.refused(f'member remove {name} --command-timeout=1s', 'connection refused')
 
+    @slow
     def test_a_second_voter_gets_its_settings_again_without_a_quorum(self) -> None:
         self.start(1)
         add = f'member add m1 --peer-urls=http://localhost:{free_port()} --client-urls={local_url()}'
@@ -222,6 +225,7 @@ class Advice(AdminTest):
         self.status('healthy')
         self.assertEqual(json.loads(self.tool('alarm disarm --json')), {'disarmed': []})
 
+    @slow
     @unittest.skipUnless(IS_SERVICE, 'the doctor suggests etcdctl for a key-value store')
     def test_the_doctor_replaces_a_corrupt_member(self) -> None:
         cluster = self.start(3)
@@ -233,6 +237,7 @@ class Advice(AdminTest):
         self.succeeded(self.shell(disarm))
         self.assertEqual(set(self.status('healthy')), {'m0', 'm1', 'm2'})
 
+    @slow
     @unittest.skipIf(SERVER.name == 'etcd', 'etcd does not report it')
     def test_a_member_names_the_command_that_corrects_its_peer_url(self) -> None:
         cluster = self.start(3)

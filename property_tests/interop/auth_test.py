@@ -16,6 +16,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, etcdctl_error, retry_etcdctl, start_etcdctl  # noqa: E402
+from forms import slow  # noqa: E402
 from member import free_port  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -90,6 +91,7 @@ class Tokens(Case):
         self.assertEqual(self.succeed(ROOT, 'put', '/else', '1'), 'OK\n')
         self.assertEqual(self.succeed(ROOT, 'get', '/app/a', '--print-value-only'), '1\n')
 
+    @slow
     def test_users_and_roles_are_shown_and_changed(self) -> None:
         self.enable()
         self.assertEqual(self.succeed(ROOT, 'user', 'list'), 'ann\nbob\nroot\n')
@@ -113,6 +115,7 @@ class Tokens(Case):
         self.refuse(ANN, WRONG_PASSWORD, 'user', 'get', 'ann')
         self.assertEqual(self.succeed('ann:other-word', 'user', 'get', 'ann').strip(), 'User: ann\nRoles:')
 
+    @slow
     def test_a_watch_sees_what_may_be_read(self) -> None:
         self.enable()
         with start_etcdctl(self.url, *self.flags_of(BOB), 'watch', '/app/', '--prefix') as told:
@@ -122,6 +125,7 @@ class Tokens(Case):
         self.refuse(BOB, DENIED, 'watch', '/', '--prefix')
         self.refuse(BOB, DENIED, 'watch', '/app/', '/app1')
 
+    @slow
     def test_a_lease_ends_by_who_may_write_its_keys(self) -> None:
         self.enable()
         self.refuse('', NOBODY, 'lease', 'grant', '600')
@@ -138,6 +142,7 @@ class Tokens(Case):
         self.assertEqual(self.succeed(ROOT, 'lease', 'revoke', lease), f'lease {lease} revoked\n')
         self.assertEqual(self.succeed(ROOT, 'get', '/', '--prefix'), '')
 
+    @slow
     def test_the_cluster_is_changed_by_root(self) -> None:
         self.enable()
         url = f'--peer-urls=http://127.0.0.1:{free_port()}'
@@ -153,6 +158,7 @@ class Tokens(Case):
         self.assertEqual(self.succeed('', 'put', '/else', '1'), 'OK\n')
         self.assertEqual(self.succeed('ann:wrong', 'put', '/else', '1'), 'OK\n')  # etcdctl goes on without a token
 
+    @slow
     def test_users_outlive_a_restart(self) -> None:
         self.enable()
         self.succeed(ANN, 'put', '/app/a', '1')

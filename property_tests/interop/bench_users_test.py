@@ -14,6 +14,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Drive  # noqa: E402
 from etcdctl import run_etcdctl  # noqa: E402
+from forms import slow  # noqa: E402
 from member import retry  # noqa: E402
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -49,6 +50,7 @@ class BenchUsersTest(unittest.TestCase):
         return subprocess.run([LOCKSTEP, 'bench', load, '--endpoint', endpoint, '--json', *arguments], capture_output=True, text=True,
                               timeout=120, check=False)
 
+    @slow
     def test_a_benchmark_logs_in_as_often_as_it_has_to(self) -> None:
         done = self.bench('put', '--seconds', '5', '--clients', '20', *USER)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -65,6 +67,7 @@ class BenchUsersTest(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn('cannot log in as root', done.stderr)
 
+    @slow
     def test_a_drive_logs_in_again_and_is_right(self) -> None:
         drive = Drive(LOCKSTEP, self.cluster.endpoints, os.path.join(self.folder, 'history'), 8, *USER)
         self.cluster.wait_for_writes(50)

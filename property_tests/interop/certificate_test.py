@@ -23,6 +23,7 @@ from unittest import mock
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificate_cases import HERE, ROLES, Case, authority, fixed_cases, random_cases  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from forms import slow  # noqa: E402
 from member import wait_until  # noqa: E402
 from x509_builder import Certificate, bundle, crl, key_der, key_usage, names, oid, pem, seq, tlv  # noqa: E402
 
@@ -161,6 +162,7 @@ class CertificateTest(ServerTest):
         return [f'{program} accepts "{case.label}" as [{got}], not as [{wanted}]'
                 for case, got, wanted in zip(cases, self.verdicts(program, cases), expected) if got != wanted]
 
+    @slow
     def test_fixed_hierarchies(self) -> None:
         cases = fixed_cases()
         differences = [line for program in PROGRAMS for line in self.compare(program, cases, [case.accepted or '' for case in cases])]

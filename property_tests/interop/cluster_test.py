@@ -21,10 +21,13 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Drive  # noqa: E402
+from forms import IS_SHORT  # noqa: E402
 from proxy import HOLD, PASS  # noqa: E402
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 SECONDS = float(sys.argv[3]) if len(sys.argv) > 3 else 30
+if IS_SHORT:
+    SECONDS /= 4
 SEED = int(sys.argv[4]) if len(sys.argv) > 4 else random.SystemRandom().randrange(1 << 32)
 FAULTS = sys.argv[5].split(',') if len(sys.argv) > 5 else ['kill', 'pause', 'cut', 'hold']
 CALM_SECONDS = 8

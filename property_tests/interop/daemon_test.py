@@ -17,6 +17,7 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from etcdctl import start_etcdctl  # noqa: E402
+from forms import slow  # noqa: E402
 from member import Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -247,6 +248,7 @@ class Life(Case):
         # At first, and every ten seconds until it is ready.
         self.assertEqual(set(said[:-1]), {b'EXTEND_TIMEOUT_USEC=60000000'})
 
+    @slow
     def test_a_start_that_waits_for_others_asks_systemd_for_time_and_lets_clients_wait(self):
         path = os.path.join(self.folder, 'notify')
         others = f'first=http://127.0.0.1:PORT,second=http://127.0.0.1:{free_port()}'

@@ -16,6 +16,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from etcdctl import etcdctl  # noqa: E402
+from forms import slow  # noqa: E402
 from member import START_SECONDS_MAX, Member, environment, free_port  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, BACKUP, *ETCDS = (os.path.abspath(path) for path in sys.argv[1:])
@@ -152,6 +153,7 @@ class WalDirectory(Case):
         os.symlink('data', 'alias')
         os.symlink('data/wal', 'wal-alias')
 
+    @slow
     def test_it_may_be_in_the_data_directory(self) -> None:
         for log in ('data/wal', '{}/data/wal/', './data/../data//wal', 'alias/wal', 'wal-alias', 'data', 'alias/', 'data/wal/below',
                     'data/log/', 'data/a/b', 'data/member/wal'):

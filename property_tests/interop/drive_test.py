@@ -15,6 +15,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Drive  # noqa: E402
+from forms import slow  # noqa: E402
 
 LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:3])
 ETCD = os.path.abspath(sys.argv[3]) if len(sys.argv) > 3 else None
@@ -104,6 +105,7 @@ class DriveTest(unittest.TestCase):
         self.assertLess(report['seconds'], 60)
         self.assertGreater(report['check']['acknowledged'], 0)
 
+    @slow
     def test_lockstepd_killed_meanwhile_is_right(self):
         with Cluster(LOCKSTEPD, self.folder, 1) as cluster:
             drive = Drive(LOCKSTEP, cluster.endpoints, self.history, 8)
@@ -115,18 +117,22 @@ class DriveTest(unittest.TestCase):
             report = self.finish(drive)
         self.assertGreaterEqual(report['gaps'], 1)
 
+    @slow
     def test_a_store_that_is_not_empty_is_where_the_run_begins(self):
         with Cluster(LOCKSTEPD, self.folder, 1) as cluster:
             self.finish(Drive(LOCKSTEP, cluster.endpoints, self.history, 1))
             self.finish(Drive(LOCKSTEP, cluster.endpoints, self.history, 1, '--seed', '2'))
 
+    @slow
     def test_three_members_of_lockstepd_are_right(self):
         self.drive_cluster(LOCKSTEPD, 3)
 
+    @slow
     @unittest.skipIf(ETCD is None, 'no etcd to compare with')
     def test_one_member_of_etcd_is_right(self):
         self.drive_cluster(ETCD, 1)
 
+    @slow
     @unittest.skipIf(ETCD is None, 'no etcd to compare with')
     def test_three_members_of_etcd_are_right(self):
         self.drive_cluster(ETCD, 3)

@@ -16,6 +16,7 @@ import grpc
 from etcd3.etcdrpc import rpc_pb2, rpc_pb2_grpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from forms import IS_SHORT  # noqa: E402
 from member import Member  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -102,7 +103,7 @@ class HashKv(unittest.TestCase):
     def test_the_same_requests_give_the_same_numbers(self):
         for seed in range(2):
             with self.subTest(seed=seed):
-                self.run_story(seed, 300)
+                self.run_story(seed, 60 if IS_SHORT else 300)
 
 
 if __name__ == '__main__':

@@ -21,6 +21,7 @@ from typing import Any
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, retry_etcdctl, run_etcdctl, wait_for  # noqa: E402
+from forms import slow  # noqa: E402
 from member import environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
@@ -115,6 +116,7 @@ class Swap(Case):
         with self.assertRaisesRegex(AssertionError, 'permission denied'):
             etcdctl(self.cluster.endpoints, '--user', 'alice:secret', 'put', 'kept', '3')
 
+    @slow
     def test_a_killed_cluster_goes_on_and_comes_back(self) -> None:
         self.create(3, *LAZY_DATABASE)
         self.write_every_kind()
@@ -142,6 +144,7 @@ class Swap(Case):
         self.start_all(ETCD)
         self.assertEqual(self.state(), newer)
 
+    @slow
     def test_a_changed_membership_and_a_lagging_member(self) -> None:
         self.create(3, '--snapshot-count=10')
         self.ctl('member', 'remove', format(self.add_learner(), 'x'))
@@ -164,6 +167,7 @@ class Swap(Case):
         wait_until(lambda: any(is_learner for _, _, is_learner in self.members()), 'the learner in the member list')
         return next(number for number, _, is_learner in self.members() if is_learner)
 
+    @slow
     def test_a_member_waits_for_peers_that_run_etcd_and_the_files_are_the_way_back(self) -> None:
         self.create(3)
         before = self.state()
@@ -189,6 +193,7 @@ class Swap(Case):
         self.start_all(ETCD)
         self.assertEqual(self.state(), before)
 
+    @slow
     def test_the_majority_outvotes_a_diverged_member_and_one_member_cannot_be_dialled(self) -> None:
         self.create(3)
         self.ctl('put', 'account', 'balance=100')
@@ -204,6 +209,7 @@ class Swap(Case):
         self.assertEqual(self.state(), before)
         self.assertTrue(self.cluster.count_logged('differs from the majority in its keys'))
 
+    @slow
     def test_two_members_that_differ_refuse_until_one_is_chosen(self) -> None:
         self.create(2)
         self.ctl('put', 'account', 'balance=100')
@@ -223,6 +229,7 @@ class Swap(Case):
         self.start_all(LOCKSTEPD)
         self.assertEqual(self.ctl('get', 'account', '--print-value-only'), 'balance=100\n')
 
+    @slow
     def test_the_standard_restore(self) -> None:
         self.create(3)
         before = self.state()
@@ -240,6 +247,7 @@ class Swap(Case):
 
 
 class OneMember(Case):
+    @slow
     def test_a_separate_wal_directory(self) -> None:
         for wal in ('elsewhere', 'm0/wal', 'm0/member/wal'):
             with self.subTest(wal=wal):
@@ -306,6 +314,7 @@ class OneMember(Case):
         self.start_all(LOCKSTEPD)
         self.assertTrue(self.cluster.count_logged("with etcd's v2 API"))
 
+    @slow
     def test_requests_of_other_users_than_root_in_the_wal(self) -> None:
         self.create(1, *LAZY_DATABASE)
         for words in ('user add root:secret', 'user grant-role root root', 'role add app', 'role grant-permission app readwrite mine',

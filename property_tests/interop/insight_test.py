@@ -23,6 +23,7 @@ import grpc
 from etcd3 import etcdrpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from forms import slow  # noqa: E402
 from member import Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -88,6 +89,7 @@ class Outputs(Case):
         for line in text_of(log + '.1').splitlines():
             self.assertEqual(list(json.loads(line))[:4], ['level', 'ts', 'caller', 'msg'])
 
+    @slow
     def test_large_files_are_put_aside_and_packed(self) -> None:
         log = self.path('member.log')
         rotation = json.dumps({'maxsize': 1, 'maxbackups': 2, 'compress': True})
@@ -127,6 +129,7 @@ class Outputs(Case):
                 done = subprocess.run(whole, capture_output=True, text=True, env=environment(), timeout=SECONDS_MAX, check=False)
                 self.assertEqual((done.returncode, done.stderr), (1, f'lockstepd: {says}\n'))
 
+    @slow
     def test_a_reader_who_takes_nothing_holds_nobody_up(self) -> None:
         log = self.path('member.log')
         member = self.member('--log-level=debug', '--log-outputs', f'stderr,{log}')
@@ -148,6 +151,7 @@ class Outputs(Case):
 class Levels(Case):
     """Which lines are written."""
 
+    @slow
     def test_signals_change_it(self) -> None:
         with self.member() as member:
             self.assertFalse(any(line['level'] == 'debug' for line in member.log()))
@@ -179,6 +183,7 @@ class Requests(Case):
             self.assertTrue(any(one['msg'] == 'apply request took too long' for one in member.log()))
             self.assertNotIn('secret', ''.join(member.lines))
 
+    @slow
     def test_traces_reach_a_collector_and_one_that_is_gone_costs_nothing(self) -> None:
         batches: list[bytes] = []
 

@@ -12,6 +12,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import Lines, etcdctl, etcdctl_error, leader_of, start_etcdctl, start_watch, wait_for  # noqa: E402
+from forms import slow  # noqa: E402
 from member import Member  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -52,6 +53,7 @@ class Etcdctl(unittest.TestCase):
         for arguments in (('lease', 'revoke', lease), ('lease', 'keep-alive', '--once', lease), ('put', 'k', 'v', '--lease', lease)):
             self.assertIn('requested lease not found', etcdctl_error(self.endpoint, *arguments))
 
+    @slow
     def test_what_is_kept_alive_stays_and_then_runs_out(self):
         lease = grant(self.endpoint, 3)
         with start_etcdctl(self.endpoint, 'lease', 'keep-alive', lease) as kept, \

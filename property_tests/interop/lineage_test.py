@@ -13,6 +13,7 @@ from pathlib import Path
 
 from cluster import Cluster
 from etcdctl import etcdctl, retry_etcdctl
+from forms import slow
 from member import READY, WAIT_SECONDS_MAX
 
 LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
@@ -88,6 +89,7 @@ class LineageTest(unittest.TestCase):
         self.replace('m0', 'm1')
         self.assertEqual(self.get('m0'), 'second')
 
+    @slow
     def test_an_operator_can_keep_the_second_history(self) -> None:
         self.grow_and_empty_the_first_member()
         self.cluster.flags = FLAGS + ['--force-new-cluster']

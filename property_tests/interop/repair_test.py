@@ -28,6 +28,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from cluster import Cluster, Drive  # noqa: E402  # pylint: disable=wrong-import-position
+from forms import slow  # noqa: E402
 from member import wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 
 LOCKSTEPD, LOCKSTEP = (str(Path(argument).resolve()) for argument in sys.argv[1:3])
@@ -140,6 +141,7 @@ def run_case(seed: int, is_wipe: bool) -> tuple[str, float, bool]:
 class RandomTest(unittest.TestCase):
     """Each case has a cluster of its own."""
 
+    @slow
     def test_random_damage(self) -> None:
         """No case is refused, and every history is strictly serializable."""
         cases = [(SEED + number, number >= CORRUPTIONS) for number in range(CORRUPTIONS + WIPES)]
@@ -174,6 +176,7 @@ class CasesTest(unittest.TestCase):
             self.assertTrue(list((Path(cluster.directory) / 'm1' / 'quarantine').glob('*/store-1-db')))
             self.assertIn('m1 has repaired itself', doctor(cluster))
 
+    @slow
     def test_a_fenced_member_votes_and_waits_for_a_sound_quorum(self) -> None:
         """Meanwhile it is alive but not ready, and its store stays where it is."""
         with running() as cluster:
@@ -188,6 +191,7 @@ class CasesTest(unittest.TestCase):
             cluster.start('m2')
             wait_until(lambda: is_redundant(cluster), 'the repair')
 
+    @slow
     def test_a_failed_start_leaves_no_volume_open(self) -> None:
         """The repair may have to delete them, and an open file would keep its disk space."""
         with running() as cluster:
@@ -205,6 +209,7 @@ class CasesTest(unittest.TestCase):
             self.assertIn('/wal/', open_files)
             self.assertNotIn('/volume-', open_files)
 
+    @slow
     def test_two_of_three_damaged(self) -> None:
         """Both refuse, say what to do, and keep their stores."""
         with running('--self-repair=all') as cluster:
@@ -218,6 +223,7 @@ class CasesTest(unittest.TestCase):
                 self.assertRegex(cluster.last_words(name, 1), '2 of 3 voters are damaged.*--force-new-cluster')
             self.assertEqual([hashlib.sha256(store_of(cluster, name).read_bytes()).digest() for name in ('m1', 'm2')], before)
 
+    @slow
     def test_a_third_repair_is_refused(self) -> None:
         """That disk is bad."""
         with running() as cluster:
@@ -228,6 +234,7 @@ class CasesTest(unittest.TestCase):
             wait_until(lambda: cluster.dead() == ['m1'], 'the refusal')
             self.assertIn('too many repairs within 24 hours', cluster.last_words('m1', 1))
 
+    @slow
     def test_a_fenced_store_is_not_exported(self) -> None:
         """A diverged store has valid checksums, so only its fence shows that it is wrong."""
         with running() as cluster:
@@ -240,6 +247,7 @@ class CasesTest(unittest.TestCase):
             self.assertEqual(export.returncode, 1)
             self.assertIn('fenced its store (another hash)', export.stderr)
 
+    @slow
     def test_a_lost_disk_needs_the_flag(self) -> None:
         """With it, the member returns under a new ID."""
         with running() as cluster:

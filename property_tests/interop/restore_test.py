@@ -19,6 +19,7 @@ from collections.abc import Iterator
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, start_watch, wait_for  # noqa: E402
+from forms import slow  # noqa: E402
 from member import Member, environment  # noqa: E402
 
 LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -282,6 +283,7 @@ class Moves(Restoring):
         etcdctl(client_url, 'auth', 'enable')
         return range(30, newest + 1, 5)
 
+    @slow
     def test_everything_is_there(self) -> None:
         for program in [LOCKSTEPD, *ETCDS]:
             with self.subTest(source=program):

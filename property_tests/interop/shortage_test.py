@@ -19,6 +19,7 @@ from typing import Any, List, Optional, Tuple
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import leader_of, wait_for  # noqa: E402
+from forms import slow  # noqa: E402
 from member import Member, environment, free_port, wait_until  # noqa: E402
 from mounts import IN_NAMESPACE, enter_namespace, fill, mounted  # noqa: E402
 
@@ -185,6 +186,7 @@ class FullDisk(Case):
             os.remove(stranger)
             self.make_room(client)
 
+    @slow
     def test_a_disk_of_the_log_alone_counts_as_well(self) -> None:
         member = Member(PROGRAM, os.path.join(self.folder, 'data'), ['--wal-dir', os.path.join(self.disk, 'log')])
         with member, Client(member.client_port) as client:
@@ -196,6 +198,7 @@ class FullDisk(Case):
             wait_until(lambda: not client.refusal(b'more', b'x'), 'an accepted write', interval=0.1)
             self.assertTrue(is_running(member))
 
+    @slow
     def test_a_follower_with_a_full_disk_does_not_stop_the_others(self) -> None:
         os.mkdir(os.path.join(self.folder, 'cluster'))
         with Cluster(PROGRAM, os.path.join(self.folder, 'cluster'), 3) as cluster:

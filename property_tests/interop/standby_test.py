@@ -26,6 +26,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, leader_of, retry_etcdctl, start_etcdctl, start_watch  # noqa: E402
+from forms import slow  # noqa: E402
 from member import ServerProcess, environment, free_port, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
@@ -162,6 +163,7 @@ class StandbyTest(unittest.TestCase):
         retry_etcdctl(self.source.endpoints, 'get', 'a')
         self.assertRaisesRegex(AssertionError, 'corrupt', self.at_source, 'put', 'a', 'b')
 
+    @slow
     def test_a_lock_survives_while_the_standby_takes_over_the_port(self) -> None:
         self.source = self.start(SOURCE, 1)
         old, own = self.source.client_url('m0'), f'http://127.0.0.1:{free_port()}'
@@ -189,6 +191,7 @@ class StandbyTest(unittest.TestCase):
         self.wait_until_verified()
         self.assertEqual(contents(self.url), contents(self.source.endpoints))
 
+    @slow
     def test_a_revision_may_be_larger_than_a_response_or_an_entry(self) -> None:
         self.start_both()
         with grpc.insecure_channel(self.source.endpoints) as channel:
@@ -215,6 +218,7 @@ class StandbyTest(unittest.TestCase):
         self.promote(0, 'Promoted at revision 8')
         self.assertEqual(etcdctl(self.url, 'role', 'list'), 'late\n')
 
+    @slow
     def test_only_one_of_two_standbys_is_promoted(self) -> None:
         self.start_both()
         self.promote(0, 'Promoted', '--no-wait')
@@ -223,6 +227,7 @@ class StandbyTest(unittest.TestCase):
         self.promote(1, 'another standby', '--no-wait')
         self.assertRaisesRegex(AssertionError, 'corrupt', self.at_source, 'put', 'a', 'b')
 
+    @slow
     def test_a_forced_promotion_restarts_the_watchers(self) -> None:
         self.start_both()
         before = contents(self.source.endpoints)[1]
@@ -238,6 +243,7 @@ class StandbyTest(unittest.TestCase):
         retry_etcdctl(self.url, 'get', 'a')
         self.assertEqual(contents(self.url), (1_000_000_006, before))
 
+    @slow
     def test_it_stops_when_the_source_is_restored(self) -> None:
         self.start_both()
         backup = os.path.join(self.folder, 'backup.db')
@@ -263,6 +269,7 @@ class StandbyTest(unittest.TestCase):
         wait_until(lambda: 'AuthStatus' in proxy.methods or 'HashKV' in proxy.methods, 'the next comparison')
         self.assertNotIn('HashKV', proxy.methods)
 
+    @slow
     def test_it_does_not_follow_another_cluster(self) -> None:
         self.start_both()
         self.standby.kill('m0')
@@ -270,6 +277,7 @@ class StandbyTest(unittest.TestCase):
         self.standby.start('m0')
         self.wait_for_finding('standby-lagging', 'but this standby follows cluster')
 
+    @slow
     def test_it_does_not_follow_a_new_cluster_with_the_same_ids(self) -> None:
         self.start_both()
         before = contents(self.url)
@@ -303,6 +311,7 @@ class StandbyTest(unittest.TestCase):
         self.wait_until_verified()
         self.promote(0, 'Promoted', '--exec', self.kill_source())
 
+    @slow
     def test_a_suspended_source_is_alive(self) -> None:
         self.start_both()
         self.source.pause('m0')
@@ -311,6 +320,7 @@ class StandbyTest(unittest.TestCase):
         self.source.kill('m0')
         self.assertEqual(promote.wait(60), 0)
 
+    @slow
     def test_it_refuses_a_balancer_of_calls(self) -> None:
         self.source = self.start(SOURCE, 3)
         proxy = GrpcProxy(self.source.endpoints)
@@ -408,6 +418,7 @@ class StandbyTest(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn('cannot become a standby', done.stdout)
 
+    @slow
     def test_tls_and_users(self) -> None:
         authority = Authority(self.folder)
         ca, (certificate, key) = authority.path('crt'), authority.issue('member')

@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, etcdctl_error, retry_etcdctl  # noqa: E402
+from forms import slow  # noqa: E402
 from member import wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -61,6 +62,7 @@ class TlsTest(unittest.TestCase):
     def wait_for_line(self, cluster: Cluster, name: str, part: str) -> None:
         wait_until(lambda: part in cluster.last_words(name, 1000), f'{name} to log {part!r}', details=lambda: cluster.last_words(name))
 
+    @slow
     def test_three_members_let_in_whom_their_certificates_name(self) -> None:
         revoked = self.authority.issue('revoked')
         self.authority.revoke(revoked[0])
@@ -151,6 +153,7 @@ class TlsTest(unittest.TestCase):
         cluster.start('m2')  # the others take its new certificate
         self.etcdctl(cluster.client_url('m2'), 'get', 'load')
 
+    @slow
     def test_a_cluster_moves_from_http_to_https_member_by_member(self) -> None:
         cluster = self.start(3, schemes=('http', 'http'))
         self.etcdctl(cluster.client_url('m0'), 'put', 'a', '1')

@@ -10,6 +10,8 @@ import tempfile
 import unittest
 
 LOCKSTEP, LIBRARY, SEEDS = os.path.abspath(sys.argv[1]), os.path.abspath(sys.argv[2]), sys.argv[3]
+if 'SHORT_TESTS' in os.environ:
+    SEEDS = int(SEEDS) // 5
 
 
 def sim(seeds, **more):

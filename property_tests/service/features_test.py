@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 from rig import ServiceCluster, run, wait_until
+from forms import slow
 
 FEATURESD, CLIENT = sys.argv[1:3]
 
@@ -26,6 +27,7 @@ class FeaturesTest(unittest.TestCase):
     def put(self, name: str, key: str, value: str) -> None:
         self.assertNotIn('code', self.cluster.post(name, '/features.Rows/Put', {'key': key, 'value': value, 'owner': 'ann'}))
 
+    @slow  # type: ignore[misc]
     def test_the_client_resumes_a_stream_and_reads_without_a_quorum(self) -> None:
         cluster = self.start(3)
         leader = cluster.leader()

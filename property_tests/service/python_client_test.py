@@ -23,6 +23,7 @@ from rig import ROOT, ServiceCluster, messages_of, run, wait_until
 sys.path.insert(0, str(ROOT / 'apps/examples/orders'))
 from certificates import Authority  # noqa: E402
 from demo import Payments, make_token  # noqa: E402
+from forms import slow  # noqa: E402
 from member import Member  # noqa: E402
 
 FEATURESD, ORDERSD = sys.argv[1:3]
@@ -50,6 +51,7 @@ class PythonClientTest(unittest.TestCase):
         self.assertEqual(raised.exception.code(), code, raised.exception)
         self.assertRegex(raised.exception.details(), text)
 
+    @slow  # type: ignore[misc]
     def test_each_write_takes_effect_once_through_five_leader_kills(self) -> None:
         cluster = self.start(3)
         acknowledged: list[list[str]] = [[] for _ in range(9)]

@@ -9,8 +9,7 @@ bank_exe = executable('bank', 'client_main.cc', dependencies: [bank_dep, client_
 
 bank_sim_exe = executable('bank_sim', 'sim_main.cc', dependencies: [bank_dep, simulation_dep, without_lines], override_options: light_optimization)
 
-test('bank_sim', bank_sim_exe, suite: 'sim', timeout: 300,
-  args: ['sim', '--seeds', '1..10', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('bank_sim', simulate, suite: 'sim', timeout: 300, args: [bank_sim_exe, '10'])
 test('bank_sim_long', bank_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '11..300', '--jobs', '2', '--traces', meson.current_build_dir()])
 

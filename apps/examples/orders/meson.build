@@ -9,7 +9,6 @@ ordersd_exe = executable('ordersd', 'main.cc', dependencies: [orders_dep, daemon
 orders_sim_exe = executable('orders_sim', 'sim_main.cc', dependencies: [orders_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 test('orders_property', executable('orders_test', 'orders_test.cc', dependencies: [orders_dep, simulation_dep, test_dep]))
-test('orders_sim', orders_sim_exe, suite: 'sim', timeout: 300,
-  args: ['sim', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('orders_sim', simulate, suite: 'sim', timeout: 300, args: [orders_sim_exe, '12'])
 test('orders_sim_long', orders_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -15,7 +15,7 @@ foreach bug, expected : {
   'garbage-stays': ['store', 'long'],
   'no-read-index': ['linearizability', 'long'],
   'bank-no-rollback': ['linearizability', 'long'],
-  'features-empty-scan': ['streams', 'sim'],
+  'features-empty-scan': ['streams', ['sim', 'slow']],
   'features-erase-wakes-none': ['streams', 'long'],
   'features-no-read-index': ['streams', 'long'],
   'features-blocked-for-ever': ['streams', 'long'],

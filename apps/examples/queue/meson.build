@@ -9,8 +9,7 @@ queue_exe = executable('queue', 'client_main.cc', dependencies: [jobs_dep, clien
 jobs_sim_exe = executable('jobs_sim', 'sim_main.cc', dependencies: [jobs_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 test('jobs_property', executable('queue_test', 'queue_test.cc', dependencies: [jobs_dep, simulation_dep, test_dep]))
-test('jobs_sim', jobs_sim_exe, suite: 'sim', timeout: 300,
-  args: ['sim', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('jobs_sim', simulate, suite: 'sim', timeout: 300, args: [jobs_sim_exe, '20'])
 test('service_trace', jobs_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/service/queue-with-protobuf-3.21.trace.json')])
 test('jobs_sim_long', jobs_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '21..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -5,8 +5,7 @@ workload_args = '-DWORKLOAD_BUILD="' + build_text + '"'
 workload_deps = [sim_etcd_dep, runs_dep]
 foreach name : workloads
   workload_exe = executable(name + '_sim', name + '_sim.cc', cpp_args: workload_args, implicit_include_directories: false, dependencies: [workload_deps, without_lines])
-  test(name + '_sim', workload_exe, suite: 'sim', timeout: 300,
-    args: ['sim', '--seeds', '1..10', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+  test(name + '_sim', simulate, suite: 'sim', timeout: 300, args: [workload_exe, '10'])
   test(name + '_sim_long', workload_exe, suite: 'long', timeout: 1800, is_parallel: false,
     args: ['sim', '--seeds', '1001..1200', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 endforeach

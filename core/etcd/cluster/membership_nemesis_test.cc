@@ -133,7 +133,7 @@ class Story {
 
 }  // namespace
 
-TEST_CASE("members come and go while others crash, and nothing acknowledged is lost") {
+TEST_CASE("members come and go while others crash, and nothing acknowledged is lost" * doctest::test_suite("slow")) {
   std::map<std::string, int> done;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);

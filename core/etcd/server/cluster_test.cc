@@ -136,7 +136,7 @@ TEST_CASE("a leader that is stopped hands over before it goes") {
 }
 
 // Appends have a connection of their own: a megabyte on its way does not stand before a heartbeat.
-TEST_CASE("a hundred megabytes over a link of one megabyte per second cause no election") {
+TEST_CASE("a hundred megabytes over a link of one megabyte per second cause no election" * doctest::test_suite("slow")) {
   constexpr int kMegabytes = 100;
   TestCluster cluster(3);
   cluster.start();

@@ -131,7 +131,7 @@ TEST_CASE("no turn is longer when ten times as many watch the key that changes, 
   CHECK_LT(many, io::kTurnMax);
 }
 
-TEST_CASE("changes that come faster than they can be delivered are sent in batches") {
+TEST_CASE("changes that come faster than they can be delivered are sent in batches" * doctest::test_suite("slow")) {
   constexpr int kWatchers = 10'000;
   constexpr int kPuts = 100;
   ManyOfOneKey many(kWatchers, 0);

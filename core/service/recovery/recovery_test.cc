@@ -256,7 +256,7 @@ TEST_CASE("a member with a new build gets a snapshot if its log has no room for 
   CHECK(cluster[victim].has_logged("applied snapshot"));
 }
 
-TEST_CASE("a skip reaches members whose logs are full after many elections") {
+TEST_CASE("a skip reaches members whose logs are full after many elections" * doctest::test_suite("slow")) {
   CrashingCluster cluster(3);
   for (const auto& member : cluster.members) {
     member->options.skips_crashed_entries = false;

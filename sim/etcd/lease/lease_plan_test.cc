@@ -57,7 +57,7 @@ TEST_CASE("what only looks like it uses leases is refused, and what does not is 
   }
 }
 
-TEST_CASE("most seeds have clients that use leases, behind all others, in all ways, and to the end") {
+TEST_CASE("most seeds have clients that use leases, behind all others, in all ways, and to the end" * doctest::test_suite("slow")) {
   for (const auto& make : {make_cluster, make_membership, make_single}) {
     const std::unique_ptr<Scenario> scenario = make();
     CAPTURE(scenario->name());

@@ -53,7 +53,7 @@ Outcome run_cluster(const Plan& plan) {
 
 }  // namespace
 
-TEST_CASE("clusters have one to seven members, mostly an odd number of them") {
+TEST_CASE("clusters have one to seven members, mostly an odd number of them" * doctest::test_suite("slow")) {
   const std::unique_ptr<Scenario> scenario = make_cluster();
   std::map<std::uint32_t, int> sizes;
   for (std::uint64_t seed = 1; seed <= 400; ++seed) {
@@ -157,7 +157,7 @@ TEST_CASE("whoever puts a key with a lease that nobody granted is refused, and t
   CHECK_EQ(outcome.counts.at("refused"), leased);
 }
 
-TEST_CASE("what a member forgets without noticing, the others give it again") {
+TEST_CASE("what a member forgets without noticing, the others give it again" * doctest::test_suite("slow")) {
   std::uint64_t forgotten = 0;
   // Only a bit of the last synced batch is forgotten, and few draws hit that.
   for (std::uint32_t i = 0; i < 90 || (forgotten == 0 && i < 900); ++i) {

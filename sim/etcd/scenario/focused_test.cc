@@ -11,7 +11,7 @@
 
 namespace sim::etcd {
 
-TEST_CASE("a focused plan is valid and has at most two features, and the main pairs all occur") {
+TEST_CASE("a focused plan is valid and has at most two features, and the main pairs all occur" * doctest::test_suite("slow")) {
   std::set<std::set<std::string>> combinations;
   for (const auto& scenario : {make_single(), make_cluster(), make_membership(), make_sparse()}) {
     for (std::uint64_t seed = 1; seed <= 120; ++seed) {

@@ -29,7 +29,7 @@ base::Status can_be_run(const Scenario& scenario, const Plan& plan) {
 
 }  // namespace
 
-TEST_CASE("a minority of the seeds has extreme sizes, which come to all that there are, and a member can have them together") {
+TEST_CASE("a minority of the seeds has extreme sizes, which come to all that there are, and a member can have them together" * doctest::test_suite("slow")) {
   for (const auto& make : {make_cluster, make_membership, make_single}) {
     const std::unique_ptr<Scenario> scenario = make();
     CAPTURE(scenario->name());

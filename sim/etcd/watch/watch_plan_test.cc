@@ -55,7 +55,7 @@ TEST_CASE("what only looks like it is refused, and what does not is somebody els
   }
 }
 
-TEST_CASE("most seeds have clients that watch, behind all others, in all ways and only while things go wrong") {
+TEST_CASE("most seeds have clients that watch, behind all others, in all ways and only while things go wrong" * doctest::test_suite("slow")) {
   for (const auto& make : {make_cluster, make_membership, make_single}) {
     const std::unique_ptr<Scenario> scenario = make();
     CAPTURE(scenario->name());
