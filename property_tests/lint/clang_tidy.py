@@ -4,6 +4,7 @@ Nearly all of its time goes into what files include: sixteen seconds for one of 
 target are read as one, which they may be (docs/decisions/0007-unity-builds.md). Only what it says of new files counts.
 """
 import concurrent.futures
+import ctypes.util
 import json
 import os
 import re
@@ -60,13 +61,19 @@ def together(paths: list[str], targets: list[Target]) -> dict[Target, list[str]]
     """What is read as one. Headers come first, so that none gets its includes from a source."""
     groups: dict[Target, list[str]] = {}
     for path in sorted(paths, key=lambda path: (not path.endswith('.h'), path)):
-        groups.setdefault(target_of(path, targets), []).append(path)
+        target = target_of(path, targets)
+        if path.endswith('.cc') and path not in target.sources:
+            target = Target(target.flags, (path,))  # it only borrows the flags, and may be another program
+        groups.setdefault(target, []).append(path)
     return groups
 
 
 def check(root: str, build: str, paths: list[str]) -> list[str]:
     """What clang-tidy says of them."""
     generate_headers(build)
+    environment = dict(os.environ)
+    if allocator := ctypes.util.find_library('jemalloc'):
+        environment.update(LD_PRELOAD=allocator, MALLOC_CONF='thp:always')  # clang-tidy is faster with huge pages
     with tempfile.TemporaryDirectory() as folder:
         def look(number: int, target: Target, members: list[str]) -> str:
             whole = os.path.join(folder, f'{number}.cc')
@@ -76,7 +83,7 @@ def check(root: str, build: str, paths: list[str]) -> list[str]:
             command = [PROGRAM, '--quiet', f'--config-file={root}/.clang-tidy', '--header-filter=.*', f'--line-filter={only}', whole, '--',
                        # Warnings are the compiler's, and may be another's than Clang's.
                        *(flag for flag in target.flags if not flag.startswith('-W'))]
-            done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
+            done = subprocess.run(command, cwd=build, env=environment, capture_output=True, text=True, check=False)
             return done.stdout + (done.stderr if done.returncode != 0 and not done.stdout else '')
 
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:

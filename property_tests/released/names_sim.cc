@@ -177,7 +177,7 @@ void draw(Draft& draft) {
 
 int main(int argc, char** argv) {
   if (!is_codec_as_it_was()) return 1;
-  runs::Program program{"names_sim", WORKLOAD_BUILD, {}};
+  runs::Program program{"names_sim", "1", {}};
   program.scenarios.push_back(make_scenario(
       {"names", "what was named is there", draw, [](Run& run) -> std::unique_ptr<Application> { return std::make_unique<Names>(run); }}));
   if (argc > 1) return runs::run(program, argc, argv);

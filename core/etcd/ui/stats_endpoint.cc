@@ -15,7 +15,7 @@
 namespace etcd::inline lockstep_internal {
 namespace {
 
-std::int64_t milliseconds(base::Duration duration) { return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count(); }
+std::int64_t whole_milliseconds(base::Duration duration) { return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count(); }
 
 // Writes one JSON array per metric, so each name appears once. An hour has thousands of numbers, so no JSON tree is built for them.
 class Columns {
@@ -55,8 +55,8 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   page["descriptors"] = history_.process().descriptors;
   page["descriptors_max"] = history_.process().descriptors_max;
   Columns history(samples);
-  history.add("milliseconds_ago", [now](const HistorySample& sample) { return milliseconds(now - sample.ended); });
-  history.add("milliseconds", [](const HistorySample& sample) { return milliseconds(sample.length); });
+  history.add("milliseconds_ago", [now](const HistorySample& sample) { return whole_milliseconds(now - sample.ended); });
+  history.add("milliseconds", [](const HistorySample& sample) { return whole_milliseconds(sample.length); });
   history.add("writes", [](const HistorySample& sample) { return sample.writes; });
   history.add("reads", [](const HistorySample& sample) { return sample.reads; });
   history.add("half_of_requests_us", [](const HistorySample& sample) { return sample.request_p50; });
