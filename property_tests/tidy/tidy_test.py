@@ -217,6 +217,14 @@ class Unity(unittest.TestCase):
                            ('core/raft/b.cc', unnamed('struct A {\n  std::string text_of(int value);\n};\nconst int kSize = text_of(1).size();\n'))):
             self.assertEqual([str(f) for f in findings_of([one, Source(path, code)])], [], path)
 
+    def test_a_type_that_two_headers_define_is_found(self):
+        def header(path, namespace, code):
+            return Source(path, f'// {path}: x\n#pragma once\nnamespace {namespace}::inline lockstep_internal {{\n{code}\n}}\n')
+        one = header('core/raft/a.h', 'raft', 'class Vote {};')
+        clash = 'core/raft/b.h:4: core/raft/a.h defines Vote too: rename one of them'
+        for namespace, code, expected in (('raft', 'struct Vote {};', [clash]), ('raft', 'class Vote;', []), ('wal', 'class Vote {};', [])):
+            self.assertEqual([str(f) for f in findings_of([one, header('core/raft/b.h', namespace, code)])], expected)
+
 
 class Marks(unittest.TestCase):
     def test_a_mark_that_stands_nowhere_is_found(self):

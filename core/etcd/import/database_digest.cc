@@ -215,13 +215,13 @@ void DatabaseDigest::add_revision_range(std::uint64_t index, DatabaseReport& rep
   range.set_highest(revision() + known.most + unknown_entries);
 }
 
-Comparison compare_databases(const ImportReport& one, const ImportReport& other) {
+DatabaseComparison compare_databases(const ImportReport& one, const ImportReport& other) {
   const bool is_one_behind = one.database().applied() <= other.database().applied();
   const DatabaseReport& behind = (is_one_behind ? one : other).database();
   const DatabaseReport& ahead = (is_one_behind ? other : one).database();
   ASSERT(!behind.is_unreadable());
   ASSERT(!ahead.is_unreadable());
-  const Comparison incomplete{false, {}};
+  const DatabaseComparison incomplete{false, {}};
 
   const auto& ranges = behind.revision_ranges();
   const auto range = std::find_if(ranges.begin(), ranges.end(), [&ahead](const auto& each) { return each.index() == ahead.applied(); });

@@ -64,12 +64,12 @@ class DatabaseDigest {
   std::optional<std::uint64_t> auth_hash_ = 0;
 };
 
-struct Comparison {
+struct DatabaseComparison {
   bool is_complete = true;      // false: one report lacks the values for the other's position, which its next one will have
   std::string_view difference;  // such as "keys"; empty if none was found
 };
 
 // The order of the arguments does not matter. Requires: both have a readable database.
-Comparison compare_databases(const ImportReport& one, const ImportReport& other);
+DatabaseComparison compare_databases(const ImportReport& one, const ImportReport& other);
 
 }  // namespace etcd

@@ -109,7 +109,7 @@ TEST_CASE("two databases differ only if no log explains both") {
   for (const bool is_swapped : {false, true}) {
     const ImportReport first = one.report_for(other);
     const ImportReport second = other.report_for(one);
-    const Comparison comparison = is_swapped ? compare_databases(second, first) : compare_databases(first, second);
+    const DatabaseComparison comparison = is_swapped ? compare_databases(second, first) : compare_databases(first, second);
     CHECK(comparison.is_complete);
     CHECK_EQ(std::string(comparison.difference), expected);
   }

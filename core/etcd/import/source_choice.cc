@@ -66,7 +66,7 @@ std::optional<Differences> compare_voters(const Voters& voters) {
     auto& others = differences[id_of(*one)];
     for (const ImportReport* const other : voters) {
       if (one == other || !is_comparable(one) || !is_comparable(other)) continue;
-      const Comparison comparison = compare_databases(*one, *other);
+      const DatabaseComparison comparison = compare_databases(*one, *other);
       if (!comparison.is_complete) return std::nullopt;
       if (!comparison.difference.empty()) others[id_of(*other)] = comparison.difference;
     }
