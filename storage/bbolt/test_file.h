@@ -12,7 +12,7 @@
 
 #include "storage/bbolt/page.h"
 
-namespace bbolt::testing {
+namespace bbolt::testing::inline lockstep_internal {
 
 struct Shape {
   std::size_t page_bytes = kPageBytes;

@@ -11,7 +11,7 @@
 #include "storage/bbolt/test_file.h"
 #include "storage/mvcc/record.h"
 
-namespace etcd::testing {
+namespace etcd::testing::inline lockstep_internal {
 
 inline std::string big_endian(std::uint64_t value) {
   std::string out;

@@ -1,4 +1,4 @@
-# A library of its own, because it uses test fixtures, which the installed library must not contain.
+# A library of its own, because only the tool links it.
 sim_import_deps = [sim_dep, etcd_dep]
 sim_import_lib = static_library('lockstep_sim_import', 'import_oracle.cc', 'import_scenario.cc', 'step_faults.cc', 'stopped_etcd.cc',
   kwargs: judge_settings, dependencies: sim_import_deps)
