@@ -43,7 +43,7 @@ std::string who(const ReplayFacts& facts, const std::string& id) {
   return name == facts.state.names.end() ? id : name->second + " (" + id + ")";
 }
 
-std::uint64_t voters_text(const LogFacts& log) {
+std::uint64_t count_log_voters(const LogFacts& log) {
   return static_cast<std::uint64_t>(
       std::count_if(log.group.begin(), log.group.end(), [](const GroupFact& one) { return !one.is_learner; }));
 }
@@ -104,7 +104,7 @@ std::string answer_of(const Replay& replay) {
     case StartEnd::waits: {
       if (is_learner(replay.facts.log))
         return "the member opens its files and waits for a leader: it is a learner, and serves once a leader reaches it";
-      const std::uint64_t voters = voters_text(replay.facts.log);
+      const std::uint64_t voters = count_log_voters(replay.facts.log);
       return "the member opens its files and waits for its peers: it needs a quorum of " + std::to_string(voters / 2 + 1) + " of " +
              counted(voters, "voter") + " before it serves";
     }
