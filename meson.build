@@ -64,7 +64,7 @@ if not is_subproject and cpp.get_linker_id() == 'ld.bfd'
   add_project_link_arguments(cpp.get_supported_link_arguments('-fuse-ld=gold'), language: 'cpp')
 endif
 # Line numbers are four fifths of a program's size. Tests and examples keep only the names of functions, unless they are built for debugging.
-keeps_lines = get_option('debug') or get_option('b_sanitize') != 'none'
+keeps_lines = get_option('test_lines') or get_option('debug') or get_option('b_sanitize') != 'none'
 without_lines = keeps_lines ? declare_dependency() : declare_dependency(compile_args: '-g0', link_args: '-Wl,--strip-debug')
 
 xxhash_dep = dependency('libxxhash')
