@@ -89,7 +89,8 @@ class Dependencies:
             names = {f'{module}.py' for module in IMPORT.findall(text)} | set(FILE_NAME.findall(text))
             return [other for name in names for other in self._by_name.get(name, [])]
         candidates = (os.path.relpath(folder / name, self._root) for name in INCLUDE.findall(text) for folder in (self._root, file.parent))
-        return [other for other in candidates if other in self._files]
+        # A unity file may include a generated source, which includes files of the tree.
+        return [other for other in candidates if other in self._files or (other.endswith('.cc') and (self._root / other).is_file())]
 
 
 def affected(tests: Sequence[Test], dependencies: Dependencies, changed: set[str]) -> list[Test]:

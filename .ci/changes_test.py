@@ -23,6 +23,12 @@ class Changes(SampleProjectTest):
             with self.subTest(path):
                 self.assertCountEqual([test.name for test in changes.affected(self.build.tests(), dependencies, {path})], expected.split())
 
+    def test_a_generated_source_leads_to_the_files_that_it_includes(self) -> None:
+        self.write('low/low.cc', f'#include<{self.root}/build/generated.cc>\n')
+        self.write('build/generated.cc', '#include "low/deep.h"\n')
+        dependencies = changes.Dependencies(self.root, self.build.directory, FILES)
+        self.assertIn('low', [test.name for test in changes.affected(self.build.tests(), dependencies, {'low/deep.h'})])
+
     def test_the_nearest_tests_are_those_of_the_closest_folder_above(self) -> None:
         programs = [Test(name, '', (f'{name}/{name}_test',), (f'{name}/{name}_test',)) for name in ('low', 'high')]
         script = Test('script', '', ('python3', 'script.py', 'high/tool'), ('high/tool',))
