@@ -16,7 +16,7 @@ constexpr std::array<std::uint8_t, 256> make_digits() {
   for (std::size_t i = 0; i < kAlphabet.size(); ++i) digits[static_cast<unsigned char>(kAlphabet[i])] = static_cast<std::uint8_t>(i);
   return digits;
 }
-constexpr std::array<std::uint8_t, 256> kDigits = make_digits();
+constexpr std::array<std::uint8_t, 256> kDigitValues = make_digits();
 
 }  // namespace
 
@@ -43,7 +43,7 @@ std::optional<std::string> base64_decode(std::string_view text) {
   std::uint32_t bits = 0;
   unsigned bit_count = 0;
   for (const char c : text) {
-    const std::uint8_t digit = kDigits[static_cast<unsigned char>(c)];
+    const std::uint8_t digit = kDigitValues[static_cast<unsigned char>(c)];
     if (digit == kNoDigit) return std::nullopt;
     bits = bits << 6U | digit;
     bit_count += 6;

@@ -27,14 +27,14 @@ namespace {
 constexpr std::size_t kSamplesMax = 60'000;  // five minutes of two threads; further samples are dropped
 
 // The only state that the signal handler may use.
-std::atomic<StackSample*> room = nullptr;
+std::atomic<StackSample*> sample_slots = nullptr;
 std::atomic<std::size_t> noted_count = 0;
 std::atomic<int> noting_count = 0;  // handlers that are running
 
 void note_stack(int /*signal*/) {
   const int saved = errno;
   ++noting_count;
-  StackSample* const samples = room.load();
+  StackSample* const samples = sample_slots.load();
   const std::size_t at = samples != nullptr ? noted_count.fetch_add(1) : kSamplesMax;
   if (at < kSamplesMax) {
     constexpr int kOwnFrames = 2;  // this function and the kernel's signal trampoline
@@ -102,7 +102,7 @@ CpuProfiler::~CpuProfiler() {
 }
 
 base::Status CpuProfiler::begin() {
-  if (is_running_ || room.load() != nullptr) return base::fail(base::Code::overloaded, "cpu profiling already in use");
+  if (is_running_ || sample_slots.load() != nullptr) return base::fail(base::Code::overloaded, "cpu profiling already in use");
   static std::once_flag installed;
   std::call_once(installed, install_handler);
   // Untouched pages use no physical memory.
@@ -113,7 +113,7 @@ base::Status CpuProfiler::begin() {
   profile_.began = wall_time();
   profile_.threads = threads_of_process();
   noted_count = 0;
-  room = memory;
+  sample_slots = memory;
   is_running_ = true;
   for (const CpuProfile::ThreadName& each : profile_.threads) {
     if (void* const timer = start_timer(each.thread); timer != nullptr) timers_.push_back(timer);
@@ -125,7 +125,7 @@ CpuProfile CpuProfiler::end() {
   ASSERT(is_running_);
   for (void* const timer : timers_) ::timer_delete(timer);
   timers_.clear();
-  room = nullptr;
+  sample_slots = nullptr;
   constexpr timespec kMoment{0, 100'000};
   while (noting_count.load() > 0) ::nanosleep(&kMoment, nullptr);
   CpuProfile profile = std::exchange(profile_, {});
