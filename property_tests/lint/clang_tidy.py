@@ -4,7 +4,6 @@ Nearly all of its time goes into what files include: sixteen seconds for one of 
 target are read as one, which they may be (docs/decisions/0007-unity-builds.md). Only what it says of new files counts.
 """
 import concurrent.futures
-import ctypes.util
 import json
 import os
 import re
@@ -71,9 +70,6 @@ def together(paths: list[str], targets: list[Target]) -> dict[Target, list[str]]
 def check(root: str, build: str, paths: list[str]) -> list[str]:
     """What clang-tidy says of them."""
     generate_headers(build)
-    environment = dict(os.environ)
-    if allocator := ctypes.util.find_library('jemalloc'):
-        environment.update(LD_PRELOAD=allocator, MALLOC_CONF='thp:always')  # clang-tidy is faster with huge pages
     with tempfile.TemporaryDirectory() as folder:
         def look(number: int, target: Target, members: list[str]) -> str:
             whole = os.path.join(folder, f'{number}.cc')
@@ -83,7 +79,7 @@ def check(root: str, build: str, paths: list[str]) -> list[str]:
             command = [PROGRAM, '--quiet', f'--config-file={root}/.clang-tidy', '--header-filter=.*', f'--line-filter={only}', whole, '--',
                        # Warnings are the compiler's, and may be another's than Clang's.
                        *(flag for flag in target.flags if not flag.startswith('-W'))]
-            done = subprocess.run(command, cwd=build, env=environment, capture_output=True, text=True, check=False)
+            done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
             return done.stdout + (done.stderr if done.returncode != 0 and not done.stdout else '')
 
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
