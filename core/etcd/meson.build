@@ -46,6 +46,7 @@ etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: libr
   dependencies: etcd_deps)
 etcd_dep = declare_dependency(link_with: etcd_lib, include_directories: root_inc, dependencies: etcd_deps)
 
+# It starts first, because with sanitizers it takes as long as most others together.
 test('etcd', executable('etcd_test',
   'command_test.cc', 'config_test.cc', 'errors_test.cc', 'validation_test.cc',
   'state/alarms_test.cc', 'maintenance/state_check_test.cc', 'maintenance/damage_test.cc', 'maintenance/downgrade_test.cc', 'maintenance/hash_check_test.cc', 'maintenance/hash_comparison_test.cc', 'state/key_ranges_test.cc', 'request/simple_tokens_test.cc', 'state/compaction_test.cc', 'state/compare_test.cc', 'state/leases_test.cc', 'state/range_test.cc', 'state/snapshot_test.cc',
@@ -74,4 +75,4 @@ test('etcd', executable('etcd_test',
   'import/wal_reader_test.cc',
   'redaction/redaction_test.cc',
   implicit_include_directories: false, override_options: small_units,
-  dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 120)
+  dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 120, priority: 1)
