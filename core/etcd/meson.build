@@ -42,7 +42,9 @@ etcd_sources = files(
 ui_files = files('ui/page.html', 'ui/page.css', 'ui/bytes.js', 'ui/standby.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
 ui_assets = custom_target('ui_assets', output: 'ui_assets.cc', input: ui_shared_files + ui_files,
   command: ui_assemble + ['@OUTPUT@', 'etcd', '@INPUT@'])
-etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: library_settings + {'override_options': library_options + small_units},
+# Its files are the slowest to compile.
+etcd_units = small_units == [] ? [] : ['unity_size=28']
+etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: library_settings + {'override_options': library_options + etcd_units},
   dependencies: etcd_deps)
 etcd_dep = declare_dependency(link_with: etcd_lib, include_directories: root_inc, dependencies: etcd_deps)
 
