@@ -55,7 +55,7 @@ std::optional<std::string> KeyMap::last_before(std::optional<std::string_view> k
 // --- changing ---------------------------------------------------------------------------------------
 
 void KeyMap::insert(Blocks::iterator block, const KeyBlock::Place& place, std::string_view key, std::string_view value) {
-  block->second.keys.insert(place, key, value);
+  change(block->second, [&](KeyBlock& keys) { keys.insert(place, key, value); });
   ++block->second.count;
   ++size_;
   if (!fits(block->second.count, block->second.keys.size())) split(block);
@@ -76,18 +76,24 @@ void KeyMap::split(Blocks::iterator block) {
   }
   block->second.keys.shrink();
   upper.keys.shrink();
+  bytes_ += block->second.keys.size() + separator.size() + upper.keys.size() - whole.keys.size();
   blocks_.try_emplace(std::next(block), std::move(separator), std::move(upper));
+}
+
+void KeyMap::remove(Blocks::iterator block) {
+  bytes_ -= block->first.size() + block->second.keys.size();
+  blocks_.erase(block);
 }
 
 bool KeyMap::erase(std::string_view key) {
   const auto block = block_of(key);
   const KeyBlock::Place place = block->second.keys.locate(key);
   if (!place.is_found) return false;
-  block->second.keys.erase(place);
+  change(block->second, [&](KeyBlock& keys) { keys.erase(place); });
   --block->second.count;
   --size_;
   const bool is_first = block == blocks_.begin();
-  if (block->second.count == 0 && !is_first) blocks_.erase(block);
+  if (block->second.count == 0 && !is_first) remove(block);
   else if (!merge_with_next_if_small(block) && !is_first) merge_with_next_if_small(std::prev(block));
   return true;
 }
@@ -99,10 +105,10 @@ bool KeyMap::merge_with_next_if_small(Blocks::iterator block) {
   Block& merged = block->second;
   if (!fits(2 * (merged.count + next->second.count), 2 * (merged.keys.size() + next->second.keys.size()))) return false;
   for (KeyBlock::Cursor cursor(next->second.keys, {}); cursor.next();) {
-    merged.keys.insert(merged.keys.locate(cursor.key()), cursor.key(), cursor.value());
+    change(merged, [&](KeyBlock& keys) { keys.insert(keys.locate(cursor.key()), cursor.key(), cursor.value()); });
   }
   merged.count += next->second.count;
-  blocks_.erase(next);
+  remove(next);
   return true;
 }
 
@@ -111,11 +117,12 @@ bool KeyMap::merge_with_next_if_small(Blocks::iterator block) {
 KeyMap::Builder::Builder(KeyMap& map) : map_(map), block_(map.blocks_.begin()) { ASSERT(map.size_ == 0); }
 
 void KeyMap::Builder::add(std::string_view key, std::string_view value) {
-  if (!map_.fits(block_->second.count + 1, block_->second.keys.size() + key.size())) {
+  if (!map_.fits(block_->second.count + 1, block_->second.keys.size() + key.size() - common_prefix_size(last_key_, key))) {
     block_->second.keys.shrink();
     block_ = map_.blocks_.try_emplace(map_.blocks_.end(), separator_between(std::exchange(last_key_, {}), key));
+    map_.bytes_ += block_->first.size();
   }
-  block_->second.keys.append(last_key_, key, value);
+  map_.change(block_->second, [&](KeyBlock& keys) { keys.append(last_key_, key, value); });
   ++block_->second.count;
   ++map_.size_;
   last_key_ = key;

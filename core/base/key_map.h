@@ -25,6 +25,8 @@ class KeyMap {
 
   std::size_t size() const { return size_; }
   std::size_t block_count() const { return blocks_.size(); }
+  // An estimate, with the allocator's rounding.
+  std::size_t memory_bytes() const { return bytes_ + bytes_ / 8 + blocks_.size() * (sizeof(Blocks::value_type) + 64); }
   // The view is valid until the map changes.
   std::optional<std::string_view> find(std::string_view key) const;
   std::optional<std::string> first_at_or_after(std::string_view key) const;
@@ -37,8 +39,8 @@ class KeyMap {
   void update(std::string_view key, const Make& make) {
     const auto block = block_of(key);
     const KeyBlock::Place place = block->second.keys.locate(key);
-    if (place.is_found) return block->second.keys.replace(place, make(std::optional(block->second.keys.value(place))));
-    insert(block, place, key, make(std::optional<std::string_view>()));
+    if (!place.is_found) return insert(block, place, key, make(std::optional<std::string_view>()));
+    change(block->second, [&](KeyBlock& keys) { keys.replace(place, make(std::optional(keys.value(place)))); });
   }
   // Returns whether the key existed.
   bool erase(std::string_view key);
@@ -53,6 +55,13 @@ class KeyMap {
 
   Blocks::iterator block_of(std::string_view key) { return --blocks_.upper_bound(key); }
   Blocks::const_iterator block_of(std::string_view key) const { return --blocks_.upper_bound(key); }
+  template <typename Change>
+  void change(Block& block, const Change& apply) {
+    bytes_ -= block.keys.size();
+    apply(block.keys);
+    bytes_ += block.keys.size();
+  }
+  void remove(Blocks::iterator block);
   bool fits(std::size_t count, std::size_t bytes) const;
   void insert(Blocks::iterator block, const KeyBlock::Place& place, std::string_view key, std::string_view value);
   void split(Blocks::iterator block);
@@ -62,6 +71,7 @@ class KeyMap {
   std::size_t block_keys_max_;
   Blocks blocks_;
   std::size_t size_ = 0;
+  std::size_t bytes_ = 0;  // of the blocks and their separators
 };
 
 // Fills a map without searching.

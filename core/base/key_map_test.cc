@@ -78,7 +78,7 @@ TEST_CASE("a key map from which most keys are erased gives up most of its blocks
 TEST_CASE("the sorter orders keys as a stable sort does") {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     CAPTURE(seed);
-    KeySorter sorter;
+    KeySorter sorter(std::size_t{64} << (seed % 12));  // from a batch for each key to one for all
     std::vector<std::pair<std::string, std::string>> expected;
     for (std::uint64_t i = 0; i < seed * 3; ++i) {
       const std::uint64_t draw = mix64(seed, i);
@@ -93,6 +93,27 @@ TEST_CASE("the sorter orders keys as a stable sort does") {
     });
     REQUIRE(sorted == expected);
   }
+}
+
+TEST_CASE("long keys need no more memory while they are loaded than they did before") {
+  KeyMap running;
+  KeySorter sorter(16U << 10U);
+  std::size_t peak = 0;
+  for (std::uint64_t i = 0; i < 20'000; ++i) {
+    const std::string key = std::string(1000, 'p') + std::to_string(mix64(i, 1));
+    running.update(key, [](std::optional<std::string_view> /*old*/) { return std::string_view("row"); });
+    sorter.add(key, "row");
+    peak = std::max(peak, sorter.memory_bytes());
+  }
+  KeyMap loaded;
+  KeyMap::Builder builder(loaded);
+  sorter.drain([&](std::string_view key, std::span<const std::string_view> values) { builder.add(key, values.front()); });
+  builder.finish();
+  CHECK_LE(peak, running.memory_bytes());
+  CHECK_LE(loaded.memory_bytes(), running.memory_bytes());
+
+  while (const std::optional<std::string> key = loaded.last_before(std::nullopt)) loaded.erase(*key);
+  CHECK_EQ(loaded.memory_bytes(), KeyMap().memory_bytes());
 }
 
 }  // namespace base

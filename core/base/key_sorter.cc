@@ -129,32 +129,46 @@ class RadixSort {
 }  // namespace
 
 void KeySorter::add(std::string_view key, std::string_view value) {
-  constexpr std::size_t kChunkBytesMax = 64U << 20U;
   ASSERT(value.size() <= UINT8_MAX);
-  const std::size_t size_max = kVarintBytesMax + key.size() + 1 + value.size();
-  if (chunks_.empty() || chunks_.back().capacity() - chunks_.back().size() < size_max) {
-    const std::size_t doubled = chunks_.empty() ? 4096 : std::min(2 * chunks_.back().capacity(), kChunkBytesMax);
-    chunks_.emplace_back().reserve(std::max(size_max, doubled));
-  }
-  append_varint(chunks_.back(), key.size());
-  chunks_.back().append(key).push_back(static_cast<char>(value.size()));
-  chunks_.back().append(value);
+  append_varint(batch_, key.size());
+  batch_.append(key).push_back(static_cast<char>(value.size()));
+  batch_.append(value);
   ++count_;
+  if (batch_.size() + 2 * count_ * sizeof(RadixSort::Item) < batch_bytes_) return;
+
+  end_batch();
+  const std::size_t merged_bytes = runs_.front().size();
+  if (memory_bytes() - merged_bytes < std::max(merged_bytes / 4, 2 * batch_bytes_)) return;
+  SortedRun merged;
+  SortedRun::merge(std::exchange(runs_, {}), std::bind_front(&SortedRun::append, &merged));
+  runs_.push_back(std::move(merged));
 }
 
-void KeySorter::drain(const Take& take) {
-  const std::vector<std::string> chunks = std::exchange(chunks_, {});
+std::size_t KeySorter::memory_bytes() const {
+  std::size_t bytes = batch_.size();
+  for (const SortedRun& run : runs_) bytes += run.size();
+  return bytes;
+}
+
+void KeySorter::sort_batch(const Take& take) {
   std::vector<RadixSort::Item> items;
   items.reserve(std::exchange(count_, 0));
-  for (const std::string& chunk : chunks) {
-    for (const char* record = chunk.data(); record != chunk.data() + chunk.size();) {
-      const std::string_view key = key_of_record(record);
-      items.push_back({digits_of(key), record});
-      const std::string_view value = value_after(key);
-      record = value.data() + value.size();
-    }
+  for (const char* record = batch_.data(); record != batch_.data() + batch_.size();) {
+    const std::string_view key = key_of_record(record);
+    items.push_back({digits_of(key), record});
+    const std::string_view value = value_after(key);
+    record = value.data() + value.size();
   }
   if (!items.empty()) RadixSort().run(items, take);
+  batch_.clear();
+}
+
+void KeySorter::end_batch() { sort_batch(std::bind_front(&SortedRun::append, &runs_.emplace_back())); }
+
+void KeySorter::drain(const Take& take) {
+  end_batch();
+  batch_.shrink_to_fit();
+  SortedRun::merge(std::exchange(runs_, {}), take);
 }
 
 }  // namespace base

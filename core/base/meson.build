@@ -1,5 +1,5 @@
 base_deps = [xxhash_dep]
-base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'key_block.cc', 'key_map.cc', 'key_sorter.cc',
+base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'key_block.cc', 'key_map.cc', 'key_sorter.cc', 'sorted_run.cc',
   'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
 base_lib = static_library('lockstep_base', base_sources, kwargs: library_settings, dependencies: [base_deps, absl_btree_dep])
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc, dependencies: base_deps)

@@ -11,7 +11,9 @@ template <typename Change>
 void KeyIndex::change_leaf(const KeyLeaf& leaf, const Change& change) {
   key_count_ -= leaf.key_count();
   live_key_count_ -= leaf.live_key_count();
+  key_bytes_ -= leaf.key_bytes();
   change();
+  key_bytes_ += leaf.key_bytes();
   key_count_ += leaf.key_count();
   live_key_count_ += leaf.live_key_count();
 }
@@ -78,11 +80,13 @@ void KeyIndex::split(Leaves::iterator leaf) {
   KeyLeaf::Builder left;
   KeyLeaf::Builder right;
   std::string separator;
+  key_bytes_ -= leaf->second.key_bytes();
   leaf->second.drain([&](std::string_view key, KeyHistory history) {
     if (left.leaf().key_count() < half) return left.add(key, std::move(history));
     if (separator.empty()) separator = left.separator(key);
     right.add(key, std::move(history));
   });
+  key_bytes_ += left.leaf().key_bytes() + separator.size() + right.leaf().key_bytes();
   leaf->second = left.finish();
   leaves_.emplace_hint(std::next(leaf), std::move(separator), right.finish());
 }
@@ -90,12 +94,17 @@ void KeyIndex::split(Leaves::iterator leaf) {
 KeyIndex::Leaves::iterator KeyIndex::merge_if_small(Leaves::iterator leaf) {
   if (leaf == leaves_.begin()) return ++leaf;
   KeyLeaf& right = leaf->second;
-  if (right.key_count() == 0) return leaves_.erase(leaf);
+  if (right.key_count() == 0) {
+    key_bytes_ -= leaf->first.size();
+    return leaves_.erase(leaf);
+  }
   KeyLeaf& left = std::prev(leaf)->second;
   if (!fits(left.key_count() + right.key_count(), left.key_bytes() + right.key_bytes())) return ++leaf;
+  key_bytes_ -= left.key_bytes() + leaf->first.size() + right.key_bytes();
   KeyLeaf::Builder both;
   for (KeyLeaf* const one : {&left, &right}) one->drain([&](std::string_view key, KeyHistory history) { both.add(key, std::move(history)); });
   left = both.finish();
+  key_bytes_ += left.key_bytes();
   return leaves_.erase(leaf);
 }
 
@@ -139,9 +148,10 @@ bool KeyIndex::compact_leaf(KeyLeaf& leaf, Revision at, CompactionCursor& cursor
 }
 
 void KeyIndex::Builder::add(std::string_view key, KeyHistory history) {
-  if (!index_.fits(leaf_.leaf().key_count() + 1, leaf_.leaf().key_bytes() + key.size())) {
+  if (!index_.fits(leaf_.leaf().key_count() + 1, leaf_.leaf().key_bytes() + leaf_.unshared_bytes(key))) {
     std::string separator = leaf_.separator(key);
     end_leaf();
+    index_.key_bytes_ += separator.size();
     index_.leaves_.emplace_hint(index_.leaves_.end(), std::move(separator), KeyLeaf());
   }
   leaf_.add(key, std::move(history));

@@ -79,6 +79,8 @@ class KeyIndex {
   bool compact(Revision at, CompactionCursor& cursor, CompactionBudget& budget, const Drop& drop);
 
   std::size_t key_count() const { return key_count_; }  // with those deleted and not yet compacted
+  // An estimate, without the older versions of keys.
+  std::size_t memory_bytes() const { return key_bytes_ + key_bytes_ / 8 + leaves_.size() * (sizeof(Leaves::value_type) + 64); }
   std::size_t live_key_count() const { return live_key_count_; }  // keys whose newest version is not a tombstone
 
  private:
@@ -102,6 +104,7 @@ class KeyIndex {
   Leaves leaves_;
   std::size_t key_count_ = 0;
   std::size_t live_key_count_ = 0;
+  std::size_t key_bytes_ = 0;  // of the leaves and their separators
 };
 
 class KeyIndex::Builder {

@@ -70,6 +70,7 @@ class KeyLeaf::Builder {
   const KeyLeaf& leaf() const { return leaf_; }
   // The shortest string above the last key that was added, and not above `next`.
   std::string separator(std::string_view next) const { return std::string(next.substr(0, base::common_prefix_size(last_key_, next) + 1)); }
+  std::size_t unshared_bytes(std::string_view next) const { return next.size() - base::common_prefix_size(last_key_, next); }
   // Afterwards the builder starts another leaf.
   KeyLeaf finish();
 

@@ -169,6 +169,7 @@ class Store {
   const RowChecksums& checksums() const { return checksums_; }
   RowId last_row() const { return last_row_; }  // of the newest change; 0: none was ever made
   std::size_t key_count() const { return index_.key_count(); }
+  std::size_t key_memory_bytes() const { return index_.memory_bytes(); }
   std::size_t live_key_count() const { return live_key_count_; }  // keys that exist at current()
 
  private:
