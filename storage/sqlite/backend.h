@@ -180,6 +180,9 @@ class Rows {
   // The same without their values, of which large ones are not even read.
   virtual base::Status begin_sizes(Bucket bucket) = 0;
   virtual base::Result<std::optional<RowSize>> next_size() = 0;
+  // Call it before a copy counts as complete. It reads the buckets that were left out, and fails with `damaged` unless all rows match the
+  // store's hash: a page that has missed a write still has a valid checksum. Rows that come from elsewhere have no such hash.
+  virtual base::Status verify() { return {}; }
 
  protected:
   ~Rows() = default;

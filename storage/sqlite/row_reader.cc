@@ -30,16 +30,19 @@ base::Status RowReader::begin_transaction() {
   if (!meta) return base::fail(meta.error());
   applied_ = meta->applied;
   state_ = meta->state;
+  expected_sum_ = meta->rows;
   return {};
 }
 
 base::Status RowReader::prepare(Bucket bucket, const std::string& sql, bool has_values) {
+  static_cast<void>(finish_pass().has_value());  // after an error, verify() reads that bucket again
   rows_.reset();
   base::Result<Statement> rows = connection_.prepare(sql);
   if (!rows) return base::fail(rows.error());
   rows_ = std::move(*rows);
   bucket_ = bucket;
   has_values_ = has_values;
+  if (has_values) pass_sum_.emplace();
   return {};
 }
 
@@ -55,11 +58,16 @@ base::Result<bool> RowReader::step() {
 
 base::Result<std::optional<RowView>> RowReader::next() {
   ASSERT(!rows_ || has_values_);
+  std::optional<base::Hash128> sum = std::exchange(pass_sum_, std::nullopt);
   const base::Result<bool> found = step();
   if (!found) return base::fail(found.error());
-  if (!*found) return std::optional<RowView>();
+  if (!*found) {
+    if (sum && sums_.try_emplace(bucket_, *sum).first->second != *sum) have_passes_differed_ = true;
+    return std::optional<RowView>();
+  }
   const base::Result<RowView> row = values_.read(bucket_, *rows_);
   if (!row) return base::fail(row.error());
+  if (sum) pass_sum_.emplace(*sum).add(hash(*row));
   read_bytes_ += row->value.size() + kBytesBesideValue;
   return std::optional(*row);
 }
@@ -73,6 +81,28 @@ base::Result<std::optional<RowSize>> RowReader::next_size() {
   if (!row) return base::fail(row.error());
   read_bytes_ += row->value_bytes + kBytesBesideValue;
   return std::optional(*row);
+}
+
+// The rows that the caller has taken can be verified only together with the rest of their bucket.
+base::Status RowReader::finish_pass() {
+  while (pass_sum_) {
+    if (const base::Result<std::optional<RowView>> row = next(); !row) return base::fail(row.error());
+  }
+  return {};
+}
+
+base::Status RowReader::verify() {
+  if (base::Status finished = finish_pass(); !finished) return finished;
+  base::Hash128 sum;
+  for (int number = 0; number < kBucketCount; ++number) {
+    const auto bucket = static_cast<Bucket>(number);
+    base::Status read = sums_.contains(bucket) ? base::Status() : begin(bucket);
+    if (read) read = finish_pass();
+    if (!read) return read;
+    sum.add(sums_.at(bucket));
+  }
+  if (sum == expected_sum_ && !have_passes_differed_) return {};
+  return base::fail(base::Code::damaged, "the store's rows do not match their hash: the disk has lost or misplaced a write");
 }
 
 }  // namespace sqlite

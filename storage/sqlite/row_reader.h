@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -31,12 +32,14 @@ class RowReader final : public Rows {
   base::Status begin_sizes(Bucket bucket) override;
   base::Result<std::optional<RowView>> next() override;
   base::Result<std::optional<RowSize>> next_size() override;
+  base::Status verify() override;
 
  private:
   RowReader(Store& store, Connection connection) : connection_(std::move(connection)), values_(store, ReadsIn::job) {}
   base::Status begin_transaction();
   base::Status prepare(Bucket bucket, const std::string& sql, bool has_values);
   base::Result<bool> step();
+  base::Status finish_pass();
 
   // Declared before its statement, which must be destroyed first.
   Connection connection_;
@@ -46,6 +49,10 @@ class RowReader final : public Rows {
   bool has_values_ = false;
   base::EntryId applied_;
   base::Hash128 state_;
+  base::Hash128 expected_sum_;             // of all rows
+  std::optional<base::Hash128> pass_sum_;  // of this bucket's rows so far, unless one was left out
+  std::map<Bucket, base::Hash128> sums_;   // of the buckets that were read whole
+  bool have_passes_differed_ = false;
   std::uint64_t read_bytes_ = 0;
 };
 

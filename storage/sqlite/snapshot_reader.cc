@@ -68,10 +68,13 @@ base::Status SnapshotReader::encode_next() {
       if (!row) return base::fail(row.error());
       append_row(bytes_, *row);
       ++row_count_;
+      sum_.add(hash(*row));
       return {};
     }
     rows_.reset();
   }
+  // The receiver would refuse the snapshot too, but this member would never learn that its store is damaged.
+  if (sum_ != header_.rows) return base::fail(base::Code::damaged, "the rows in " + store_.directory() + " do not match their hash");
   append_end(bytes_, row_count_);
   is_encoded_ = true;
   return {};

@@ -39,6 +39,7 @@ class SnapshotReader {
   ValueReader values_{store_, ReadsIn::loop};
   int bucket_ = 0;
   std::uint64_t row_count_ = 0;
+  base::Hash128 sum_;  // of those rows
   bool is_encoded_ = false;  // to the end
   SnapshotHeader header_;
   std::string bytes_;     // encoded, and not read from used_ on

@@ -62,6 +62,7 @@ base::Result<bool> BackupWriter::write_some(sqlite::Rows& rows, std::size_t byte
   WritingSink sink(*writer_, pages_, bytes);
   base::Result<bool> has_more = records_.run(rows, sink, records_at_once_);
   if (!has_more) return has_more;
+  if (const base::Status verified = *has_more ? base::Status() : rows.verify(); !verified) return base::fail(verified.error());
   if (!*has_more) writer_->finish();  // which checks that it is the file that was measured
   sum_.add(pages_);
   out.append(pages_);

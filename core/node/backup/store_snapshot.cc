@@ -52,6 +52,7 @@ base::Result<std::optional<sqlite::RowView>> StoreSnapshot::next(sqlite::Rows& r
     }
     if (begun_ == buckets_.size()) {
       begun_ = 0;
+      if (const base::Status verified = rows.verify(); !verified) return base::fail(verified.error());
       return std::nullopt;
     }
     if (const base::Status status = rows.begin(buckets_[begun_++]); !status) return base::fail(status.error());
