@@ -51,24 +51,14 @@ class PromoteRun final : private etcd::PromotionListener {
   }
   void on_end(const base::Result<standby::State>& result) override { result_ = result; }
 
-  // The child must not inherit the signals that the event loop blocks or ignores.
   void switch_clients() override {
     if (command_.empty()) return promotion_.on_switched();
     on_progress("Running the command of --exec.");
-    posix_spawnattr_t attributes;
-    sigset_t signals;
-    ::posix_spawnattr_init(&attributes);
-    ::sigemptyset(&signals);
-    ::posix_spawnattr_setsigmask(&attributes, &signals);
-    ::sigaddset(&signals, SIGPIPE);
-    ::posix_spawnattr_setsigdefault(&attributes, &signals);
-    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
     std::string shell = "/bin/sh";
     std::string option = "-c";
     const std::array<char*, 4> arguments = {shell.data(), option.data(), command_.data(), nullptr};
-    if (::posix_spawn(&child_, shell.c_str(), nullptr, &attributes, arguments.data(), environ) != 0)
+    if (::posix_spawn(&child_, shell.c_str(), nullptr, nullptr, arguments.data(), environ) != 0)
       promotion_.abort("/bin/sh cannot be started");
-    ::posix_spawnattr_destroy(&attributes);
   }
 
   BenchWorld& world_;

@@ -155,8 +155,12 @@ TEST_CASE("an error that the kernel reports during a large write counts as a fai
   const auto file = fixture.disk.open_page_file("pages", Open::create);
   const std::string large(1U << 20U, 'x');
   test_system().writeback_error = ENOSYS;
-  const base::Status unsupported = (*file)->write(0, base::as_bytes(large));
-  test_system().writeback_error = ENOSPC;
+  const base::Status unsupported = (*fixture.disk.open_page_file("other", Open::create))->write(0, base::as_bytes(large));
+  test_system().writeback_error = 0;
+  REQUIRE((*file)->write(0, base::as_bytes(large)));
+  SUBCASE("ENOSPC") { test_system().writeback_error = ENOSPC; }
+  SUBCASE("EINVAL") { test_system().writeback_error = EINVAL; }
+  SUBCASE("EPERM") { test_system().writeback_error = EPERM; }
   const base::Status lost = (*file)->write(0, base::as_bytes(large));
   test_system().writeback_error = 0;
 

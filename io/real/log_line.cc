@@ -61,15 +61,19 @@ void append_json(std::string& out, const LogLine& line) {
   out += "}\n";
 }
 
-// The message is written unquoted; only characters that would end the line are escaped.
+// A control character could end the line, begin another column, or move a terminal's cursor.
+void append_unquoted(std::string& out, std::string_view text) {
+  for (const char c : base::shortened(text, kLoggedTextBytesMax)) out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+}
+
 void append_console(std::string& out, const LogLine& line) {
   out += timestamp_text(line.time);
   out += '\t';
   out += level_text(line.level);
   out += '\t';
-  out += caller_of(line);
+  append_unquoted(out, caller_of(line));
   out += '\t';
-  for (const char c : base::shortened(line.message, kLoggedTextBytesMax)) out += c == '\n' || c == '\r' ? ' ' : c;
+  append_unquoted(out, line.message);
   std::string_view before = "\t{";
   for (const LogField& field : line.fields) {
     if (field.key == "caller") continue;

@@ -7,6 +7,8 @@
 #include <mutex>
 #include <utility>
 
+#include "io/real/signals.h"
+
 namespace io::real::inline lockstep_internal {
 
 namespace {
@@ -14,10 +16,13 @@ namespace {
 // The number of lines that the writer has not finished. It is the only state that the SIGABRT handler may use.
 std::atomic<std::uint64_t>* unwritten_at_abort = nullptr;
 
-void wait_for_log(int /*signal*/) {
+struct sigaction earlier_abort_action {};
+
+void wait_for_log(int signal, siginfo_t* info, void* context) {
   constexpr int kWaits = 100;
   constexpr timespec kPause{0, 10'000'000};
   for (int i = 0; i < kWaits && unwritten_at_abort != nullptr && unwritten_at_abort->load() > 0; ++i) ::nanosleep(&kPause, nullptr);
+  if (call_signal_handler(earlier_abort_action, signal, info, context)) return;
   // abort() would end the process when this returns, but another process may have sent the signal.
   std::signal(SIGABRT, SIG_DFL);
   static_cast<void>(std::raise(SIGABRT));
@@ -54,7 +59,7 @@ LogWriter::LogWriter(std::vector<std::unique_ptr<LogTarget>> targets, LogWriterO
 LogWriter::~LogWriter() {
   const bool is_written = flush(options_.shutdown_timeout);
   if (unwritten_at_abort == &shared_->unwritten) {
-    std::signal(SIGABRT, SIG_DFL);
+    ::sigaction(SIGABRT, &earlier_abort_action, nullptr);
     unwritten_at_abort = nullptr;
   }
   {
@@ -100,8 +105,11 @@ std::uint64_t LogWriter::take_lost() {
 }
 
 void LogWriter::flush_at_abort() {
-  unwritten_at_abort = &shared_->unwritten;
-  std::signal(SIGABRT, wait_for_log);
+  if (std::exchange(unwritten_at_abort, &shared_->unwritten) != nullptr) return;
+  struct sigaction action {};
+  action.sa_sigaction = wait_for_log;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
+  ::sigaction(SIGABRT, &action, &earlier_abort_action);
 }
 
 void LogWriter::run(Shared& shared) {

@@ -1,7 +1,7 @@
 io_real_deps = [io_dep, base_dep, threads_dep, dependency('zlib', include_type: 'system'), absl_btree_dep, absl_hash_map_dep,
   dependency('libssl', include_type: 'system'), crypto_dep, cpp.find_library('resolv', required: false)]
 io_real_sources = files('cpu_profiler.cc', 'log_backups.cc', 'log_fatal.cc', 'log_file.cc', 'log_journal.cc', 'log_line.cc', 'log_target.cc', 'log_writer.cc', 'profile_text.cc', 'symbols.cc', 'clock.cc', 'data_directory.cc', 'disk.cc', 'errors.cc', 'file.cc', 'held_directories.cc',
-  'listener.cc', 'wal_thread.cc', 'loop.cc', 'network.cc', 'observer.cc', 'random.cc', 'resolver.cc', 'connection_limiter.cc', 'shortage.cc', 'signals.cc',
+  'listener.cc', 'wal_thread.cc', 'loop.cc', 'mapped_file.cc', 'network.cc', 'observer.cc', 'random.cc', 'resolver.cc', 'connection_limiter.cc', 'shortage.cc', 'signals.cc',
   'socket_address.cc', 'socket_file.cc', 'stream.cc', 'sync_fate.cc', 'thread.cc', 'turn_lengths.cc', 'workers.cc', 'world.cc', 'dns_query.cc',
   'tls/certificate_fields.cc', 'tls/chain.cc', 'tls/credentials.cc', 'tls/file_bytes.cc', 'tls/issue.cc', 'tls/machine_names.cc',
   'tls/name_constraints.cc', 'tls/openssl_session.cc', 'tls/pem.cc', 'tls/revocations.cc', 'tls/suites.cc', 'tls/error_text.cc',

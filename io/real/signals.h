@@ -3,6 +3,7 @@
 
 #include <csignal>
 #include <initializer_list>
+#include <map>
 
 #include "io/real/descriptor.h"
 #include "io/real/loop.h"
@@ -24,8 +25,15 @@ class SignalHandler {
 // call that met them (SIGPIPE, SIGXFSZ), not deaths.
 void ignore_io_signals();
 
-// Takes SIGTERM, SIGINT and `others` from the calling thread while it exists. One per process, on the thread of the loop;
-// helper threads have every signal blocked (thread.h), so nobody else can get them.
+// Whether the action is a function, and not SIG_DFL or SIG_IGN.
+bool has_signal_handler(const struct sigaction& action);
+// From within a signal handler, calls the handler of `action` with the mask that the kernel would set. Returns false if there is none.
+bool call_signal_handler(const struct sigaction& action, int signal, siginfo_t* info, void* context);
+
+// Delivers SIGTERM, SIGINT and `others` to the loop while it exists. One per process, on the thread of the loop.
+//
+// It uses a signal handler, and blocks nothing. A thread that other code has started may receive the signal, and a child process would
+// inherit the mask.
 class StopSignals final : private Source {
  public:
   StopSignals(RealLoop& loop, SignalHandler& handler, std::initializer_list<int> others = {});
@@ -34,7 +42,7 @@ class StopSignals final : private Source {
   StopSignals& operator=(const StopSignals&) = delete;
 
   // The signals stay blocked after destruction, even across an exec, and wait for the next StopSignals.
-  void keep_blocked() { sigemptyset(&set_); }
+  void keep_blocked() { keeps_blocked_ = true; }
 
  private:
   void on_ready(std::uint32_t events) override;
@@ -43,7 +51,11 @@ class StopSignals final : private Source {
   SignalHandler& handler_;
   sigset_t set_;
   SourceId id_;
-  Descriptor descriptor_;
+  Descriptor descriptor_;  // the reading end of a pipe, which has a byte for each signal
+  Descriptor writing_end_;
+  std::map<int, struct sigaction> earlier_;  // by signal
+  int earlier_pipe_ = -1;
+  bool keeps_blocked_ = false;
 };
 
 }  // namespace io::real

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <csignal>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -101,6 +102,10 @@ std::unique_ptr<WorkQueue> RealWorkers::open_queue(std::string_view owner) {
 std::unique_ptr<ExternalCall> RealWorkers::call(std::function<std::string()> function, ExternalCallListener& listener) {
   const std::uint64_t number = ++call_count_;
   auto body = [finished = finished_, number, run = std::move(function)]() mutable {
+    // The function may start a child process, which inherits this thread's mask.
+    sigset_t none;
+    sigemptyset(&none);
+    pthread_sigmask(SIG_SETMASK, &none, nullptr);
     std::string result = run();
     run = nullptr;  // what it owns must be gone before the process may end
     --running_call_count;

@@ -4,9 +4,12 @@
 #pragma once
 
 #include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstddef>
+#include <optional>
 
 namespace io::real::inline lockstep_internal {
 
@@ -20,13 +23,24 @@ class Writeback {
   // Begins a step only when the device has finished the previous one. A checkpoint would otherwise fill the device's queue.
   // Returns 0 or an error number. The kernel reports an error only once, so the caller must treat it as a failed sync.
   [[nodiscard]] int on_write_paced(int descriptor, std::size_t bytes) {
-    if (!ends_step(bytes) || ::sync_file_range(descriptor, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) == 0) return 0;
-    const bool is_unsupported = errno == ENOSYS || errno == EOPNOTSUPP || errno == EPERM || errno == ESPIPE || errno == EINVAL;
-    return is_unsupported ? 0 : errno;
+    if (!ends_step(bytes) || !is_supported(descriptor)) return 0;
+    return ::sync_file_range(descriptor, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) == 0 ? 0 : errno;
   }
   void on_sync() { cached_bytes_ = 0; }
 
  private:
+  // A device can fail with the same error numbers as a sandbox that lacks the call. A call that waits consumes the device's error, so
+  // the probe waits only for a file in memory.
+  bool is_supported(int descriptor) {
+    if (!is_supported_) {
+      const int memory = ::memfd_create("probe", MFD_CLOEXEC);
+      const bool can_wait = memory >= 0 && ::sync_file_range(memory, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) == 0;
+      if (memory >= 0) ::close(memory);
+      is_supported_ = can_wait && ::sync_file_range(descriptor, 0, 0, 0) == 0;
+    }
+    return *is_supported_;
+  }
+
   bool ends_step(std::size_t bytes) {
     constexpr std::size_t kStepBytes = 256U << 10U;
     cached_bytes_ += bytes;
@@ -36,6 +50,7 @@ class Writeback {
   }
 
   std::size_t cached_bytes_ = 0;
+  std::optional<bool> is_supported_;
 };
 
 }  // namespace io::real
