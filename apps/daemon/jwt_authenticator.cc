@@ -8,6 +8,7 @@
 #include "apps/settings/small_file.h"
 #include "core/node/jwt/jwt_claims.h"
 #include "core/node/jwt/jwt_keys.h"
+#include "io/real/log_fatal.h"
 #include "lockstep/authentication.h"
 
 namespace lockstep {
@@ -47,6 +48,8 @@ Result<Authenticator> jwt_authenticator(const JwtOptions& options) {
   base::Result<node::JwtKeys> read = is_secret ? node::read_jwt_keys(**method, file, {}) : node::read_jwt_keys(**method, {}, file);
   if (!read) return bad_jwt_options(read.error().detail);
 
+  if (const std::string weak = node::weak_secret_warning(**method, file); !weak.empty())
+    io::real::log_from_any_thread(io::Level::warn, weak, {});
   const auto keys = std::make_shared<const node::JwtKeys>(std::move(*read));
   return Authenticator([options, keys, sign_method = *method](const Metadata& metadata) -> Result<std::string> {
     const std::string_view token = metadata.bearer_token();
@@ -55,6 +58,8 @@ Result<Authenticator> jwt_authenticator(const JwtOptions& options) {
     if (!node::verify_jwt(*sign_method, *keys->key, token, {metadata.wall_time.time_since_epoch().count()}, claims)) {
       return bad_token("the token is malformed, has expired or is not signed with this service's key");
     }
+    // verify_jwt() follows etcd, which takes this time for a missing claim.
+    if (claims.contains("exp") && claims["exp"] == 0) return bad_token("the token has expired");
     if (!options.issuer.empty() && text_claim(claims, "iss") != options.issuer) return bad_token("the token is from another issuer");
     if (!is_for(claims, options.audience)) return bad_token("the token is for another audience");
     std::string caller = text_claim(claims, options.caller_claim);

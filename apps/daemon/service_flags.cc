@@ -6,6 +6,7 @@
 #include "apps/settings/values.h"
 #include "core/base/log_text.h"
 #include "core/base/overloaded.h"
+#include "core/node/jwt/jwt_keys.h"
 
 namespace shell::inline lockstep_internal {
 
@@ -67,6 +68,9 @@ Parsed<bool> set_variables(const lockstep::Flags& flags, const Settings& setting
 
 Parsed<bool> check_values(const lockstep::Flags& flags, const Settings& settings) {
   for (const FlagDefinition& flag : flags.definitions()) {
+    if (flag.is_secret && !settings.get(flag.name).empty() && node::secret_size(settings.get(flag.name)) == 0) {
+      return refuse(ExitCode::failed, "--" + flag.name + " has only white space; give it a secret, or omit it");
+    }
     if (!flag.is_required || (settings.is_set(flag.name) && !settings.get(flag.name).empty())) continue;
     return refuse(ExitCode::failed, "--" + flag.name + " is required: " + flag.help);
   }

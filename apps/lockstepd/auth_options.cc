@@ -8,6 +8,7 @@
 #include "core/etcd/auth/jwt.h"
 #include "core/etcd/auth/no_tokens.h"
 #include "core/etcd/auth/passwords.h"
+#include "core/node/jwt/jwt_keys.h"
 
 namespace lockstepd {
 namespace {
@@ -47,6 +48,8 @@ Parsed<std::shared_ptr<const etcd::TokenProvider>> read_jwt(const etcd::TokenOpt
   }
   base::Result<std::shared_ptr<const etcd::TokenProvider>> provider = etcd::make_jwt_provider(options);
   if (!provider) return refuse(ExitCode::failed, provider.error().detail);
+  const std::string weak = node::weak_secret_warning(*node::find_jwt_method(options.method), options.private_key);
+  if (!weak.empty()) warnings.push_back(weak);
   return std::move(*provider);
 }
 

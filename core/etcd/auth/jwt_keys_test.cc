@@ -71,6 +71,9 @@ TEST_CASE("unusable keys are rejected at startup") {
   CHECK_EQ(refusal_of("RS256", {}), "auth: missing key data");
   CHECK_EQ(refusal_of("HS256", {}, certificate), "auth: missing key data");
   CHECK_EQ(refusal_of("HS256", {"secret", ""}), "auth: missing key data: secret is empty");
+  for (const std::string& blank : {std::string("\n"), std::string(" \t\r\n"), std::string("\xff\xfe\r\0\n\0", 6), std::string(32, '\0')}) {
+    CHECK_NE(refusal_of("HS256", {"secret", blank}).find("has only white space"), std::string::npos);
+  }
   CHECK_EQ(refusal_of("EdDSA", {"none.pem", ""}, {"ed.pub", std::string(samples::kEd25519PublicKey)}),
            "auth: missing key data: none.pem is empty");
   CHECK_EQ(refusal_of("EdDSA", {}, {"ed.pub", std::string(samples::kEd25519PublicKey)}), "");

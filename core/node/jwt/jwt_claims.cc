@@ -40,8 +40,9 @@ std::optional<base::WallTime> time_in(const nlohmann::json& claims, const char* 
   return base::WallTime{seconds * kJwtSecond};
 }
 
-bool names_method(const nlohmann::json& header, const JwtMethod& method) {
-  if (header.is_discarded()) return false;
+// No extension is implemented, so a token that demands one is invalid (RFC 7515 §4.1.11).
+bool is_supported_header(const nlohmann::json& header, const JwtMethod& method) {
+  if (header.is_discarded() || header.contains("crit")) return false;
   const auto name = header.find("alg");
   return name != header.end() && name->is_string() && name->get_ref<const std::string&>() == method.name;
 }
@@ -77,7 +78,7 @@ std::optional<base::WallTime> verify_jwt(const JwtMethod& method, EVP_PKEY& key,
   if (token.size() > kTokenBytesMax || std::count(token.begin(), token.end(), '.') != 2) return std::nullopt;
   const std::size_t header_size = token.find('.');
   const std::size_t text_size = token.rfind('.');
-  if (!names_method(object_of(token.substr(0, header_size)), method)) return std::nullopt;
+  if (!is_supported_header(object_of(token.substr(0, header_size)), method)) return std::nullopt;
   const std::optional<std::string> signature = from_url_base64(token.substr(text_size + 1));
   if (!signature || !is_jwt_signature(method, key, token.substr(0, text_size), *signature)) return std::nullopt;
   claims = object_of(token.substr(header_size + 1, text_size - header_size - 1));

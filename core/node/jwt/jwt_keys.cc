@@ -5,6 +5,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -108,6 +109,10 @@ base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& p
   const bool is_secret = method.family == JwtFamily::secret;
   if (private_file.bytes.empty() && (is_secret || public_file.bytes.empty()))
     return base::fail(base::Code::invalid, std::string(kMissingKey));
+  if (is_secret && secret_size(private_file.bytes) == 0) {
+    return base::fail(base::Code::invalid, std::string(kMissingKey) + ": the secret in " + private_file.name +
+                                               " has only white space or zeros; create one with `openssl rand -hex 32`");
+  }
   if (is_secret) return secret_of(private_file);
   JwtKeys keys;
   if (!private_file.bytes.empty()) {
@@ -127,6 +132,24 @@ base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& p
   if (!keys.can_sign) return JwtKeys{std::move(*key), false};
   if (EVP_PKEY_eq(keys.key.get(), key->get()) != 1) return base::fail(base::Code::invalid, std::string(kKeysDiffer));
   return keys;
+}
+
+std::size_t secret_size(std::string_view bytes) {
+  for (const std::string_view mark : {"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}) {
+    if (bytes.starts_with(mark)) bytes.remove_prefix(mark.size());
+  }
+  const auto counts = [](char byte) { return byte != '\0' && byte != ' ' && (byte < '\t' || byte > '\r'); };
+  return static_cast<std::size_t>(std::count_if(bytes.begin(), bytes.end(), counts));
+}
+
+std::string weak_secret_warning(const JwtMethod& method, const JwtKeyFile& file) {
+  constexpr std::size_t kSecretBytesMin = 32;  // RFC 7518 §3.2, for HS256
+  if (method.family != JwtFamily::secret) return {};
+  const bool is_short = file.bytes.size() < kSecretBytesMin || secret_size(file.bytes) < kSecretBytesMin * 3 / 4;
+  const bool is_public = file.bytes.find("-----BEGIN ") != std::string::npos && file.bytes.find("PRIVATE KEY") == std::string::npos;
+  if (!is_short && !is_public) return {};
+  return "the JWT secret in " + file.name + (is_public ? " is a public key or a certificate" : " is shorter than 32 bytes") +
+         ", so a client may be able to forge tokens; create one with `openssl rand -hex 32`";
 }
 
 }  // namespace node

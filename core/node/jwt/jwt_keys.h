@@ -22,4 +22,10 @@ struct JwtKeys {
 // methods the whole private file is the secret, including a trailing newline. Returns a one-line error if a key does not fit the method.
 base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& private_file, const JwtKeyFile& public_file);
 
+// A warning if the file is the secret of an HMAC method, and could be guessed. Otherwise an empty string.
+std::string weak_secret_warning(const JwtMethod& method, const JwtKeyFile& file);
+
+// The bytes of a secret that are not white space, zeros or a byte order mark. A shell writes those for a variable that is not set.
+std::size_t secret_size(std::string_view bytes);
+
 }  // namespace node
