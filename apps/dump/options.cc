@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "apps/client/token.h"
 #include "apps/directory/paths.h"
 #include "apps/settings/values.h"
 #include "core/base/text.h"
@@ -69,7 +70,9 @@ base::Status read_cluster(const runs::Flags& flags, Options& options) {
     // An unset shell variable must not turn TLS off.
     if (file->empty() && flags.is_given(name)) return runs::bad_value({name, ""}, "a file");
   }
-  options.download.token = given_or_inherited(flags, "auth-jwt-token");
+  const base::Result<std::string> token = client::read_token(given_or_inherited(flags, "auth-jwt-token"));
+  if (!token) return base::fail(token.error());
+  options.download.token = *token;
   const base::Result<base::Duration> dial_timeout = read_timeout(flags, "dial-timeout");
   if (!dial_timeout) return base::fail(dial_timeout.error());
   options.download.dial_timeout = *dial_timeout;

@@ -3,10 +3,12 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include <cmath>
 #include <cstdint>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <ratio>
 #include <utility>
 
 #include "core/base/text.h"
@@ -68,6 +70,17 @@ void add_columns(const Shape& shape, const std::string& name, bool is_of_key, Sq
   }
 }
 
+// Protobuf omits zeros at the end of a fraction, and `Z` sorts after `.` and digits. So all dates of a column get the same width.
+std::string sortable_date(std::string text, std::int64_t units_per_second) {
+  constexpr std::size_t kSecondsEnd = std::string_view("2030-01-31T12:00:00").size();
+  if (!text.ends_with('Z') || units_per_second == 1) return text;
+  text.pop_back();
+  if (text.size() == kSecondsEnd) text += '.';
+  const std::size_t digits = 1000 % units_per_second == 0 ? 3 : 1'000'000 % units_per_second == 0 ? 6 : 9;
+  text.resize(kSecondsEnd + 1 + digits, '0');
+  return text + 'Z';
+}
+
 // Binds one parameter after the other.
 class ColumnBinder {
  public:
@@ -86,7 +99,11 @@ class ColumnBinder {
  private:
   void add_null() { ++position_; }
   void add_signed(std::int64_t number) { sqlite3_bind_int64(insert_.get(), ++position_, number); }
-  void add_real(double number) { sqlite3_bind_double(insert_.get(), ++position_, number); }
+  // SQLite would store NaN as NULL.
+  void add_real(double number) {
+    if (std::isnan(number)) add_string("NaN");
+    else sqlite3_bind_double(insert_.get(), ++position_, number);
+  }
   void add_unsigned(std::uint64_t number) {
     if (std::in_range<std::int64_t>(number)) add_signed(static_cast<std::int64_t>(number));
     else add_string(std::to_string(number));
@@ -96,12 +113,17 @@ class ColumnBinder {
     if (base::is_utf8(bytes) && bytes.find('\0') == std::string_view::npos) bind_text(insert_, ++position_, bytes);
     else bind_blob(insert_, ++position_, bytes);
   }
-  void add_json(const nlohmann::ordered_json& json) { add_string(json.is_string() ? json.get<std::string>() : json.dump()); }
+  // `type` is null unless the JSON has messages.
+  void add_json(const nlohmann::ordered_json& json, const Descriptor* type) {
+    if (!json.is_string()) return add_string(json.dump());
+    const bool is_date = type != nullptr && type->full_name() == "google.protobuf.Timestamp";
+    add_string(is_date ? sortable_date(json.get<std::string>(), std::giga::num) : json.get<std::string>());
+  }
 
   void add_scalar(const Datum& datum) {
     const Shape& shape = *datum.shape;
     if (shape.kind == Shape::Kind::string) add_string(datum.bytes);
-    else if (shape.kind == Shape::Kind::date) add_string(service::time_text(datum));
+    else if (shape.kind == Shape::Kind::date) add_string(sortable_date(service::time_text(datum), shape.units_per_second));
     else if (shape.kind == Shape::Kind::duration) add_real(sql_seconds(datum.signed_number(), shape));
     else if (const std::string name = service::enumerator_name(datum); !name.empty()) add_string(name);
     else if (shape.is_signed) add_signed(datum.signed_number());
@@ -142,7 +164,7 @@ class ColumnBinder {
     std::optional<nlohmann::ordered_json> json;  // made only if a column needs it, because that is slow
     if (!has_field_columns(type)) {
       json = json_of(type, bytes);
-      if (json) add_json(*json);
+      if (json) add_json(*json, &type);
       return json.has_value();
     }
     const std::unique_ptr<Message> message(prototype.New());
@@ -157,7 +179,7 @@ class ColumnBinder {
         if (!json) json = json_of(type, bytes);
         if (!json) return false;
         const auto member = json->find(std::string(field.json_name()));
-        member != json->end() ? add_json(*member) : add_null();
+        member != json->end() ? add_json(*member, field.message_type()) : add_null();
       }
     }
     return true;

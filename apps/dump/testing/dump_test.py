@@ -159,6 +159,8 @@ class SourcesTest(Case):
             "SELECT json_extract(tags, '$[0]'), json_extract(stock, '$.oslo'), json_extract(part, '$.displayName'), date(made) "
             "FROM items WHERE key_1 = 'ann'": [('old', 3, 'bulb', '1970-01-02'), (None, None, None, None)],
             'SELECT date(key_1), key_2, value_1, value_2, value_3 FROM events': [('1969-12-31', 'RED', 1, 1, 120.0)],
+            'SELECT made FROM items WHERE key_2 < 0': [('1970-01-02T00:00:00.000000000Z',)],
+            "SELECT weight FROM items WHERE key_1 = 'anna'": [('NaN',)],
             'SELECT key FROM names': [('plain',), (b'\xff\x01',)],
             'SELECT count(*) FROM table_Names': [(0,)],
             'SELECT key, deadline FROM alarms': [(5, 3600000.0)],

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "apps/client/token.h"
 #include "apps/lockstep/bench/options.h"
 #include "apps/runs/shell_word.h"
 #include "apps/settings/values.h"
@@ -159,7 +160,9 @@ base::Result<ClientOptions> client_options(const Flags& flags, std::string_view 
   const base::Result<bool> wants_tls = read_client_tls(flags, out.tls);
   if (!wants_tls) return base::fail(wants_tls.error());
   if (base::Status read = read_client_endpoints(endpoints, *wants_tls, out); !read) return base::fail(read.error());
-  out.token = flag_or_variable(flags, "auth-jwt-token");
+  const base::Result<std::string> token = client::read_token(flag_or_variable(flags, "auth-jwt-token"));
+  if (!token) return base::fail(token.error());
+  out.token = *token;
   // A password in the environment is ignored with `--user NAME:PASSWORD`, and without a user.
   const std::string name = flag_or_variable(flags, "user");
   const bool needs_password = !name.empty() && flags.text("user").find(':') == std::string::npos;

@@ -46,7 +46,9 @@ class Kinds final : public Features {
     item.mutable_made()->set_seconds(86400);
     items_.put({"ann", -7}, item);
     items_.put({"ann", 2}, {});
-    items_.put({"anna", 1}, {});
+    kinds::Item unweighed;
+    unweighed.set_weight(std::numeric_limits<double>::quiet_NaN());
+    items_.put({"anna", 1}, unweighed);
     events_.put({Date(std::chrono::milliseconds(-1500)), kinds::RED}, {true, Size::large, std::chrono::minutes(2)});
     names_.insert("plain");
     names_.insert("\xff\x01");
