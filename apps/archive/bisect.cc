@@ -55,6 +55,8 @@ class Bisection {
 
   // Narrows the range from `good_` to `bad_`.
   base::Status run_pass(std::uint64_t step) {
+    ASSERT(step > 0);
+    ASSERT(good_ <= bad_);
     Warnings warnings;
     const base::Result<std::unique_ptr<Replay>> opened = replay_to_index(session_, session_.history(), good_, warnings);
     if (!opened) return base::fail(opened.error());

@@ -16,7 +16,11 @@ namespace {
 void print(const std::string& line) { std::puts(line.c_str()); }
 
 void print_range(const History& history, const Range& range) {
-  const File* const last = range.extent.last > range.base->name.index ? history.log_with(range.extent.last) : nullptr;
+  // An open file without entries shows for how long the last state has lasted.
+  const File* last = history.log_with(range.extent.last.next());
+  if (last == nullptr || last->summary.last != range.extent.last || last->summary.last_time == base::WallTime()) {
+    last = range.extent.last > range.base->name.index ? history.log_with(range.extent.last) : nullptr;
+  }
   const base::WallTime begin{range.base->header.created_at()};
   print("  restorable: index " + to_text(range.base->name.index) + " (" + node::wall_time_text(begin) + ") to " +
         to_text(range.extent.last) + " (" + node::wall_time_text(last != nullptr ? last->summary.last_time : begin) + ")");
@@ -25,8 +29,8 @@ void print_range(const History& history, const Range& range) {
 
 // Returns whether it has printed a fault.
 bool print_history(const History& history) {
-  print("History " + std::to_string(history.number) + ": " + source_text(history.source) +
-        "; bases: " + std::to_string(history.bases.size()) + ", log files: " + std::to_string(history.logs.size()));
+  print("History " + history.name + ": " + source_text(history.source) + "; bases: " + std::to_string(history.bases.size()) +
+        ", log files: " + std::to_string(history.logs.size()));
   for (const Range& range : ranges_of(history)) print_range(history, range);
   const std::vector<std::string> faults = faults_of(history);
   for (const std::string& fault : faults) print("  error: " + fault);
@@ -34,8 +38,13 @@ bool print_history(const History& history) {
 }
 
 base::Result<int> show_status(Session& session) {
+  const base::Result<const History*> chosen = choose_history(session.archive(), session.histories(), session.named_history());
+  if (!chosen && session.named_history()) return base::fail(chosen.error());
   bool has_fault = false;
-  for (const History& history : session.histories()) has_fault = print_history(history) || has_fault;
+  for (const History& history : session.histories()) {
+    if (!session.named_history() || &history == *chosen) has_fault = print_history(history) || has_fault;
+  }
+  if (!chosen) session.warn(chosen.error().detail);
   return has_fault ? 1 : 0;
 }
 
@@ -49,6 +58,8 @@ base::Result<int> verify(Session& session) {
     base::LogIndex verified;
     runs::ProgressLine progress("verifying", "entries", true);
     const base::Result<base::LogIndex> last = verify_range(session, session.history(), range, [&](Replay& replay) {
+      ASSERT(replay.verified() >= verified);
+      ASSERT(replay.verified() <= replay.index());
       verified = replay.verified();
       progress.show(replay.index().since(first), range.extent.last.since(first));
     });
@@ -76,9 +87,7 @@ std::vector<runs::Command> reading_commands(const Application& application) {
       .flags = {kHistoryFlag},
       .example = "archive status /var/lib/lockstep-archive",
       .exit_codes = "0 success; 1 a file is missing, damaged or foreign; 2 invalid command line.",
-      .run = [&application](const runs::Flags& flags) {
-        return Session::run({application.program, {}, false, {}, {}, {}}, flags, show_status);
-      }};
+      .run = [&application](const runs::Flags& flags) { return Session::run_without_history(application, flags, show_status); }};
   const runs::Command verification{
       .name = "archive verify",
       .arguments = "DIR",

@@ -54,8 +54,10 @@ class CommitTimes {
   void add(const Batch& batch) { reports_.push_back({base::LogIndex(batch.applied().index()), {batch.sent_at()}, {batch.received_at()}}); }
   // Requires: no earlier call had a higher index. Returns the earliest and the latest time. The earliest is 0 if it is unknown.
   std::pair<base::WallTime, base::WallTime> of(base::LogIndex entry) {
+    ASSERT(!reports_.empty());
     for (; reports_.size() > 1 && reports_.front().index < entry; reports_.pop_front())
       earliest_ = std::max(earliest_, reports_.front().sent_at);
+    if (earliest_ > reports_.front().received_at) earliest_ = {};  // the clock has gone back
     return {earliest_, reports_.front().received_at};
   }
 
@@ -76,6 +78,10 @@ class Listing {
 
   // It goes on after a gap or a bad file, and returns 1 after a bad file.
   base::Result<int> run() {
+    if (history_.logs.empty()) session_.warn("the history has no log files; if this is a copy, check that it is complete");
+    for (const File& file : history_.logs) {
+      if (options_.until && file.summary.first_time <= *options_.until) last_in_time_ = file.summary.last;
+    }
     base::LogIndex last;
     for (auto file = first_file(); file != history_.logs.end() && !is_over_; ++file) {
       if (file->name.index <= last) continue;
@@ -101,6 +107,10 @@ class Listing {
 
   void print_batch(const LogReader& reader, base::LogIndex& last) {
     times_.add(reader.batch());
+    if (reader.batch().is_disputed() && !is_disputed_) {
+      session_.warn("from index " + to_text(reader.first()) + " on the archiver's clock differed from a member's, so times may be wrong");
+    }
+    is_disputed_ = reader.batch().is_disputed();
     base::LogIndex index = reader.first();
     times_.of(index);
     for (const LogEntry& entry : reader.batch().entries()) {
@@ -112,8 +122,9 @@ class Listing {
 
   void print_entry(base::LogIndex index, const LogEntry& entry) {
     const auto [earliest, latest] = times_.of(index);
-    is_over_ = options_.until && earliest > *options_.until;
-    if (is_over_ || (options_.since && latest < *options_.since)) return;
+    const bool is_late = options_.until && earliest > *options_.until;
+    is_over_ = is_late && index > last_in_time_;
+    if (is_late || (options_.since && latest < *options_.since)) return;
     const std::optional<replica::DecodedCommand> command = command_of(entry);
     if (!command || command->requester.user != options_.caller.value_or(std::string(command->requester.user))) return;
     const std::optional<Request> request = application_.describe(command->bytes, options_.with_values);
@@ -141,6 +152,8 @@ class Listing {
   Session& session_;
   const History& history_;
   CommitTimes times_;
+  base::LogIndex last_in_time_;  // up to here the clock may go back to before --until
+  bool is_disputed_ = false;
   bool is_over_ = false;
   bool has_fault_ = false;
 };

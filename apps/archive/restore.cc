@@ -14,11 +14,8 @@ namespace archive::inline lockstep_internal {
 
 namespace {
 
-// With none of the three, it is the end of the archive.
 struct RestoreOptions {
-  std::optional<std::uint64_t> index;
-  std::optional<std::uint64_t> revision;
-  std::optional<base::WallTime> time;
+  Target target;
   std::string output;
 };
 
@@ -35,29 +32,44 @@ base::Result<RestoreOptions> read_restore_options(const Application& application
     return runs::usage_error(std::string("give exactly one of ") + (application.has_keys ? "--revision, " : "") +
                              "--index, --time and --latest");
   if (flags.text("output").empty()) return runs::usage_error("name the backup to write with --output");
-  return RestoreOptions{*index, *revision, *time, flags.text("output")};
+  Target target{.time = *time};
+  if (*index) target.index = base::LogIndex(**index);
+  if (*revision) target.revision = static_cast<std::int64_t>(**revision);
+  return RestoreOptions{target, flags.text("output")};
 }
 
-// Adds to `notes` what the operator must know about the point.
-base::Result<std::unique_ptr<Replay>> replay_to_point(Session& session, const RestoreOptions& options, Warnings& warnings,
-                                                      std::string& notes) {
-  const History& history = session.history();
-  if (options.revision) return replay_to_revision(session, history, static_cast<std::int64_t>(*options.revision), warnings);
-  if (options.index) return replay_to_index(session, history, base::LogIndex(*options.index), warnings);
-  if (options.time) {
-    const base::Result<PointInTime> point = find_time(session.archive(), session.histories(), *options.time);
-    if (!point) return base::fail(point.error());
-    notes += "It has every write that was committed before " + node::wall_time_text(point->complete_until) + ", and none from after " +
-             node::wall_time_text(*options.time) + ".\n";
-    return replay_to_index(session, *point->history, point->index, warnings);
+// What the operator must know about the point.
+std::string point_notes(const Session& session, const Target& target, const Point& point) {
+  const History& history = *point.history;
+  std::string notes = "It is from history " + history.name + ": " + source_text(history.source) + ".\n";
+  if (target.time) {
+    return notes + "It has every write that was committed before " + node::wall_time_text(point.complete_until) + ", and none from after " +
+           node::wall_time_text(*target.time) + ".\n";
   }
-  if (!history.logs.empty()) {
-    const File& newest = history.logs.back();
-    if (newest.damage) warnings.push_back(newest.damage->detail);
-    notes += "The archive ends at " + node::wall_time_text(newest.summary.last_time) +
-             ". If the cluster ran for longer, its later writes are lost.\n";
+  if (target.index || target.revision) return notes;
+
+  if (history.logs.empty()) session.warn("the history has no log files; if this is a copy, check that it is complete");
+  else if (history.logs.back().damage) session.warn(history.logs.back().damage->detail);
+  return notes + "The archive ends at " + node::wall_time_text(history.end_time()) +
+         ". If the cluster ran for longer, its later writes are lost.\n";
+}
+
+// Returns the sentence to print. Requires: the output has the replay's state.
+base::Result<std::string> confirm_output(const Application& application, Session& session, Replay& replay, const std::string& output) {
+  const base::LogIndex point = replay.index();
+  if (session.compares_hashes() && replay.verified() < point && !application.has_keys) {
+    std::fprintf(stderr, "%s: running later entries, up to a member's next hash; if one of them crashes, %s is complete but unconfirmed\n",
+                 application.program.c_str(), output.c_str());
   }
-  return replay_to_index(session, history, find_end(history), warnings);
+  const base::Result<bool> is_verified = session.compares_hashes() ? verify_point(replay) : false;
+  if (!is_verified) {
+    ASSERT(replay.has_diverged());
+    const bool is_removed = std::remove(output.c_str()) == 0;
+    return base::fail(is_verified.error().code, is_verified.error().detail + (is_removed ? "" : "; do not use " + output));
+  }
+  if (!*is_verified) return "No member's hash confirms the replay after index " + to_text(replay.verified()) + ".\n";
+  ASSERT(replay.verified() >= point);
+  return "The replay has reached a state with a member's hash at index " + to_text(replay.verified()) + ".\n";
 }
 
 std::string next_step(const Application& application, const std::string& output) {
@@ -70,12 +82,17 @@ base::Result<int> restore(const Application& application, const RestoreOptions& 
   if (std::filesystem::exists(options.output, ignored)) {
     return base::fail(base::Code::invalid, "the output " + options.output + " exists already; remove it, or name another");
   }
+  Target target = options.target;
+  target.history = session.named_history();
+  const base::Result<Point> found = find_point(session.archive(), session.histories(), target);
+  if (!found) return base::fail(found.error());
+  if (base::Status chosen = session.choose(*found->history); !chosen) return base::fail(chosen.error());
+
   base::Result<lockstep::PartFile> file = lockstep::PartFile::create(options.output);
   if (!file) return base::fail(file.error());
   if (base::Status prepared = session.prepare_replay(); !prepared) return base::fail(prepared.error());
   Warnings warnings;
-  std::string notes;
-  const base::Result<std::unique_ptr<Replay>> reached = replay_to_point(session, options, warnings, notes);
+  const base::Result<std::unique_ptr<Replay>> reached = replay_to(session, *found, warnings);
   if (!reached) return base::fail(reached.error());
   for (const std::string& warning : warnings) session.warn(warning);
 
@@ -84,11 +101,12 @@ base::Result<int> restore(const Application& application, const RestoreOptions& 
       "index " + to_text(replay.index()) + (application.has_keys ? ", revision " + std::to_string(replay.machine().revision()) : "");
   const base::Status written = replay.write_backup(application.make_backup, [&file](std::string_view bytes) { return file->write(bytes); });
   if (!written) return base::fail(written.error());
-  const base::Result<bool> is_verified = session.compares_hashes() ? verify_point(replay) : false;
-  if (!is_verified) return base::fail(is_verified.error());
+  ASSERT(replay.index() == found->index.value_or(replay.index()));
   if (base::Status finished = file->finish(); !finished) return base::fail(finished.error());
-  notes += *is_verified ? "The replay has reached a state with a member's hash at index " + to_text(replay.verified()) + ".\n"
-                        : "No member's hash confirms the replay after index " + to_text(replay.verified()) + ".\n";
+
+  const base::Result<std::string> confirmation = confirm_output(application, session, replay, options.output);
+  if (!confirmation) return base::fail(confirmation.error());
+  const std::string notes = point_notes(session, target, *found) + *confirmation;
   std::printf("Wrote %s with the state at %s.\n%s%s\n", options.output.c_str(), point.c_str(), notes.c_str(),
               next_step(application, options.output).c_str());
   return 0;
@@ -109,7 +127,7 @@ runs::Command restore_command(const Application& application) {
   const auto run = [&application](const runs::Flags& given) -> base::Result<int> {
     const base::Result<RestoreOptions> options = read_restore_options(application, given);
     if (!options) return base::fail(options.error());
-    return Session::run(application, given, [&](Session& session) { return restore(application, *options, session); });
+    return Session::run_without_history(application, given, [&](Session& session) { return restore(application, *options, session); });
   };
   return {.name = "archive restore",
           .arguments = "DIR --output FILE",

@@ -71,6 +71,15 @@ Session::~Session() {
 
 base::Result<int> Session::run(const Application& application, const runs::Flags& flags,
                                const std::function<base::Result<int>(Session&)>& work) {
+  return run_without_history(application, flags, [&work](Session& session) -> base::Result<int> {
+    const base::Result<const History*> history = choose_history(session.archive(), session.histories_, session.named_);
+    const base::Status chosen = history ? session.choose(**history) : base::fail(history.error());
+    return chosen ? work(session) : base::fail(chosen.error());
+  });
+}
+
+base::Result<int> Session::run_without_history(const Application& application, const runs::Flags& flags,
+                                               const std::function<base::Result<int>(Session&)>& work) {
   if (flags.words().size() != 1) return runs::usage_error("name the archive's directory, and nothing else");
   const base::Result<std::optional<std::uint64_t>> history = number_flag(flags, kHistoryFlag.name);
   if (!history) return base::fail(history.error());
@@ -78,7 +87,8 @@ base::Result<int> Session::run(const Application& application, const runs::Flags
   if (!from) return base::fail(from.error());
   Session session(application, flags);
   session.from_ = base::LogIndex(from->value_or(0));
-  const base::Status opened = session.open(flags.words().front(), *history);
+  session.named_ = *history;
+  const base::Status opened = session.open(flags.words().front());
   base::Result<int> code = opened ? work(session) : base::fail(opened.error());
   if (code) return code;
   std::fflush(stdout);
@@ -86,7 +96,7 @@ base::Result<int> Session::run(const Application& application, const runs::Flags
   return 1;
 }
 
-base::Status Session::open(const std::string& path, std::optional<std::uint64_t> history) {
+base::Status Session::open(const std::string& path) {
   std::error_code ignored;
   if (!std::filesystem::is_directory(path, ignored)) return base::fail(base::Code::invalid, "there is no such directory");
   base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open_unlocked(path);
@@ -95,15 +105,35 @@ base::Status Session::open(const std::string& path, std::optional<std::uint64_t>
   base::Result<std::vector<History>> histories = read_catalog(archive());
   if (!histories) return base::fail(histories.error());
   histories_ = std::move(*histories);
-  std::erase_if(histories_, [&](const History& one) { return one.number != history.value_or(one.number); });
-  if (histories_.empty()) return base::fail(base::Code::not_found, "the archive has no history " + std::to_string(*history));
-  const std::string& owner = this->history().source.application();
-  if (owner.empty() || owner == application_.name || application_.name.empty()) return {};
+  ASSERT(!histories_.empty());
+  return {};
+}
+
+const History& Session::history() const {
+  ASSERT(chosen_ != nullptr);
+  return *chosen_;
+}
+
+base::Status Session::choose(const History& history) {
+  ASSERT(chosen_ == nullptr);
+  ASSERT(!named_ || history.number == *named_ || history.name == std::to_string(*named_));
+  chosen_ = &history;
+  if (histories_.size() > 1) std::fprintf(stderr, "%s: using history %s\n", application_.program.c_str(), history_text(history).c_str());
+  for (const History& other : histories_) {
+    if (&other != chosen_)
+      std::fprintf(stderr, "%s: the directory also has --history %s\n", application_.program.c_str(), history_text(other).c_str());
+  }
+  if (history.foreign_until != base::WallTime()) warn("the directory has foreign files, which are ignored; `archive status` lists them");
+
+  const std::string& owner = history.source.application();
+  if (owner.empty() || owner == application_.name) return {};
   return base::fail(base::Code::invalid, "the archive is one of " + base::escaped(owner) + "; run this command with " +
                                              (owner == "etcd" ? "`lockstep`" : "that service's own program"));
 }
 
 base::Status Session::prepare_replay() {
+  ASSERT(chosen_ != nullptr);
+  ASSERT(!scratch_world_);
   std::string path = lockstep::temporary_directory() + "/lockstep-replay-" + std::string(6, 'X');
   if (::mkdtemp(path.data()) == nullptr) {
     return base::fail(base::Code::io, "cannot create " + path + ": " + io::real::reason_text(errno) + "; set TMPDIR to another directory");

@@ -5,6 +5,7 @@
 
 #include "core/api/auth.pb.h"
 #include "core/base/assert.h"
+#include "core/base/log_text.h"
 #include "core/node/errors.h"
 #include "core/node/log/log_api.h"
 #include "core/node/parse.h"
@@ -16,6 +17,7 @@ namespace {
 
 constexpr base::Duration kTickInterval = std::chrono::seconds(1);
 constexpr base::Duration kRetryDelay = std::chrono::milliseconds(500);  // after the disk or all members have failed
+constexpr base::Duration kUpkeepInterval = std::chrono::hours(1);
 constexpr base::Duration kWarningInterval = std::chrono::seconds(10);
 
 }  // namespace
@@ -50,14 +52,41 @@ void Archiver::continue_after(base::Duration delay) {
 // The last entries must be sealed also when the cluster is gone.
 void Archiver::tick() {
   world_.clock.arm(ticker_, world_.clock.now() + kTickInterval);
-  if (writer_.is_open()) writer_.submit([now = world_.clock.wall_now()](Writer& writer) { return writer.seal_if_due(now); });
+  if (!writer_.is_open()) return;
+
+  const base::WallTime now = world_.clock.wall_now();
+  writer_.submit([now](Writer& writer) { return writer.seal_if_due(now); });
+  writer_.submit(&Writer::check_presence, [this] { continue_upkeep(); });
+  if (world_.clock.now() - upkeep_begun_at_ < kUpkeepInterval) return;
+  upkeep_begun_at_ = world_.clock.now();
+  writer_.submit([now](Writer& writer) { return writer.begin_upkeep(now); });
+}
+
+// One step is queued at a time, so the log waits for at most one.
+void Archiver::continue_upkeep() {
+  note_damage();
+  if (stopped_ != nullptr || !position().has_upkeep || std::exchange(is_upkeep_queued_, true)) return;
+  writer_.submit(&Writer::continue_upkeep, [this] {
+    is_upkeep_queued_ = false;
+    continue_upkeep();
+  });
+}
+
+void Archiver::note_damage() {
+  if (position().damage.empty() || position().damage == logged_damage_) return;
+  logged_damage_ = position().damage;
+  ++counts_.damaged_files;
+  world_.observer.log(io::Level::error,
+                      "a file of the archive is damaged or missing; `lockstep archive verify` shows which points are lost",
+                      {{"error", logged_damage_}});
 }
 
 void Archiver::on_timer() {
   if (!writer_.is_open()) {
     const auto open = [now = world_.clock.wall_now()](Writer& writer) { return writer.open(now); };
     return writer_.submit(open, [this] {
-      complete_until_ = std::max(complete_until_, position().last_time);
+      complete_until_ = std::min(std::max(complete_until_, position().last_time), world_.clock.wall_now());
+      continue_upkeep();
       continue_after({});
     });
   }
@@ -93,7 +122,7 @@ void Archiver::on_login(const rpc::Status& status) {
 
 void Archiver::poll() {
   first_ = position().last.next();
-  sent_at_ = world_.clock.wall_now();
+  sent_at_ = world_.clock.now();
   lockstep::records::FollowRequest request;
   request.set_first(first_.value());
   request.set_linearizable(is_linearizable_);
@@ -122,7 +151,7 @@ void Archiver::on_status(const rpc::Status& status) {
 bool Archiver::continues_history(const Response& response) const {
   const Position& at = position();
   const bool has_same_entry = at.last_hash == 0 || response.previous_hash() == 0 || response.previous_hash() == at.last_hash;
-  return is_same_source(response.source(), at.source) && response.applied().index() >= at.last.value() && has_same_entry;
+  return !at.has_ended && is_same_source(response.source(), at.source) && response.applied().index() >= at.last.value() && has_same_entry;
 }
 
 void Archiver::on_response(Response& response) {
@@ -143,7 +172,8 @@ void Archiver::on_response(Response& response) {
     next_base_at_ = {};
     const io::Level level = position().history == 0 ? io::Level::info : io::Level::warn;
     world_.observer.log(level, "beginning a new history in the archive", {{"source", source_text(theirs)}});
-    return writer_.submit([theirs](Writer& writer) { return writer.begin_history(theirs); }, [this] { continue_after({}); });
+    const auto id = static_cast<std::uint32_t>(1 + io::below(world_.random.draw("archive ID", {counts_.disk_errors}), kArchiveIdMax));
+    return writer_.submit([theirs, id](Writer& writer) { return writer.begin_history(theirs, id); }, [this] { continue_after({}); });
   }
   if (position().last == base::LogIndex() || response.first_retained() > first_.value()) return on_entries_dropped(response);
   // A member that is stuck before the dropped entries has dropped none, but will never serve them.
@@ -180,10 +210,19 @@ void Archiver::append(Response& response) {
   batch.mutable_entries()->Swap(response.mutable_entries());
   *batch.mutable_applied() = response.applied();
   batch.set_received_at(world_.clock.wall_now().nanoseconds);
+  const base::WallTime sent_at{batch.received_at() - (world_.clock.now() - sent_at_).count()};
+  const std::int64_t member_time = response.wall_time() > 0 ? response.wall_time() : batch.received_at();
+  clock_offset_ = base::Duration(member_time - std::clamp(member_time, sent_at.nanoseconds, batch.received_at()));
+  batch.set_is_disputed(std::chrono::abs(clock_offset_) > kTimeTolerance);
+  if (batch.is_disputed()) {
+    warn("the clocks of the archiver and of a member differ, so `archive restore --time` will refuse this period; synchronize them",
+         to_text(member()) + " differs by " + base::duration_text(std::chrono::abs(clock_offset_)));
+  }
+
   const base::LogIndex applied(response.applied().index());
   if (is_linearizable_) {
-    batch.set_sent_at(sent_at_.nanoseconds);
-    awaited_ = {applied, sent_at_};
+    batch.set_sent_at(sent_at.nanoseconds);
+    awaited_ = {applied, sent_at};
   }
   const bool is_behind = !batch.entries().empty() && first_.plus(static_cast<std::uint64_t>(batch.entries_size())) <= applied;
   // A member without a quorum can still serve what it has. Once it has, the next poll finds out whether it is current.
@@ -219,7 +258,9 @@ void Archiver::on_base_begun(base::LogIndex index) {
 void Archiver::on_base_ended(const rpc::Status& status) {
   if (status.code == rpc::StatusCode::ok) {
     base_delay_ = {};
-    world_.observer.log(io::Level::info, "archived a base", {{"log-index", std::to_string(position().base.index())}});
+    continue_upkeep();
+    if (!position().has_ended)
+      world_.observer.log(io::Level::info, "archived a base", {{"log-index", std::to_string(position().base.index())}});
     return cancel_base();
   }
   cancel_base();
@@ -269,6 +310,7 @@ void Archiver::on_member_error(const std::string& why, bool needs_operator) {
 void Archiver::on_disk_error(const base::Error& error) {
   if (stopped_ != nullptr) return stopped_->complete(base::fail(error));
   ++counts_.disk_errors;
+  is_upkeep_queued_ = false;
   if (error.code == base::Code::invalid && !was_served_) listener_.on_refused(error.detail);
   warn("cannot write the archive; trying again", error.detail);
   disconnect();

@@ -63,8 +63,11 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   const Position& position() const { return writer_.position(); }
   // All entries that were committed before this time are durable in the archive, or lie in a gap.
   base::WallTime complete_until() const { return complete_until_; }
+  // The least by which the member's clock was ahead of the archiver's in the last poll; negative if it was behind.
+  base::Duration clock_offset() const { return clock_offset_; }
   struct Counts {
     std::uint64_t gaps = 0;
+    std::uint64_t damaged_files = 0;
     std::uint64_t member_errors = 0;
     std::uint64_t disk_errors = 0;
   };
@@ -86,6 +89,8 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
 
   void continue_after(base::Duration delay);
   void tick();
+  void continue_upkeep();
+  void note_damage();
   void log_in();
   void on_login(const rpc::Status& status);
   void poll();
@@ -109,6 +114,10 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   Ticker ticker_{*this};
   io::Completion* stopped_ = nullptr;  // from stop() on
   Counts counts_;
+  base::Duration clock_offset_{};
+  base::Instant upkeep_begun_at_ = world_.clock.now();
+  bool is_upkeep_queued_ = false;
+  std::string logged_damage_;
 
   std::size_t member_ = 0;
   std::unique_ptr<rpc::Channel> channel_;
@@ -121,7 +130,7 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   // The poll in progress.
   base::LogIndex first_;
   bool is_linearizable_ = false;
-  base::WallTime sent_at_;
+  base::Instant sent_at_;
   std::string response_;
 
   base::WallTime complete_until_;

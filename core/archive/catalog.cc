@@ -47,6 +47,7 @@ void reject_foreign_files(History& history) {
       if (!file.header.has_source() || is_same_source(file.header.source(), history.source)) continue;
       file.damage = {base::Code::damaged, "the file " + to_text(file.name) + " is foreign: it belongs to " +
                                               source_text(file.header.source()) + ", and the others to " + source_text(history.source)};
+      history.foreign_until = std::max({history.foreign_until, {file.header.created_at()}, file.summary.last_time});
       file.header.Clear();
       file.summary = {file.name.index.previous(), 0, 0, {}, {}};
     }
@@ -115,14 +116,37 @@ base::Result<std::vector<History>> read_catalog(io::Disk& disk) {
   }
   if (histories.empty())
     return base::fail(base::Code::not_found, "the directory has no file of an archive, such as base-001-00000000000042");
+  const bool is_one_archive = archive_of(histories.front().number) == archive_of(histories.back().number);
+  std::map<std::uint32_t, base::WallTime> ends;  // by archive
   for (History& history : histories) {
     reject_foreign_files(history);
     drop_overlapping_logs(history);
+    history.name = std::to_string(is_one_archive ? history.number % kHistoriesPerArchive : history.number);
+    if (history.end_time() != base::WallTime()) ends[archive_of(history.number)] = history.end_time();
   }
+  std::stable_sort(histories.begin(), histories.end(), [&ends](const History& one, const History& other) {
+    return ends[archive_of(one.number)] < ends[archive_of(other.number)];
+  });
   return histories;
 }
 
 // --- a history --------------------------------------------------------------------------------------
+
+base::Status History::check_formats() const {
+  for (const std::vector<File>* const files : {&bases, &logs}) {
+    for (const File& file : *files) {
+      if (file.damage && file.damage->code == base::Code::invalid) return base::fail(*file.damage);
+    }
+  }
+  return {};
+}
+
+base::WallTime History::end_time() const {
+  const auto log = std::find_if(logs.rbegin(), logs.rend(), [](const File& file) { return file.summary.last_time != base::WallTime(); });
+  const auto base = std::find_if(bases.rbegin(), bases.rend(), [](const File& file) { return file.header.has_source(); });
+  if (log != logs.rend() && (base == bases.rend() || base->name.index <= log->summary.last)) return log->summary.last_time;
+  return {base != bases.rend() ? base->header.created_at() : 0};
+}
 
 const File* History::log_with(base::LogIndex entry) const {
   const auto after = std::partition_point(logs.begin(), logs.end(), [entry](const File& file) { return file.name.index <= entry; });

@@ -41,10 +41,17 @@ struct Extent {
 
 struct History {
   std::uint32_t number = 0;
+  std::string name;  // for --history: the number, without the archive's ID if the directory has only one archive
   LogSource source;  // that most of its files have; the others count as damaged
   std::vector<File> bases;
   std::vector<File> logs;
   std::vector<std::string> warnings;
+  base::WallTime foreign_until;  // the end of the files that have this history's number, but another source
+
+  // Fails if a later release has written a file.
+  base::Status check_formats() const;
+  // When its last base or batch was received.
+  base::WallTime end_time() const;
 
   // Null if no file has the entry, to judge by the names.
   const File* log_with(base::LogIndex entry) const;
@@ -53,7 +60,7 @@ struct History {
   Extent extent_from(base::LogIndex applied) const;
 };
 
-// Oldest first. `not_found`: the directory has no file of an archive.
+// Oldest first, and several archives in the order of their ends. `not_found`: the directory has no file of an archive.
 base::Result<std::vector<History>> read_catalog(io::Disk& disk);
 
 // Reads the batches of consecutive log files.

@@ -31,6 +31,15 @@ bool is_same_source(const LogSource& one, const LogSource& other);
 // `etcd, cluster cdf818194e3a8c32, lineage 5b1c09e2`
 std::string source_text(const LogSource& source);
 
+// A restore to a time may lack the writes of this long before it. Clocks that differ by more dispute each other.
+inline constexpr base::Duration kTimeTolerance = std::chrono::seconds(1);
+
+// A history's number is its archive's random ID, followed by three digits that count from 1. So the files of two archives have different
+// names, even in one bucket. An archive that 0.4.0 has begun has the ID 0.
+inline constexpr std::uint32_t kHistoriesPerArchive = 1000;
+inline constexpr std::uint32_t kArchiveIdMax = 3'999'999;
+inline std::uint32_t archive_of(std::uint32_t history) { return history / kHistoriesPerArchive; }
+
 struct FileName {
   enum class Kind : std::uint8_t { base, log, open_log };
   Kind kind = Kind::base;

@@ -21,8 +21,6 @@ tl::unexpected<base::Error> explained(const Replay& replay, const base::Error& e
 
 tl::unexpected<base::Error> unreachable(const Extent& extent) { return stopped_at(extent.last, base::Code::not_found, extent.reason); }
 
-std::string revision_text(std::int64_t revision) { return revision == 0 ? "" : " (revision " + std::to_string(revision) + ")"; }
-
 // Opens the newest base up to `index` that is sound, and from which the log is whole up to `index`.
 base::Result<std::unique_ptr<Replay>> open_base(ReplayHost& host, const History& history, base::LogIndex index, Warnings& warnings) {
   std::string unusable;
@@ -38,7 +36,8 @@ base::Result<std::unique_ptr<Replay>> open_base(ReplayHost& host, const History&
   }
   const auto is_later = [index](const File& base) { return base.name.index > index && !base.damage; };
   const auto later = std::find_if(history.bases.begin(), history.bases.end(), is_later);
-  const std::string prefix = to_text(FileName{FileName::Kind::base, history.number, {}, {}}).substr(0, 9);
+  std::string prefix = to_text(FileName{FileName::Kind::base, history.number, {}, {}});
+  prefix.resize(prefix.rfind('-') + 1);
   return base::fail(
       base::Code::not_found,
       unusable + "no sound base (" + prefix + "*) precedes the point: it has expired, is missing, or was never finished; " +
@@ -55,83 +54,9 @@ base::Status step_until(Replay& replay, const History& history, const std::funct
   return {};
 }
 
-// What the batches say about one time.
-struct TimeSearch {
-  void add(const Batch& batch) {
-    const AppliedState& applied = batch.applied();
-    if (batch.received_at() <= time.nanoseconds) {
-      has_gone_back = has_gone_back || (after && after->received_at() > time.nanoseconds + kTimeTolerance.count());
-      if (applied.index() > before.index()) before = applied;
-    } else if (applied.index() > before.index() && !after) {
-      *after.emplace().mutable_applied() = applied;
-      after->set_received_at(batch.received_at());
-    }
-    if (applied.index() <= before.index()) complete_until = std::max(complete_until, {batch.sent_at()});
-  }
-
-  base::WallTime time;
-  AppliedState before;            // the latest state that had been reported by then
-  base::WallTime complete_until;  // until when no later entry was committed
-  std::optional<Batch> after;     // the first report of a later state, without its entries
-  bool has_gone_back = false;     // the archiver's clock
-};
-
-bool has_begun_by(base::WallTime time, const File& file) {
-  return file.summary.first_time != base::WallTime() && file.summary.first_time <= time;
-}
-
-// Requires: a log file has begun by that time.
-base::Status search_time(io::Disk& archive, const History& history, TimeSearch& search) {
-  const std::vector<File>& logs = history.logs;
-  const auto has_begun = std::bind_front(has_begun_by, search.time);
-  const auto has_ended = [&](const File& file) { return file.summary.last_time <= search.time; };
-  // With a steady clock these are the same file, or neighbours. The files next to them may have the nearest reports.
-  const auto last = std::prev(std::find_if(logs.rbegin(), logs.rend(), has_begun).base());
-  auto file = std::min(std::find_if_not(logs.begin(), logs.end(), has_ended), last);
-  if (file != logs.begin()) --file;
-  for (; file != logs.end() && file - last <= 1; ++file) {
-    if (!file->header.has_source()) continue;
-    base::Result<FileReader> reader = open_listed(archive, file->name);
-    if (!reader) return base::fail(reader.error());
-    // Damage leaves less evidence, and the replay reports it if it matters.
-    for (Batch batch; reader->next(batch).value_or(false);) search.add(batch);
-  }
-  return {};
-}
-
 }  // namespace
 
-base::Result<PointInTime> find_time(io::Disk& archive, const std::vector<History>& histories, base::WallTime time) {
-  const auto has_begun = std::bind_front(has_begun_by, time);
-  const auto history = std::find_if(histories.rbegin(), histories.rend(),
-                                    [&](const History& one) { return std::any_of(one.logs.begin(), one.logs.end(), has_begun); });
-  if (history == histories.rend())
-    return base::fail(base::Code::not_found, "the archive has no readable log from before " + node::wall_time_text(time));
-  TimeSearch search{time, {}, {}, {}, false};
-  if (base::Status searched = search_time(archive, *history, search); !searched) return base::fail(searched.error());
-  const base::LogIndex index(search.before.index());
-  if (search.has_gone_back) {
-    return base::fail(base::Code::not_found, node::wall_time_text(time) +
-                                                 " is ambiguous, because the archiver's clock went back past it; "
-                                                 "find the point with `archive list`, and restore it with --index");
-  }
-  if (time.nanoseconds - search.complete_until.nanoseconds <= kTimeTolerance.count()) {
-    return PointInTime{&*history, index, std::min(time, search.complete_until)};
-  }
-  const std::string known = "--index " + to_text(index) + revision_text(search.before.revision());
-  const std::string since = search.complete_until == base::WallTime() ? "" : " after " + node::wall_time_text(search.complete_until);
-  const Extent extent = history->extent_from(index);
-  if (!search.after || extent.last.value() < search.after->applied().index()) {
-    return base::fail(base::Code::not_found, "the archive does not show what was committed" + since + ", because " + extent.reason +
-                                                 "; the last point that is known to precede " + node::wall_time_text(time) + " is " +
-                                                 known);
-  }
-  const AppliedState& next = search.after->applied();
-  return base::fail(base::Code::not_found, node::wall_time_text(time) + " is ambiguous: the entries after " + known + " up to --index " +
-                                               std::to_string(next.index()) + revision_text(next.revision()) + " were committed" + since +
-                                               " and by " + node::wall_time_text({search.after->received_at()}) +
-                                               "; choose a point among them with `archive list`");
-}
+std::string revision_text(std::int64_t revision) { return revision == 0 ? "" : " (revision " + std::to_string(revision) + ")"; }
 
 base::LogIndex find_end(const History& history) {
   const base::LogIndex last = history.bases.empty() ? base::LogIndex() : history.bases.back().name.index;
@@ -187,7 +112,6 @@ base::Result<bool> verify_point(Replay& replay) {
   for (const base::LogIndex point = replay.index(); replay.verified() < point;) {
     base::Result<bool> has_stepped = replay.step();
     if (replay.has_diverged()) return explained(replay, has_stepped.error());
-    if (!has_stepped && has_stepped.error().code == base::Code::unavailable) return has_stepped;
     if (!has_stepped.value_or(false)) return replay.verified() >= point;
   }
   return true;
@@ -215,7 +139,7 @@ std::vector<std::string> faults_of(const History& history) {
     if (log.damage && log.name.kind == FileName::Kind::log) add(log.damage->detail);
   }
   const std::vector<Range> ranges = ranges_of(history);
-  if (ranges.empty()) add("history " + std::to_string(history.number) + " has no sound base, so none of its points can be restored");
+  if (ranges.empty()) add("history " + history.name + " has no sound base, so none of its points can be restored");
   for (const Range& range : ranges) {
     if (range.extent.end == Extent::End::fault) add(unreachable(range.extent).value().detail);
   }

@@ -16,16 +16,8 @@
 
 namespace archive::inline lockstep_internal {
 
-// A restore to a time may lack the writes of this long before it. It never has a later one.
-inline constexpr base::Duration kTimeTolerance = std::chrono::seconds(1);
-
-struct PointInTime {
-  const History* history = nullptr;
-  base::LogIndex index;           // all entries up to this one were committed before the time,
-  base::WallTime complete_until;  // and no later one before this
-};
-// Fails if the archive does not know the time to within kTimeTolerance.
-base::Result<PointInTime> find_time(io::Disk& archive, const std::vector<History>& histories, base::WallTime time);
+// ` (revision 7)`, or nothing for a service.
+std::string revision_text(std::int64_t revision);
 
 // The last point that the names of the files promise, even if it is not restorable.
 base::LogIndex find_end(const History& history);
@@ -36,7 +28,7 @@ base::Result<std::unique_ptr<Replay>> replay_to_index(ReplayHost& host, const Hi
 // To the first point with that revision, unless a base has it.
 base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const History& history, std::int64_t revision,
                                                          Warnings& warnings);
-// Goes on to the next member's hash, which covers the point. Returns false if the archive has none, or cannot be read that far.
+// Goes on to the next member's hash, which covers the point. Returns false if the archive has none, or cannot be replayed that far.
 base::Result<bool> verify_point(Replay& replay);
 
 // Restorable points that follow each other.

@@ -18,36 +18,16 @@ bool has_passed(base::Duration time, base::WallTime since, base::WallTime now) {
   return std::chrono::abs(base::Duration(now.nanoseconds - since.nanoseconds)) >= time;
 }
 
-// Fails if a later release has written a file.
-base::Status check_formats(const History& history) {
-  for (const std::vector<File>* const files : {&history.bases, &history.logs}) {
-    for (const File& file : *files) {
-      if (file.damage && file.damage->code == base::Code::invalid) return base::fail(*file.damage);
-    }
+// The latest running time that the files record. Those of 0.4.0 have only dates, from which it then goes on.
+base::Result<std::int64_t> last_running_time(io::Disk& disk, const History& history, base::WallTime now) {
+  std::int64_t last = history.bases.empty() ? 0 : history.bases.back().header.running_time();
+  if (!history.logs.empty() && history.logs.back().header.has_source()) {
+    base::Result<FileReader> reader = FileReader::open(disk, history.logs.back().name);
+    if (!reader) return base::fail(reader.error());
+    for (Batch batch; reader->next(batch).value_or(false);) last = std::max(last, batch.running_time());
   }
-  return {};
-}
-
-// The newest sound base from before `limit`. A file that was copied from another archive must not make ours expire. So a base
-// replaces earlier histories only if it is of their cluster, and was taken after their end.
-const File* newest_base_before(base::WallTime limit, const std::vector<History>& histories) {
-  const File* newest = nullptr;
-  base::WallTime earlier_end;
-  for (const History& history : histories) {
-    if (!check_formats(history)) return nullptr;
-    base::WallTime end = earlier_end;
-    for (const File& log : history.logs) end = std::max(end, log.summary.last_time);
-    for (const File& base : history.bases) {
-      if (base.damage) continue;
-      const base::WallTime taken_at{base.header.created_at()};
-      end = std::max(end, taken_at);
-      const bool is_foreign = newest != nullptr && !is_same_cluster(base.header.source(), newest->header.source());
-      if (taken_at > limit || is_foreign) return newest;
-      if (taken_at >= earlier_end) newest = &base;
-    }
-    earlier_end = end;
-  }
-  return newest;
+  for (const File& log : history.logs) last = std::max(last, log.header.running_time());
+  return last != 0 ? last : std::min(history.end_time(), now).nanoseconds;
 }
 
 }  // namespace
@@ -66,27 +46,49 @@ base::Status Writer::open(base::WallTime now) {
   position_ = {};
   last_archived_ = {};
   for (const std::string& name : {kNewBaseName, kNewLogName}) {
-    if (base::Status removed = remove(name); !removed) return removed;
+    if (base::Status removed = remove_file(disk_, name); !removed) return removed;
   }
   // The last process may have died between a rename and its sync.
   if (base::Status synced = disk_.sync_directory(""); !synced) return synced;
-  if (base::Status expired = expire(now); !expired) return expired;
   const base::Result<std::vector<History>> histories = read_catalog(disk_);
   if (!histories && histories.error().code != base::Code::not_found) return base::fail(histories.error());
-  if (base::Status loaded = histories ? load(histories->back()) : base::Status(); !loaded) return loaded;
+  if (!histories) {
+    if (!running_offset_) running_offset_ = now.nanoseconds - monotonic_.since_start().count();
+    is_open_ = true;
+    return {};
+  }
+
+  const bool follows_error = running_offset_.has_value();
+  if (!follows_error) {
+    const auto timed =
+        std::find_if(histories->rbegin(), histories->rend(), [](const History& one) { return one.end_time() != base::WallTime(); });
+    const base::Result<std::int64_t> last = timed != histories->rend() ? last_running_time(disk_, *timed, now) : now.nanoseconds;
+    if (!last) return base::fail(last.error());
+    running_offset_ = *last - monotonic_.since_start().count();
+  }
+  upkeep_.begin(*histories, histories->back(), {now, running_time()});
+  while (follows_error && upkeep_.is_expiring()) {
+    if (const auto stepped = upkeep_.step(); !stepped) return base::fail(stepped.error());
+  }
+  if (base::Status loaded = load(histories->back()); !loaded) return loaded;
   is_open_ = true;
+  position_.has_upkeep = !upkeep_.is_idle();
   return {};
 }
 
 base::Status Writer::load(const History& history) {
   position_.history = history.number;
-  if (base::Status checked = check_formats(history); !checked) return checked;
+  position_.source = history.source;
+  if (base::Status checked = history.check_formats(); !checked) return checked;
   // No file is ever replaced, so the log cannot go on after one that is unreadable.
   const File* const newest = history.logs.empty() ? nullptr : &history.logs.back();
-  if (newest != nullptr && (!newest->header.has_source() || (newest->damage && newest->name.kind == FileName::Kind::log))) return {};
-  position_.source = history.source;
+  if (newest != nullptr && (!newest->header.has_source() || (newest->damage && newest->name.kind == FileName::Kind::log))) {
+    position_.has_ended = true;
+    return {};
+  }
+
   for (const File& base : history.bases) {
-    if (!base.damage) position_.base = base.header;
+    if (upkeep_.is_sound(base)) position_.base = base.header;
   }
   position_.last = base::LogIndex(position_.base.index());
   if (newest == nullptr) return {};
@@ -125,6 +127,7 @@ Header Writer::header_for(base::LogIndex index, base::WallTime now) const {
   header.set_history(position_.history);
   header.set_index(index.value());
   header.set_created_at(now.nanoseconds);
+  header.set_running_time(running_time());
   return header;
 }
 
@@ -151,6 +154,7 @@ base::Status Writer::append(Batch batch) {
   ASSERT(is_open_);
   ASSERT(position_.last != base::LogIndex());
   const base::WallTime now{batch.received_at()};
+  batch.set_running_time(running_time());
   if (log_ && batch.entries().empty() && !has_passed(std::chrono::seconds(1), position_.last_time, now)) {
     if (batch.sent_at() != 0) unwritten_ = std::move(batch);
     return {};
@@ -189,13 +193,13 @@ base::Status Writer::seal_if_due(base::WallTime now) {
   return is_due ? seal() : base::Status();
 }
 
-// Afterwards no file is open.
+// Afterwards no file is open. One without entries keeps its name, because it shows for how long the last state has lasted.
 base::Status Writer::end_log() {
+  base::Status ended = log_ && unwritten_ ? write(*unwritten_) : base::Status();
   unwritten_.reset();
-  if (!log_ || log_->first_entry_at) return seal();
-  const std::string name = to_text(std::exchange(log_, std::nullopt)->name);
-  if (base::Status removed = remove(name); !removed) return removed;
-  return disk_.sync_directory("");
+  if (ended && log_) ended = log_->first_entry_at ? seal() : log_->file.sync();
+  log_.reset();
+  return ended;
 }
 
 base::Status Writer::skip_to(base::LogIndex index) {
@@ -207,11 +211,12 @@ base::Status Writer::skip_to(base::LogIndex index) {
   return {};
 }
 
-base::Status Writer::begin_history(const LogSource& source) {
+base::Status Writer::begin_history(const LogSource& source, std::uint32_t archive_id) {
   ASSERT(is_open_);
+  ASSERT(archive_id <= kArchiveIdMax);
   if (base::Status dropped = drop_base(); !dropped) return dropped;
   if (base::Status ended = end_log(); !ended) return ended;
-  const std::uint32_t number = position_.history + 1;
+  const std::uint32_t number = (position_.history != 0 ? position_.history : archive_id * kHistoriesPerArchive) + 1;
   position_ = {};
   position_.history = number;
   position_.source = source;
@@ -251,51 +256,77 @@ base::Status Writer::finish_base() {
     return base::fail(base::Code::damaged, "the member's snapshot is incomplete, or does not match its hash");
   }
   const Header header = base_->header;
-  const std::string name = to_text(FileName{FileName::Kind::base, header.history(), base::LogIndex(header.index()), {}});
-  // An idle cluster sends the same base again.
-  const base::Result<bool> exists = disk_.exists(name);
-  if (!exists) return base::fail(exists.error());
-  if (base::Status done = *exists ? drop_base() : base_->file.seal({}, name); !done) return done;
+  const FileName name{FileName::Kind::base, header.history(), base::LogIndex(header.index()), {}};
+  // An idle cluster sends the same base again. No file is ever replaced, so after a damaged one only a new history has a name for it.
+  const base::Result<File> existing = read_file(disk_, name);
+  if (!existing && existing.error().code != base::Code::not_found) return base::fail(existing.error());
+  const bool is_name_taken = existing ? !upkeep_.is_sound(*existing) || !is_same_source(existing->header.source(), header.source())
+                                      : upkeep_.damage().contains(to_text(name));
+  if (is_name_taken) {
+    distrust(name, "the file " + to_text(name) + " is damaged, and has the name that a new base needs");
+    position_.has_ended = true;
+    return drop_base();
+  }
+  if (base::Status done = existing ? drop_base() : base_->file.seal({}, to_text(name)); !done) return done;
   base_.reset();
   if (header.index() >= position_.base.index()) position_.base = header;
-  return expire({header.created_at()});
+  return begin_upkeep({header.created_at()});
 }
 
 base::Status Writer::drop_base() {
   base_.reset();
-  return remove(kNewBaseName);
+  return remove_file(disk_, kNewBaseName);
 }
 
-// --- expiry -----------------------------------------------------------------------------------------
+// --- upkeep -----------------------------------------------------------------------------------------
 
-base::Status Writer::remove(const std::string& name) {
-  base::Status removed = disk_.remove(name);
-  return !removed && removed.error().code == base::Code::not_found ? base::Status() : removed;
+void Writer::distrust(const FileName& name, const std::string& why) {
+  position_.damage = why;
+  if (name.history != position_.history) return;
+  if (name.kind != FileName::Kind::base) position_.base_needed_from = std::max(position_.base_needed_from, name.last);
+  else if (name.index.value() == position_.base.index()) position_.base.Clear();
 }
 
-// Keeps the newest base that is older than the retention, and all that follows it.
-base::Status Writer::expire(base::WallTime now) {
-  if (options_.retention == base::Duration()) return {};
-  const base::Result<std::vector<History>> histories = read_catalog(disk_);
-  if (!histories) return histories.error().code == base::Code::not_found ? base::Status() : base::fail(histories.error());
-  const File* const oldest_needed = newest_base_before({now.nanoseconds - options_.retention.count()}, *histories);
-  if (oldest_needed == nullptr) return {};
-  const FileName& kept = oldest_needed->name;
-  // The catalog omits log files that overlap others.
-  const base::Result<std::vector<FileName>> names = list_files(disk_);
-  if (!names) return base::fail(names.error());
-  // The bases go first, so that a crash leaves no base whose log seems to be missing.
-  for (const bool are_bases : {true, false}) {
-    bool has_removed = false;
-    for (const FileName& name : *names) {
-      const bool is_older = are_bases ? name.index < kept.index : name.kind == FileName::Kind::log && name.last <= kept.index;
-      const bool has_expired = name.history < kept.history || (name.history == kept.history && is_older);
-      if (!has_expired || (name.kind == FileName::Kind::base) != are_bases) continue;
-      if (base::Status removed = remove(to_text(name)); !removed) return removed;
-      has_removed = true;
-    }
-    if (base::Status synced = has_removed ? disk_.sync_directory("") : base::Status(); !synced) return synced;
+base::Status Writer::check_presence() {
+  ASSERT(is_open_);
+  if (log_) {
+    const base::Result<bool> exists = disk_.exists(to_text(log_->name));
+    if (!exists) return base::fail(exists.error());
+    if (!*exists) return base::fail(base::Code::io, "another program has removed the open file " + to_text(log_->name));
   }
+  if (position_.base.index() == 0) return {};
+
+  const FileName name{FileName::Kind::base, position_.history, base::LogIndex(position_.base.index()), {}};
+  const base::Result<File> base = read_file(disk_, name);
+  if (!base && base.error().code != base::Code::not_found) return base::fail(base.error());
+  if (!base || base->damage) distrust(name, base ? base->damage->detail : "the file " + to_text(name) + " is missing");
+  return {};
+}
+
+base::Status Writer::begin_upkeep(base::WallTime now) {
+  ASSERT(is_open_);
+  if (position_.has_upkeep || position_.base.index() == 0) return {};
+  const base::Result<std::vector<History>> histories = read_catalog(disk_);
+  if (!histories) return base::fail(histories.error());
+  for (const History& history : *histories) {
+    if (history.number != position_.history) continue;
+    const Extent extent = history.extent_from(base::LogIndex(position_.base.index()));
+    if (position_.has_usable_base() && extent.last < position_.last) {
+      distrust({FileName::Kind::log, history.number, extent.last.next(), position_.last}, extent.reason);
+    }
+    upkeep_.begin(*histories, history, {now, running_time()});
+    position_.has_upkeep = !upkeep_.is_idle();
+  }
+  return {};
+}
+
+base::Status Writer::continue_upkeep() {
+  ASSERT(is_open_);
+  if (!position_.has_upkeep) return {};
+  const base::Result<std::optional<FileName>> damaged = upkeep_.step();
+  if (!damaged) return base::fail(damaged.error());
+  if (*damaged) distrust(**damaged, upkeep_.damage().at(to_text(**damaged)));
+  position_.has_upkeep = !upkeep_.is_idle();
   return {};
 }
 

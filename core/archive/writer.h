@@ -5,7 +5,7 @@
 // Invariants:
 //   - A file gets a name of the archive only after its content is durable. Until then it has one of two temporary names.
 //   - At most one log file is open. Each of its batches is durable when append() returns.
-//   - A file is removed only when a later base is durable and has been verified.
+//   - A file is removed only when a later base is durable and has been verified (upkeep.h).
 //
 // A failed sync may leave bytes in the page cache that the disk lacks. So open() continues the open file in a copy, both after an error and
 // after a crash. It drops an unfinished base.
@@ -17,6 +17,7 @@
 #include <string>
 
 #include "core/archive/catalog.h"
+#include "core/archive/upkeep.h"
 #include "core/base/hash.h"
 #include "storage/sqlite/snapshot_format.h"
 
@@ -31,24 +32,30 @@ struct WriterOptions {
 
 // Where the archive ends.
 struct Position {
-  std::uint32_t history = 0;    // 0: the archive is empty
-  LogSource source;             // empty if the history cannot be continued
+  std::uint32_t history = 0;  // 0: the archive is empty
+  LogSource source;
+  bool has_ended = false;       // the history cannot be continued
   base::LogIndex last;          // the next entry follows this one; 0: the history has no base yet
   std::uint64_t last_hash = 0;  // of that entry; 0: unknown
   base::WallTime last_time;     // when the newest batch was received
   Header base;                  // of the history's newest base; empty if it has none
-  // An older base does not lead to `last`: a gap or an amendment lies between them.
+  // An older base does not lead to `last`: a gap, an amendment or a damaged file lies between them.
   base::LogIndex base_needed_from;
+  bool has_upkeep = false;  // Writer::continue_upkeep() has work
+  std::string damage;       // the last that was found
 
   bool has_usable_base() const { return base.index() > 0 && base::LogIndex(base.index()) >= base_needed_from; }
 };
 
 class Writer {
  public:
-  Writer(io::Disk& disk, const WriterOptions& options) : disk_(disk), options_(options) {}
+  Writer(io::Disk& disk, const WriterOptions& options) : disk_(disk), options_(options), upkeep_(disk, options.retention) {}
 
   const Position& position() const { return position_; }
-  // It first removes what has expired, which may be the only way to get space.
+  // For the running time. Call it before each of the others.
+  void set_monotonic_time(base::Instant now) { monotonic_ = now; }
+
+  // After an error it first removes what has expired, which may be the only way to get space.
   base::Status open(base::WallTime now);
   // Call it after any error. It touches no file.
   void close();
@@ -56,7 +63,8 @@ class Writer {
 
   // All of the following require is_open().
 
-  base::Status begin_history(const LogSource& source);
+  // `archive_id` is random, and is used only if the archive is empty.
+  base::Status begin_history(const LogSource& source, std::uint32_t archive_id);
   // The batch's entries follow position().last. Of batches that only show that nothing has happened, it keeps one for each second.
   base::Status append(Batch batch);
   // The log goes on after this index, and the entries up to it are a gap. Requires: it is above position().last.
@@ -68,9 +76,14 @@ class Writer {
   // The first piece of a snapshot has its header. A new base replaces an unfinished one.
   base::Status begin_base(base::LogIndex index, const std::string& software, base::WallTime now);
   base::Status add_to_base(std::string piece);
-  // Then removes the files that have expired.
+  // Then begins a pass of upkeep.
   base::Status finish_base();
   base::Status drop_base();
+
+  // If these find that the last entry cannot be restored, the position has no usable base afterwards. The first one is cheap.
+  base::Status check_presence();
+  base::Status begin_upkeep(base::WallTime now);
+  base::Status continue_upkeep();
 
  private:
   struct OpenLog {
@@ -91,12 +104,15 @@ class Writer {
   base::Status open_log(const Header& header);
   base::Status write(const Batch& batch);
   base::Status end_log();
-  base::Status expire(base::WallTime now);
-  base::Status remove(const std::string& name);
+  void distrust(const FileName& name, const std::string& why);
+  std::int64_t running_time() const { return *running_offset_ + monotonic_.since_start().count(); }
   Header header_for(base::LogIndex index, base::WallTime now) const;
 
   io::Disk& disk_;
   const WriterOptions options_;
+  Upkeep upkeep_;
+  base::Instant monotonic_;
+  std::optional<std::int64_t> running_offset_;  // from the monotonic clock; the first open() sets it
   bool is_open_ = false;
   Position position_;
   base::LogIndex last_archived_;  // below position_.last after skip_to()

@@ -11,6 +11,7 @@ void WriterQueue::submit(Work work, std::function<void()> then) {
 
 void WriterQueue::begin_next() {
   job_.work = std::move(tasks_.front().work);
+  writer_.set_monotonic_time(clock_.now());
   queue_->submit(job_);
 }
 

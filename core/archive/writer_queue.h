@@ -18,7 +18,7 @@ class WriterQueue {
   // After an error the writer is closed, and all work that is queued by then is dropped. Requires when destroyed: is_idle(), or the
   // world is dead.
   WriterQueue(const io::World& world, const WriterOptions& options, std::function<void(const base::Error&)> on_error)
-      : writer_(world.disk, options), on_error_(std::move(on_error)), queue_(world.workers.open_queue("archive")) {}
+      : clock_(world.clock), writer_(world.disk, options), on_error_(std::move(on_error)), queue_(world.workers.open_queue("archive")) {}
 
   // `then` follows on a later turn, unless the work fails or is dropped.
   void submit(Work work, std::function<void()> then = {});
@@ -45,6 +45,7 @@ class WriterQueue {
   void begin_next();
   void on_finished();
 
+  io::Clock& clock_;
   Writer writer_;  // the running job's
   const std::function<void(const base::Error&)> on_error_;
   std::deque<Task> tasks_;  // the first one is running

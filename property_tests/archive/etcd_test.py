@@ -3,7 +3,6 @@
 
 usage: etcd_test.py LOCKSTEPD LOCKSTEP POINTS [TEST...]
 """
-import base64
 import gzip
 import json
 import random
@@ -11,69 +10,18 @@ import re
 import shutil
 import signal
 import sys
-import tempfile
 import unittest
-import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from archive_rig import Archiver, ServiceCluster, command, free_port, now_text, requests_of, wait_until
+from archive_rig import Archiver, command, free_port, now_text, requests_of, wait_until
+from etcd_case import LOCKSTEP, LOCKSTEPD, ArchiveCase, call, encoded, state_of
 from etcdctl import etcdctl, retry_etcdctl
 from forms import slow
 from member import Member
-from rig import OPENER
 
-LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
 POINTS = int(sys.argv[3])
-
-
-def call(url: str, path: str, **request: object) -> Any:
-    with OPENER.open(urllib.request.Request(f'{url}/v3/{path}', json.dumps(request).encode()), timeout=30) as response:
-        return json.load(response)
-
-
-def encoded(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
-
-
-def state_of(url: str) -> dict[str, Any]:
-    hashed = call(url, 'maintenance/hashkv')
-    users = {name: call(url, 'auth/user/get', name=name).get('roles') for name in call(url, 'auth/user/list').get('users', [])}
-    return {'revision': hashed['header']['revision'], 'hash': hashed.get('hash'), 'compacted': hashed['compact_revision'], 'users': users,
-            'leases': sorted(lease['ID'] for lease in call(url, 'lease/leases').get('leases', []))}
-
-
-class ArchiveCase(unittest.TestCase):
-    def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.archive = self.folder / 'archive'
-        self.backup = self.folder / 'backup.db'
-
-    def start(self, size: int, *flags: str) -> ServiceCluster:
-        flags = ('--enable-log-api', '--heartbeat-interval=50', '--election-timeout=500', '--bcrypt-cost=4', *flags)
-        cluster: ServiceCluster = self.enterContext(ServiceCluster(LOCKSTEPD, str(self.folder), size, flags=flags))
-        cluster.wait_until_ready()
-        return cluster
-
-    def follow(self, endpoints: str, *flags: str) -> Archiver:
-        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, endpoints, *flags))
-        archiver.catch_up()
-        return archiver
-
-    def restore(self, *flags: object, code: int = 0) -> str:
-        self.backup.unlink(missing_ok=True)
-        output = command(LOCKSTEP, 'archive', 'restore', self.archive, '--output', self.backup, *flags, code=code)
-        self.assertEqual([path.name for path in self.folder.glob('backup.db*')], ['backup.db'] if code == 0 else [])
-        return output
-
-    def restored_state(self, *flags: object) -> dict[str, Any]:
-        self.restore(*flags)
-        directory = self.folder / 'restored'
-        shutil.rmtree(directory, ignore_errors=True)
-        command(LOCKSTEP, 'snapshot', 'restore', self.backup, '--data-dir', directory)
-        with Member(LOCKSTEPD, str(directory)) as member:
-            return state_of(member.client_url)
 
 
 class PointsTest(ArchiveCase):
@@ -283,7 +231,7 @@ class DamageTest(ArchiveCase):
             'is truncated: it ends after': (good[:good.rindex(b'key1')], before + 1),
             'is truncated, or is damaged at its end': (good + b'\n', before + 2),
             'has a wrong checksum': (good[:good.rindex(b'key1')] + b'K' + good[good.rindex(b'key1') + 1:], before + 1),
-            'is foreign': (foreign, before),
+            'has the content of another': (foreign, before),
             'has the content of another file': (last.read_bytes(), before),
             'converted as text': (good.replace(b'\n', b'\r\n'), before),
             'was compressed': (gzip.compress(good), before),
@@ -304,7 +252,7 @@ class DamageTest(ArchiveCase):
         base.write_bytes(base.read_bytes()[:-1])
         self.assertRegex(self.restore('--latest', code=1), f'{base.name} is truncated.*no point of this history can be restored')
         base.unlink()
-        self.assertIn('no sound base (base-001-*) precedes', self.restore('--latest', code=1))
+        self.assertIn(f'no sound base ({base.name[:-14]}*) precedes', self.restore('--latest', code=1))
 
 
 if __name__ == '__main__':

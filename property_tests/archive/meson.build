@@ -3,6 +3,7 @@ archive_etcd_test = [files('etcd_test.py'), lockstepd_exe, lockstep_exe]
 foreach part : ['Points', 'Operator', 'Damage']
   test('archive_' + part.to_lower(), python, args: archive_etcd_test + ['6', part + 'Test'], suite: 'process', timeout: 300)
 endforeach
+test('archive_accidents', python, args: [files('accidents_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 300)
 archive_service_test = [files('service_test.py'), faulty_exe, lockstep_exe]
 test('archive_service', python, args: archive_service_test + ['6', '20000'], suite: 'process', timeout: 300)
 

@@ -97,7 +97,7 @@ class NamespaceTest(unittest.TestCase):
         wait_until(lambda: any(int(path.name[-14:]) >= last for path in archiver.directory.glob('log-*-*-*')), 'the file to be sealed')
 
         rclone = ('env', *(f'{name}={value}' for name, value in S3.items()), 'rclone')
-        upload = (archiver.directory, 's3:archive', '--exclude', '{*.part,LOCK}', '--immutable')
+        upload = (archiver.directory, 's3:archive', '--exclude', '{*.part,LOCK}', '--immutable', '--size-only')
         for base in archiver.directory.glob('base-*'):
             os.utime(base, (0, 0))  # as old as that of an idle cluster
         retry(lambda: command(*rclone, 'copy', *upload), 'the upload', timeout=TIMEOUT, interval=1)

@@ -5,6 +5,7 @@ usage: service_test.py FAULTY LOCKSTEP POINTS REQUESTS [TEST...]
 """
 import random
 import re
+import signal
 import sys
 import tempfile
 import time
@@ -79,6 +80,20 @@ class ServiceTest(unittest.TestCase):
         archiver.finish()
         index = requests_of(FAULTY, self.archive)[0]['index']
         self.assertEqual([re.findall('"table":"([^"]*)"', row) for row in self.restored_dump('--index', index)[1]], [['$skipped']])
+
+    def test_a_crash_after_the_point_does_not_lose_the_backup(self) -> None:
+        cluster, archiver = self.start(1)
+        archiver.finish()  # so no hash lies between the two writes
+        cluster.post('m0', '/faulty.Rows/Put', {'key': 'a'})
+        point = self.dump('--endpoints', cluster.endpoints)
+        cluster.post('m0', '/faulty.Rows/Put', {'key': 'null'})
+        archiver.start()
+        archiver.finish()
+        backup = self.folder / 'backup'
+        output = command('prlimit', '--core=0', FAULTY, 'archive', 'restore', self.archive, '-o', backup, '--index', point[0],
+                         code=-signal.SIGSEGV, FAULTY_BUGS='null', TMPDIR=str(self.folder))
+        self.assertIn('is complete but unconfirmed', output)
+        self.assertEqual(self.dump(backup), point)
 
     def test_only_an_administrator_may_follow_and_callers_are_named(self) -> None:
         authority = Authority(str(self.folder / 'pki'))

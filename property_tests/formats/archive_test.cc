@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/archive/points.h"
+#include "core/archive/times.h"
 #include "core/archive/writer.h"
 #include "property_tests/formats/disk.h"
 #include "property_tests/formats/golden.h"
@@ -11,6 +12,7 @@ namespace formats {
 namespace {
 
 const std::string kArchive = "archive-v1.txt";
+const std::string kArchiveWithId = "archive-v1-with-id.txt";
 constexpr std::int64_t kSecond = 1'000'000'000;
 constexpr std::int64_t kArchiveBegin = 1'700'000'000 * kSecond;
 
@@ -49,6 +51,13 @@ archive::LogSource archive_source(std::uint64_t cluster, std::uint64_t lineage) 
   return source;
 }
 
+// Files age only while their archiver runs.
+base::Status reopen_later(archive::Writer& writer) {
+  writer.close();
+  writer.set_monotonic_time(base::Instant(std::chrono::seconds(88)));
+  return writer.open({kArchiveBegin + 100 * kSecond});
+}
+
 }  // namespace
 
 TEST_CASE("an archive is written in version 1") {
@@ -56,7 +65,7 @@ TEST_CASE("an archive is written in version 1") {
   io::Disk& disk = sim.add_node("archiver").world().disk;
   archive::Writer writer(disk, {});
   REQUIRE(writer.open({kArchiveBegin}));
-  REQUIRE(writer.begin_history(archive_source(0xab, 0xcd)));
+  REQUIRE(writer.begin_history(archive_source(0xab, 0xcd), 7));
   archive_base(writer, 10, 0);
   archive_entry(writer, 1);
   archive_entry(writer, 2);
@@ -65,7 +74,7 @@ TEST_CASE("an archive is written in version 1") {
 
   Pieces pieces("an archive: a base, a sealed log file, a gap, another base, and an open log file");
   for (const std::string& name : disk.list("").value_or(std::vector<std::string>())) pieces.add(name, read_file(disk, name));
-  check_golden(kArchive, pieces.text());
+  check_golden(kArchiveWithId, pieces.text());
 }
 
 TEST_CASE("an archiver whose disk is full removes the files that have expired") {
@@ -74,7 +83,9 @@ TEST_CASE("an archiver whose disk is full removes the files that have expired") 
   io::Disk& disk = machine.world().disk;
   for (const auto& [name, bytes] : Pieces::read(read_golden(kArchive))) REQUIRE(write_file(disk, name, bytes));
   machine.disk_faults().is_full = true;
-  CHECK_FALSE(archive::Writer(disk, {.retention = std::chrono::seconds(5)}).open({kArchiveBegin + 20 * kSecond}));
+  archive::Writer writer(disk, {.retention = std::chrono::seconds(5)});
+  CHECK_FALSE(writer.open({kArchiveBegin + 11 * kSecond}));
+  CHECK_FALSE(reopen_later(writer));
   CHECK(disk.list("").value() == std::vector<std::string>{"base-001-00000000000020", "log-001-00000000000021.part"});
 }
 
@@ -98,11 +109,14 @@ TEST_CASE("a base from another archive makes no file expire") {
     io::Disk& disk = sim.add_node("archiver").world().disk;
     archive::Writer other(disk, {});
     REQUIRE(other.open({kArchiveBegin}));
-    for (int i = 0; i < c.history; ++i) REQUIRE(other.begin_history(archive_source(c.cluster, c.lineage)));
+    for (int i = 0; i < c.history; ++i) REQUIRE(other.begin_history(archive_source(c.cluster, c.lineage), 0));
+    other.set_monotonic_time(base::Instant(std::chrono::seconds(c.seconds)));
     archive_base(other, 900, c.seconds);
     for (const auto& [name, bytes] : Pieces::read(read_golden(kArchive))) REQUIRE(write_file(disk, name, bytes));
 
-    REQUIRE(archive::Writer(disk, {.retention = std::chrono::seconds(5)}).open({kArchiveBegin + 100 * kSecond}));
+    archive::Writer writer(disk, {.retention = std::chrono::seconds(5)});
+    REQUIRE(writer.open({kArchiveBegin + 12 * kSecond}));
+    REQUIRE(reopen_later(writer));
     CHECK_FALSE(disk.exists("base-001-00000000000010").value());
     CHECK_EQ(disk.exists("base-001-00000000000020").value(), !c.replaces_ours);
   }

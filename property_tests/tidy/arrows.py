@@ -44,7 +44,7 @@ TABLE = {
     'core/node/restore': ['core/node/backup'],
     'core/node/maintenance': ['core/node/forwarding', 'core/node/backup'],
     'core/node/lineage': ['core/node/forwarding'],
-    'core/node/log': ['core/node/cluster', 'core/node/maintenance'],
+    'core/node/log': ['core/node/cluster', 'core/node/maintenance', 'core/node/lineage'],
     'core/node/restart': ['core/node/forwarding'],
     'core/node/repair': ['core/node/cluster', 'core/node/lineage', 'core/node/maintenance'],
     'core/node/server': ['core/node/cluster', 'core/node/debug', 'core/node/discovery', 'core/node/gateway', 'core/node/maintenance',

@@ -5,6 +5,7 @@
 #include "core/api/auth.pb.h"
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
+#include "core/api/standby.pb.h"
 #include "core/base/log_text.h"
 #include "core/base/text.h"
 #include "core/etcd/backup/backup_writer.h"
@@ -64,10 +65,40 @@ std::string subject_text(std::string_view message) {
   return node::parse(first_field, message) ? in_quotes(first_field.name()) : "";
 }
 
+// A standby gets the rows that its source has written, and not the requests.
+std::optional<Request> describe_standby_step(std::string_view message, bool with_values) {
+  Request request{std::string(etcd::name_of(CommandKind::standby_step)), {}};
+  const auto begin_item = [&request](const std::string& text) { request.text += (request.text.empty() ? "" : ", ") + text; };
+  standby::Step step;
+  if (!node::parse(step, message)) return request;
+
+  for (const standby::Row& row : step.rows()) {
+    mvccpb::KeyValue record;
+    if (!node::parse(record, row.record())) continue;
+    begin_item("revision " + std::to_string(row.main()) + " ");
+    if (record.version() == 0) {
+      etcdserverpb::DeleteRangeRequest deletion;
+      deletion.set_key(record.key());
+      add_deletion(deletion, request);
+      continue;
+    }
+    etcdserverpb::PutRequest put;
+    put.set_key(record.key());
+    put.set_value(record.value());
+    put.set_lease(record.lease());
+    add_put(put, with_values, request);
+  }
+  for (const standby::Lease& lease : step.leases()) begin_item((lease.ttl() == 0 ? "revoke " : "grant ") + lease_text(lease.id()));
+  if (step.compact() != 0) begin_item("compact revision " + std::to_string(step.compact()));
+  if (step.has_users()) begin_item("replace the users and roles");
+  return request.text.empty() ? std::nullopt : std::optional(request);
+}
+
 std::optional<Request> describe_etcd_command(std::string_view bytes, bool with_values) {
   const std::optional<etcd::CommandView> command = etcd::decode_command(bytes);
   if (!command) return Request{"(unknown to this release)", {}};
   const CommandKind kind = command->kind;
+  if (kind == CommandKind::standby_step) return describe_standby_step(command->message, with_values);
   if (!etcd::changes_data(kind) && kind != CommandKind::compact && kind != CommandKind::alarm) return std::nullopt;
   if (kind == CommandKind::lease_checkpoint || kind == CommandKind::login) return std::nullopt;
   Request request{std::string(etcd::name_of(kind)), {}};

@@ -1,5 +1,8 @@
 // lockstep archive follow: runs an archiver until it is stopped, and serves its metrics.
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <optional>
 #include <string>
@@ -17,6 +20,14 @@ namespace lockstep {
 
 namespace {
 
+// The archiver would go on writing where no upload finds its files.
+bool has_left(const std::string& path, const io::real::DataDirectory& directory) {
+  struct stat named {};
+  struct stat opened {};
+  if (::stat(path.c_str(), &named) != 0) return errno == ENOENT;
+  return ::fstat(directory.descriptor(), &opened) == 0 && (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino);
+}
+
 class FollowRun final : private archive::ArchiverListener, private rpc::HttpHandler, private io::Completion {
  public:
   FollowRun(BenchWorld& world, const archive::ArchiverOptions& options)
@@ -33,8 +44,11 @@ class FollowRun final : private archive::ArchiverListener, private rpc::HttpHand
     return {};
   }
 
-  base::Status perform() {
-    while (!world_.is_interrupted() && refusal_.empty()) world_.real().run_turn(std::chrono::seconds(1));
+  base::Status perform(const std::string& path, const io::real::DataDirectory& directory) {
+    while (!world_.is_interrupted() && refusal_.empty()) {
+      world_.real().run_turn(std::chrono::seconds(1));
+      if (has_left(path, directory)) refusal_ = "the directory " + path + " has been moved, removed or replaced; start the archiver again";
+    }
     world_.forget_interrupt();
     archiver_.stop(*this);
     while (!stopped_ && !world_.is_interrupted()) world_.real().run_turn(std::chrono::seconds(1));
@@ -58,7 +72,12 @@ class FollowRun final : private archive::ArchiverListener, private rpc::HttpHand
              "When the base from which the last entry can be restored was begun; 0 if there is none.",
              position.has_usable_base() ? seconds(position.base.created_at()) : 0);
     text.gauge("lockstep_archive_last_index", "The log index of the last entry that is durable in the archive.", position.last.value());
-    text.gauge("lockstep_archive_history", "The number of the history that the archiver writes.", position.history);
+    text.gauge("lockstep_archive_history", "The number of the history that the archiver writes.",
+               position.history % archive::kHistoriesPerArchive);
+    text.add(kGauge, "lockstep_archive_clock_offset_seconds", "By how much the member's clock is ahead of the archiver's, at least.",
+             seconds(archiver_.clock_offset().count()));
+    text.counter("lockstep_archive_damaged_files_total", "Files that the archiver has found damaged or missing.",
+                 archiver_.counts().damaged_files);
     text.counter("lockstep_archive_gaps_total", "Times that the members had dropped entries before they were archived.",
                  archiver_.counts().gaps);
     constexpr std::string_view kErrorsHelp = "Errors after which the archiver has tried again.";
@@ -100,7 +119,7 @@ base::Status follow(const std::string& path, const ClientOptions& client, const 
   if (base::Status secured = world.secure(client.tls); !secured) return secured;
   FollowRun run(world, options);
   if (base::Status serving = metrics ? run.serve_metrics(*metrics) : base::Status(); !serving) return serving;
-  return run.perform();
+  return run.perform(path, *directory);
 }
 
 base::Result<int> run_follow(const runs::Flags& flags) {

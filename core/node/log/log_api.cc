@@ -7,6 +7,7 @@
 #include "core/base/codec.h"
 #include "core/base/hash.h"
 #include "core/node/cluster/level_monitor.h"
+#include "core/node/lineage/claim.h"
 #include "core/node/request/running_application.h"
 #include "io/work_list.h"
 
@@ -98,6 +99,8 @@ void LogApi::respond(rpc::UnaryCall& call, base::LogIndex first) {
   response.mutable_source()->set_application(application_);
   response.mutable_source()->set_cluster(machine.cluster().value());
   response.mutable_source()->set_lineage(machine.members().lineage().id());
+  response.mutable_source()->set_began_empty(machine.members().lineage().origin() == kEmptyOrigin);
+  response.set_wall_time(context_.world.clock.wall_now().nanoseconds);
   response.set_software(software());
   response.set_first_retained(log.first_index().value());
   lockstep::records::AppliedState& applied = *response.mutable_applied();

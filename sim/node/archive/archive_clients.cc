@@ -10,15 +10,34 @@
 
 namespace sim::inline lockstep_internal {
 
+namespace {
+
+constexpr base::Duration kClockAhead = std::chrono::hours(400 * 24);
+constexpr base::Duration kClockBehind = -std::chrono::hours(77);
+
+// Requires: the disk has no faults.
+std::map<std::string, std::string> files_on(io::Disk& disk) {
+  std::map<std::string, std::string> files;
+  const std::vector<std::string> names = *disk.list("");
+  for (const std::string& name : names) {
+    const std::unique_ptr<io::PageFile> file = *disk.open_page_file(name, io::Open::existing);
+    files[name].resize(*file->size());
+    static_cast<void>(file->read(0, base::as_writable_bytes(files[name])).has_value());
+  }
+  return files;
+}
+
+}  // namespace
+
 class ArchiveClients::Process final : public io::sim::Program, private archive::ArchiverListener, private io::Completion {
  public:
   Process(ArchiveClients& kind, io::sim::Node& node, ClientSetting setting)
       : kind_(kind), node_(node), setting_(std::move(setting)), alarms_(node.world().clock) {
-    update_disk();
+    update_faults();
     for (const ArchiveLine& line : kind_.lines_) {
       if (line.kind == ArchiveLine::Kind::start || line.at >= kind_.plan_.faults_until) continue;
       if (line.at > now()) alarms_.after(line.at - now(), [this, &line] { strike(line); });
-      if (end_of(line) > now()) alarms_.after(end_of(line) - now(), [this] { update_disk(); });
+      if (end_of(line) > now()) alarms_.after(end_of(line) - now(), [this] { update_faults(); });
     }
     const ArchiveLine* const start = kind_.start_line();
     if (start != nullptr && !kind_.is_finished_) alarms_.after(start->at - now(), [this, start] { start_archiver(start->options); });
@@ -31,20 +50,28 @@ class ArchiveClients::Process final : public io::sim::Program, private archive::
   void strike(const ArchiveLine& line) {
     const base::Duration lasting = std::max(end_of(line) - now(), base::Duration());
     switch (line.kind) {
+      case ArchiveLine::Kind::replace: kind_.is_replacement_due_ = true; [[fallthrough]];
       case ArchiveLine::Kind::kill: return setting_.machines->kill_client(setting_.client, lasting);
       case ArchiveLine::Kind::power: return setting_.machines->cut_client_power(setting_.client, lasting);
       case ArchiveLine::Kind::pause: return setting_.machines->pause_client(setting_.client, lasting);
       case ArchiveLine::Kind::start:
+      case ArchiveLine::Kind::ahead:
+      case ArchiveLine::Kind::behind:
       case ArchiveLine::Kind::full:
-      case ArchiveLine::Kind::errors: return update_disk();
+      case ArchiveLine::Kind::errors: return update_faults();
     }
   }
 
-  void update_disk() {
+  void update_faults() {
     const auto is_on = [this](ArchiveLine::Kind kind) {
       return std::any_of(kind_.lines_.begin(), kind_.lines_.end(),
                          [&](const ArchiveLine& line) { return line.kind == kind && line.at <= now() && now() < end_of(line); });
     };
+    const base::Duration error = is_on(ArchiveLine::Kind::ahead)    ? kClockAhead
+                                 : is_on(ArchiveLine::Kind::behind) ? kClockBehind
+                                                                    : base::Duration();
+    if (error != kind_.clock_error_) node_.jump_wall_clock(error - std::exchange(kind_.clock_error_, error));
+
     io::sim::DiskFaults& faults = node_.disk_faults();
     faults.is_full = is_on(ArchiveLine::Kind::full);
     const std::uint32_t rate = is_on(ArchiveLine::Kind::errors) ? 60'000 : 0;
@@ -102,21 +129,33 @@ const ArchiveLine* ArchiveClients::start_line() const {
 
 std::unique_ptr<io::sim::Program> ArchiveClients::start(io::sim::Node& node, ClientSetting setting) {
   node_ = &node;
-  epoch_ = {node.world().clock.wall_now().nanoseconds - node.host().now().since_start().count()};
+  epoch_ = {node.world().clock.wall_now().nanoseconds - (node.host().now().since_start() + clock_error_).count()};
   // Each crash has the same chance to be the one whose files are checked.
   if (node.incarnation() > 1 && base::mix64(plan_.seed, node.incarnation()) % (node.incarnation() - 1) == 0) {
     node.disk_faults() = {};
-    io::Disk& disk = node.world().disk;
-    std::map<std::string, std::string> files;
-    const std::vector<std::string> names = *disk.list("");
-    for (const std::string& name : names) {
-      const std::unique_ptr<io::PageFile> file = *disk.open_page_file(name, io::Open::existing);
-      files[name].resize(*file->size());
-      static_cast<void>(file->read(0, base::as_writable_bytes(files[name])).has_value());
-    }
-    after_crash_ = copy(std::move(files));
+    after_crash_ = copy(files_on(node.world().disk));
+  }
+  if (std::exchange(is_replacement_due_, false)) {
+    node.disk_faults() = {};
+    replace_directory(node.world().disk);
   }
   return std::make_unique<Process>(*this, node, std::move(setting));
+}
+
+void ArchiveClients::replace_directory(io::Disk& disk) {
+  const std::map<std::string, std::string> files = files_on(disk);
+  oracle_.upload(files, bucket_);
+  for (const auto& file : files) ASSERT(disk.remove(file.first).has_value());
+  ASSERT(disk.sync_directory("").has_value());
+  reported_ = {};
+  bases_.clear();
+}
+
+// The clock's errors are much longer than a run.
+std::int64_t ArchiveClients::true_time_of(const archive::Header& base) const {
+  const base::Duration since_start(base.created_at() - epoch_.nanoseconds);
+  if (since_start >= kClockAhead) return base.created_at() - kClockAhead.count();
+  return since_start < base::Duration() ? base.created_at() - kClockBehind.count() : base.created_at();
 }
 
 void ArchiveClients::note(const archive::Position& position) {
@@ -135,7 +174,7 @@ ArchiveCopy ArchiveClients::copy(std::map<std::string, std::string> files) const
   // A base whose time is within the retention cannot be obsolete, and neither can the one before it.
   for (std::size_t i = 0; i < bases_.size() && !result.oldest_needed; ++i) {
     const bool is_last = i + 1 == bases_.size();
-    if (retention == base::Duration() || (!is_last && bases_[i + 1].created_at() > oldest_time)) result.oldest_needed = bases_[i];
+    if (retention == base::Duration() || (!is_last && true_time_of(bases_[i + 1]) > oldest_time)) result.oldest_needed = bases_[i];
   }
   return result;
 }
@@ -157,7 +196,9 @@ void ArchiveClients::at_end(base::Duration /*now*/) {
   for (const io::sim::FileStanding& file : node_->files()) {
     if (std::optional<std::string> bytes = node_->durable_bytes(file.path, 0, file.durable_size)) files[file.path] = std::move(*bytes);
   }
+  oracle_.upload(files, bucket_);
   oracle_.check(copy(std::move(files)));
+  oracle_.check_bucket(bucket_);
 }
 
 std::optional<Tenant::Waiting> ArchiveClients::unanswered() const {

@@ -36,6 +36,8 @@ class ArchiveClients final : public ClientKind {
   class Process;
 
   const ArchiveLine* start_line() const;
+  void replace_directory(io::Disk& disk);
+  std::int64_t true_time_of(const archive::Header& base) const;
   void note(const archive::Position& position);
   ArchiveCopy copy(std::map<std::string, std::string> files) const;
 
@@ -49,6 +51,9 @@ class ArchiveClients final : public ClientKind {
   archive::Position reported_;
   std::vector<archive::Header> bases_;  // that the archiver has reported, oldest first
   std::optional<ArchiveCopy> after_crash_;
+  base::Duration clock_error_{};
+  bool is_replacement_due_ = false;
+  std::map<std::string, std::string> bucket_;  // the sealed files of the earlier directories
   bool is_finished_ = false;
 };
 

@@ -16,8 +16,9 @@ namespace {
 // A world of its own, without faults.
 class SimulatedReplayHost final : public archive::ReplayHost {
  public:
-  SimulatedReplayHost(std::uint64_t seed, const ArchiveCopy& copy, const MakeApplication& make) : simulation_(seed), make_(make) {
-    for (const auto& [name, bytes] : copy.files) {
+  SimulatedReplayHost(std::uint64_t seed, const std::map<std::string, std::string>& files, const MakeApplication& make)
+      : simulation_(seed), make_(make) {
+    for (const auto& [name, bytes] : files) {
       const base::Result<std::unique_ptr<io::PageFile>> file = archive().open_page_file(name, io::Open::create);
       ASSERT(file.has_value());
       ASSERT(bytes.empty() || (*file)->write(0, base::as_bytes(bytes)).has_value());
@@ -49,6 +50,14 @@ class SimulatedReplayHost final : public archive::ReplayHost {
   Timer timer_{has_turned_};
 };
 
+// Its base may have expired, or may not be finished.
+bool is_restorable(const archive::Point& point) {
+  const std::vector<archive::Range> ranges = ranges_of(*point.history);
+  return std::any_of(ranges.begin(), ranges.end(), [&point](const archive::Range& range) {
+    return range.base->name.index <= *point.index && *point.index <= range.extent.last;
+  });
+}
+
 }  // namespace
 
 void ArchiveOracle::on_applied(base::LogIndex index, const base::Hash128& state) {
@@ -58,15 +67,33 @@ void ArchiveOracle::on_applied(base::LogIndex index, const base::Hash128& state)
 std::uint64_t ArchiveOracle::draw_below(std::uint64_t limit) { return base::mix64(seed_, ++draw_count_) % limit; }
 
 void ArchiveOracle::check(const ArchiveCopy& copy) {
-  SimulatedReplayHost host(seed_, copy, make_);
+  SimulatedReplayHost host(seed_, copy.files, make_);
   const std::vector<archive::History> histories = archive::read_catalog(host.archive()).value_or(std::vector<archive::History>());
   std::string wrong = check_sealed(copy);
   if (wrong.empty()) wrong = check_files(copy, histories);
   for (const archive::History& history : histories) {
-    if (wrong.empty()) wrong = check_points(host, history);
+    if (wrong.empty()) wrong = check_points(host, histories, history);
   }
   if (wrong.empty()) wrong = check_times(host, histories);
   if (!wrong.empty()) findings_.safety(kName, wrong);
+}
+
+void ArchiveOracle::upload(const std::map<std::string, std::string>& files, std::map<std::string, std::string>& bucket) {
+  ++counts_["archive_uploads"];
+  for (const auto& [name, bytes] : files) {
+    if (name.ends_with(".part") || bucket.emplace(name, bytes).second) continue;
+    findings_.safety(kName, "two directories have a file of the same name, and a bucket keeps only one (" + name + ")");
+  }
+}
+
+void ArchiveOracle::check_bucket(const std::map<std::string, std::string>& bucket) {
+  SimulatedReplayHost host(seed_, bucket, make_);
+  const base::Result<std::vector<archive::History>> histories = archive::read_catalog(host.archive());
+  if (!histories) return;
+  std::string wrong = check_times(host, *histories);
+  if (wrong.empty()) wrong = check_latest(host, *histories);
+  if (wrong.empty()) wrong = check_other_cluster(host, histories->back());
+  if (!wrong.empty()) findings_.safety(kName, "in the bucket, " + wrong);
 }
 
 std::string ArchiveOracle::check_sealed(const ArchiveCopy& copy) {
@@ -107,45 +134,102 @@ std::string ArchiveOracle::check_files(const ArchiveCopy& copy, const std::vecto
   return {};
 }
 
-std::string ArchiveOracle::check_points(archive::ReplayHost& host, const archive::History& history) {
+std::string ArchiveOracle::check_state(archive::Replay& replay) {
+  ++counts_["archive_points"];
+  const std::uint64_t index = replay.index().value();
+  if (index <= states_.size() && states_[index - 1] == replay.machine().state_hash()) return {};
+  return "the archive restores a state that the cluster never had (at index " + std::to_string(index) + ")";
+}
+
+std::string ArchiveOracle::check_points(archive::ReplayHost& host, const std::vector<archive::History>& histories,
+                                        const archive::History& history) {
   std::string wrong;
-  const auto check_point = [&](archive::Replay& replay) {
-    ++counts_["archive_points"];
-    const std::uint64_t index = replay.index().value();
-    if (!wrong.empty() || (index <= states_.size() && states_[index - 1] == replay.machine().state_hash())) return;
-    wrong = "the archive restores a state that the cluster never had (at index " + std::to_string(index) + ")";
-  };
   for (const archive::Range& range : ranges_of(history)) {
-    const base::Result<base::LogIndex> last = verify_range(host, history, range, check_point);
+    std::vector<std::int64_t> revisions;  // of each point
+    const base::Result<base::LogIndex> last = verify_range(host, history, range, [&](archive::Replay& replay) {
+      if (wrong.empty()) wrong = check_state(replay);
+      revisions.push_back(replay.machine().revision());
+    });
     if (!wrong.empty()) return wrong;
     if (!last) return "the archive cannot be replayed (" + last.error().detail + ")";
     if (*last != range.extent.last) return "the replay ends before the last point that the archive lists (" + to_text(*last) + ")";
 
     // A restore may begin at another base.
-    const base::LogIndex index = range.base->name.index.plus(draw_below(last->since(range.base->name.index) + 1));
-    archive::Warnings warnings;
-    const base::Result<std::unique_ptr<archive::Replay>> replay = replay_to_index(host, history, index, warnings);
-    if (!replay) return "a point that the archive lists cannot be restored (" + replay.error().detail + ")";
-    if ((*replay)->index() != index) return "a restore has reached another point than it was asked for (" + to_text(index) + ")";
-    check_point(**replay);
+    const std::uint64_t point = draw_below(revisions.size());
+    wrong = check_restore(host, histories, {.index = range.base->name.index.plus(point), .history = history.number});
+    if (wrong.empty() && revisions[point] > 0)
+      wrong = check_restore(host, histories, {.revision = revisions[point], .history = history.number});
   }
   return wrong;
+}
+
+// As `archive restore` does.
+std::string ArchiveOracle::check_restore(archive::ReplayHost& host, const std::vector<archive::History>& histories,
+                                         const archive::Target& target) {
+  ++counts_[std::string("archive_restores_to_") + (target.index ? "index" : target.revision ? "revision" : target.time ? "time" : "end")];
+  archive::Warnings warnings;
+  const base::Result<archive::Point> point = find_point(host.archive(), histories, target);
+  const base::Result<std::unique_ptr<archive::Replay>> reached = point ? replay_to(host, *point, warnings) : base::fail(point.error());
+  if (!reached) return "a point that the archive lists cannot be restored (" + reached.error().detail + ")";
+
+  archive::Replay& replay = **reached;
+  const std::int64_t revision = replay.machine().revision();
+  if (replay.index() != target.index.value_or(replay.index()) || revision != target.revision.value_or(revision)) {
+    return "a restore has reached another point than it was asked for (" + to_text(replay.index()) + ")";
+  }
+  if (std::string wrong = check_state(replay); !wrong.empty()) return wrong;
+  const base::Result<bool> is_verified = verify_point(replay);
+  return is_verified ? "" : "a member's hash contradicts a restore (" + is_verified.error().detail + ")";
+}
+
+// All histories of a run have the same log. A wrong date may put two archives in doubt, but never one.
+std::string ArchiveOracle::check_latest(archive::ReplayHost& host, const std::vector<archive::History>& histories) {
+  const base::Result<archive::Point> point = find_point(host.archive(), histories, {});
+  if (!point) {
+    ++counts_["archive_ends_refused"];
+    const bool is_one_archive = archive::archive_of(histories.front().number) == archive::archive_of(histories.back().number);
+    return is_one_archive ? "the end of the only archive is in doubt (" + point.error().detail + ")" : "";
+  }
+  for (const archive::History& history : histories) {
+    if (find_end(history) > *point->index) return "a restore to the end lacks archived entries (" + to_text(find_end(history)) + ")";
+  }
+  return is_restorable(*point) ? check_restore(host, histories, {}) : "";
+}
+
+// Another cluster uploads a later file. Its archive has another ID or, as in 0.4.0, the same.
+std::string ArchiveOracle::check_other_cluster(archive::ReplayHost& host, const archive::History& newest) {
+  archive::Header header;
+  *header.mutable_source() = newest.source;
+  header.mutable_source()->set_cluster(newest.source.cluster() + 1);
+  header.mutable_source()->set_began_empty(false);
+  header.set_history(newest.number + static_cast<std::uint32_t>(draw_below(2)) * archive::kHistoriesPerArchive);
+  header.set_index(find_end(newest).next().value());
+  header.set_created_at(newest.end_time().nanoseconds + 1);
+  const std::string name = to_text(archive::FileName{archive::FileName::Kind::base, header.history(), base::LogIndex(header.index()), {}});
+  ASSERT(archive::FileWriter::create(host.archive(), "upload", header)->seal({}, name).has_value());
+
+  const std::vector<archive::History> histories = *archive::read_catalog(host.archive());
+  const bool is_guessed = !newest.bases.empty() && find_point(host.archive(), histories, {}).has_value();
+  return is_guessed ? "a restore to the end has chosen between two clusters" : "";
 }
 
 std::string ArchiveOracle::check_times(archive::ReplayHost& host, const std::vector<archive::History>& histories) {
   constexpr int kTimes = 20;
   constexpr std::uint64_t kSpreadNanoseconds = 2'000'000'000;
+  bool has_restored = false;
   for (int i = 0; i < kTimes && !histories.empty(); ++i) {
     base::WallTime time = committed_at_[draw_below(committed_at_.size())];
     time.nanoseconds += static_cast<std::int64_t>(draw_below(kSpreadNanoseconds) - kSpreadNanoseconds / 2);
-    const base::Result<archive::PointInTime> point = find_time(host.archive(), histories, time);
+    const base::Result<archive::Point> point = find_point(host.archive(), histories, {.time = time});
     ++counts_[point ? "archive_times_found" : "archive_times_refused"];
     if (!point) continue;
-    const std::uint64_t index = point->index.value();
+    const std::uint64_t index = point->index->value();
     const std::string which = " (" + node::wall_time_text(time) + ", index " + std::to_string(index) + ")";
     if (committed_at_[index - 1] > time) return "a restore to a time has an entry that was committed later" + which;
     const base::WallTime promised = std::max(point->complete_until, {time.nanoseconds - archive::kTimeTolerance.count()});
     if (index < committed_at_.size() && committed_at_[index] < promised) return "a restore to a time lacks an earlier entry" + which;
+    if (!is_restorable(*point) || std::exchange(has_restored, true)) continue;
+    if (std::string wrong = check_restore(host, histories, {.time = time}); !wrong.empty()) return wrong;
   }
   return {};
 }

@@ -4,7 +4,9 @@
 //   - No file is missing or damaged, and none changes after it is sealed.
 //   - What the archiver has reported as durable is restorable after any crash, unless it has expired.
 //   - Nothing expires that a point within the retention needs.
-//   - A restore to a time has the entries that it claims to have, and no later one.
+//   - A restore to a time has the entries that it claims to have, and no later one, whatever the archiver's clock has done.
+//   - A restore to an index, a revision or the end reaches that point, also from a bucket with the files of several directories.
+//   - Those files have different names. Beside the newer files of another cluster, no restore guesses which cluster is meant.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +19,7 @@
 #include <vector>
 
 #include "core/archive/points.h"
+#include "core/archive/target.h"
 #include "core/archive/writer.h"
 #include "sim/verdict.h"
 
@@ -40,20 +43,27 @@ class ArchiveOracle {
 
   ArchiveOracle(std::uint64_t seed, MakeApplication make, Findings& findings) : seed_(seed), make_(std::move(make)), findings_(findings) {}
 
-  // Both are called in the order of the log. The time is by the archiver's clock.
+  // Both are called in the order of the log. The time is by the archiver's clock, without its jumps.
   void on_committed(base::WallTime time) { committed_at_.push_back(time); }
   void on_applied(base::LogIndex index, const base::Hash128& state);
   base::LogIndex committed() const { return base::LogIndex(committed_at_.size()); }
 
   // Copies must come in the order of their times.
   void check(const ArchiveCopy& copy);
+  // Adds the sealed files of a directory to a bucket, which has only those of other directories.
+  void upload(const std::map<std::string, std::string>& files, std::map<std::string, std::string>& bucket);
+  void check_bucket(const std::map<std::string, std::string>& bucket);
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
  private:
   // These return what is wrong, or an empty string.
   std::string check_sealed(const ArchiveCopy& copy);
   std::string check_files(const ArchiveCopy& copy, const std::vector<archive::History>& histories);
-  std::string check_points(archive::ReplayHost& host, const archive::History& history);
+  std::string check_points(archive::ReplayHost& host, const std::vector<archive::History>& histories, const archive::History& history);
+  std::string check_state(archive::Replay& replay);
+  std::string check_restore(archive::ReplayHost& host, const std::vector<archive::History>& histories, const archive::Target& target);
+  std::string check_latest(archive::ReplayHost& host, const std::vector<archive::History>& histories);
+  std::string check_other_cluster(archive::ReplayHost& host, const archive::History& newest);
   std::string check_times(archive::ReplayHost& host, const std::vector<archive::History>& histories);
   std::uint64_t draw_below(std::uint64_t limit);
 

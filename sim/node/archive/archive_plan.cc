@@ -16,8 +16,9 @@ namespace sim::inline lockstep_internal {
 namespace {
 
 // In the order of ArchiveLine::Kind.
-constexpr std::array<std::string_view, 6> kArchiveWords = {"archive",       "archive-kill", "archive-power",
-                                                           "archive-pause", "archive-full", "archive-errors"};
+constexpr std::array<std::string_view, 9> kArchiveWords = {"archive",       "archive-kill",   "archive-power",
+                                                           "archive-pause", "archive-full",   "archive-errors",
+                                                           "archive-ahead", "archive-behind", "archive-replace"};
 
 }  // namespace
 
@@ -57,13 +58,15 @@ void draw_archiver(io::sim::Decisions& decisions, Plan& plan) {
   const bool is_late = decisions.happens("plan-archive-is-late", {}, 200'000);
   std::vector<Operation> lines = {
       {plan.clients, 0, is_late ? decisions.between("plan-archive-at", {}, {}, plan.faults_until) : base::Duration(), start}};
+  // Most runs keep their directory, so that its files grow old.
+  const std::size_t fault_kinds = kArchiveWords.size() - (decisions.happens("plan-archive-is-replaced", {}, 300'000) ? 1 : 2);
   base::Duration at{};
   for (auto left = static_cast<std::uint32_t>(decisions.below("plan-archive-faults", {}, 16)); left > 0; --left) {
     // Some strike during the recovery from the one before.
     const bool follows = decisions.happens("plan-archive-fault-follows", {left}, 400'000);
     at = follows ? at + decisions.between("plan-archive-fault-after", {left}, {}, std::chrono::milliseconds(600))
                  : decisions.between("plan-archive-fault-at", {left}, {}, plan.faults_until);
-    const std::string_view word = kArchiveWords[1 + decisions.below("plan-archive-fault", {left}, kArchiveWords.size() - 1)];
+    const std::string_view word = kArchiveWords[1 + decisions.below("plan-archive-fault", {left}, fault_kinds)];
     lines.push_back(
         {plan.clients, left, at, std::string(word) + " " + std::to_string(power_of_two("plan-archive-fault-lasts", left, 0, 13))});
   }

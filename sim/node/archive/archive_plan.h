@@ -6,6 +6,9 @@
 //   archive-pause MILLISECONDS         it executes nothing for this time
 //   archive-full MILLISECONDS          its disk is full
 //   archive-errors MILLISECONDS        writes, syncs, renames and removals fail now and then
+//   archive-ahead MILLISECONDS         its wall clock is 400 days ahead
+//   archive-behind MILLISECONDS        it is 77 hours behind
+//   archive-replace MILLISECONDS       as archive-kill, but its files go to a bucket, and it starts with an empty directory
 #pragma once
 
 #include <cstdint>
@@ -18,7 +21,7 @@
 namespace sim::inline lockstep_internal {
 
 struct ArchiveLine {
-  enum class Kind : std::uint8_t { start, kill, power, pause, full, errors };
+  enum class Kind : std::uint8_t { start, kill, power, pause, full, errors, ahead, behind, replace };
   Kind kind = Kind::start;
   base::Duration at{};
   base::Duration lasting{};               // of a fault

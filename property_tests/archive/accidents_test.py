@@ -1,0 +1,107 @@
+#!/usr/bin/python3
+"""Accidents of an archive and of its cluster, after which a restore must not guess. The simulator has the archiver's jumping clock.
+
+usage: accidents_test.py LOCKSTEPD LOCKSTEP [TEST...]
+"""
+import shutil
+import sys
+import unittest
+
+from archive_rig import Archiver, command, now_text, requests_of, wait_until
+from etcd_case import LOCKSTEP, LOCKSTEPD, ArchiveCase, state_of
+from etcdctl import etcdctl, retry_etcdctl
+from forms import slow
+from member import Member
+
+
+class AccidentsTest(ArchiveCase):
+    def test_a_history_that_began_empty_is_not_taken_for_the_latest(self) -> None:
+        cluster = self.start(1)
+        etcdctl(cluster.endpoints, 'put', 'a', '1')
+        archiver = self.follow(cluster.endpoints)
+        quiet_time = now_text()
+        archiver.catch_up()
+        cluster.kill('m0')
+        shutil.rmtree(self.folder / 'm0')
+        cluster.start_all()
+        wait_until(lambda: archiver.metric('history') >= 2, 'a new history')
+        archiver.finish()
+        self.assertRegex(self.restore('--latest', code=1), '(?s)began empty.*--history.*\n  1 .*\n  2 ')
+        self.assertIn('began empty', command(LOCKSTEP, 'archive', 'verify', self.archive, code=1))
+        self.assertRegex(self.restore('--latest', '--history=1'), '(?s)also has --history 2.*revision 2.*from history 1')
+        self.assertIn(', revision 2.', self.restore('--time', quiet_time))
+
+    def test_a_bucket_keeps_the_archives_of_two_clusters_apart(self) -> None:
+        states = {}
+        for name in ('accident', 'restored'):
+            directory = self.folder / f'{name}.archive'
+            with Member(LOCKSTEPD, str(self.folder / name), ['--enable-log-api']) as member:
+                etcdctl(member.client_url, 'put', name, '1')
+                with Archiver(LOCKSTEP, directory, member.client_url) as archiver:
+                    archiver.finish()
+                states[next(directory.glob('base-*')).name.split('-')[1]] = state_of(member.client_url)
+            shutil.copytree(directory, self.archive, dirs_exist_ok=True, ignore=shutil.ignore_patterns('*.part', 'LOCK'))
+        self.assertEqual(len(states), 2)
+        self.assertIn('several archives', self.restore('--latest', code=1))
+        for history, state in states.items():
+            self.assertEqual(self.restored_state('--latest', '--history', history), state)
+            self.assertRegex(self.restore('--latest', '--history', history), '(?s)has no log files.*The archive ends at 2')
+
+    def test_a_damaged_base_of_an_idle_cluster_is_replaced(self) -> None:
+        url = self.start(1).client_url('m0')
+        etcdctl(url, 'put', 'a', 'precious')
+        archiver = self.follow(url)
+        archiver.finish()
+        base = next(self.archive.glob('base-*'))
+        base.write_bytes(base.read_bytes().replace(b'precious', b'Precious'))
+        archiver.start()
+        wait_until(lambda: len(list(self.archive.glob('base-*'))) == 2, 'a new base', details=archiver.process.output)
+        self.assertGreater(archiver.metric('damaged_files_total'), 0)
+        archiver.finish()
+        self.assertEqual(self.restored_state('--latest'), state_of(url))
+
+    def test_the_archiver_ends_when_its_directory_is_replaced(self) -> None:
+        archiver = self.follow(self.start(1).endpoints)
+        self.archive.rename(self.folder / 'old')
+        self.archive.mkdir()
+        self.assertEqual(archiver.process.wait(60), 1)
+        self.assertIn('moved, removed or replaced', archiver.process.output())
+
+    @slow  # type: ignore[misc]
+    def test_the_writes_of_a_standby_are_listed(self) -> None:
+        source = self.enterContext(Member(LOCKSTEPD, str(self.folder / 'source')))
+        etcdctl(source.client_url, 'put', 'a', '1')
+        standby = self.start(1, '--standby-source', source.client_url)
+        wait_until(lambda: 'a' in retry_etcdctl(standby.endpoints, 'get', 'a', '--consistency=s'), 'the copy')
+        self.follow(standby.endpoints)
+        etcdctl(source.client_url, 'del', 'a')
+        found = wait_until(lambda: requests_of(LOCKSTEP, self.archive, '--prefix=a'), 'the deletion')
+        self.assertEqual(found[-1]['request'], 'revision 3 delete "a"')
+
+    @slow  # type: ignore[misc]
+    def test_a_member_whose_majority_has_gone_back_does_not_stay_mute(self) -> None:
+        cluster = self.start(3)
+        for name in ('m0', 'm1'):
+            cluster.pause(name)
+            shutil.copytree(self.folder / name, self.folder / f'{name}.copy')
+            cluster.resume(name)
+        for number in range(10):
+            retry_etcdctl(cluster.client_url('m2'), 'put', 'a', str(number))
+        cluster.kill('m0')
+        cluster.kill('m1')
+        cluster.processes['m2'].stop()
+        for name in ('m0', 'm1'):
+            shutil.rmtree(self.folder / name)
+            (self.folder / f'{name}.copy').rename(self.folder / name)
+        cluster.start_all('m0', 'm1')
+        for number in range(15):
+            retry_etcdctl(cluster.client_url('m0'), 'put', 'b', str(number))
+        cluster.start('m2')
+        # After further elections, the leader's comparison of state hashes may find the difference instead.
+        wait_until(lambda: cluster.dead() or cluster.count_logged('the store is fenced'), 'an outcome')
+        self.assertRegex(cluster.processes['m2'].output(), 'has committed other entries.*--force-new-cluster|the store is fenced')
+
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)
