@@ -518,6 +518,13 @@ void Call::send(std::string_view begin, const SharedBytes& rest) {
   send_queued();
 }
 
+void Call::send_headers() {
+  ASSERT(stage_ == Stage::open);
+  if (!headers_sent_) send_queued();
+}
+
+bool Call::marks_error() const { return status_.code != StatusCode::ok && connection_->core().options.marks_errors; }
+
 void Call::send_queued() {
   if (!headers_sent_) submit_headers();
   nghttp2_session_resume_data(&connection_->session(), stream_id_);  // refused when nothing was deferred: fine
@@ -650,20 +657,23 @@ void Call::on_memory() {
 
 void Call::submit_trailers() {
   const std::string message = percent_encode(std::string_view(status_.message).substr(0, kStatusMessageBytesMax));
-  const std::array<nghttp2_nv, 2> trailers = {header("grpc-status", status_code_value(status_.code)),
-                                              header("grpc-message", message, Copy::value)};
-  const int rv = nghttp2_submit_trailer(&connection_->session(), stream_id_, trailers.data(), message.empty() ? 1 : 2);
+  std::array<nghttp2_nv, 3> trailers = {header("grpc-status", status_code_value(status_.code))};
+  std::size_t count = 1;
+  if (!message.empty()) trailers[count++] = header("grpc-message", message, Copy::value);
+  if (marks_error()) trailers[count++] = header(kErrorOriginName, kErrorOriginValue);
+  const int rv = nghttp2_submit_trailer(&connection_->session(), stream_id_, trailers.data(), count);
   ASSERT(rv == 0);
 }
 
 void Call::submit_only_trailers(std::string_view http_status) {
   headers_sent_ = true;
   const std::string message = percent_encode(std::string_view(status_.message).substr(0, kStatusMessageBytesMax));
-  std::array<nghttp2_nv, 6> headers = {header(":status", http_status), header("content-type", kContentType),
+  std::array<nghttp2_nv, 7> headers = {header(":status", http_status), header("content-type", kContentType),
                                        header("grpc-status", status_code_value(status_.code))};
   std::size_t count = 3;
   if (!message.empty()) headers[count++] = header("grpc-message", message, Copy::value);
   if (!metadata_name_.empty()) headers[count++] = header(metadata_name_, metadata_value_, Copy::value);
+  if (marks_error()) headers[count++] = header(kErrorOriginName, kErrorOriginValue);
   // Which ones it may send instead (gRPC compression, "Specification").
   if (!is_encoding_known()) headers[count++] = header("grpc-accept-encoding", kEncodings);
   const int rv = nghttp2_submit_response(&connection_->session(), stream_id_, headers.data(), count, nullptr);

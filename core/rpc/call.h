@@ -76,6 +76,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   using StreamCall::send;
   void send(std::initializer_list<std::string_view> parts) override;
   void send(std::string_view begin, const SharedBytes& rest) override;
+  void send_headers() override;
   std::size_t queued_bytes() const override { return queue_.size(); }
   bool has_room(std::size_t queued_bytes_max) const override;
   void want_room() override;
@@ -102,6 +103,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   void abort(const Status& status);
   void answer(const Status& status);
   void submit_headers();
+  bool marks_error() const;
   void send_queued();  // of a stream
   void submit_trailers();
   void submit_only_trailers(std::string_view http_status);

@@ -402,6 +402,7 @@ void ClientConnection::on_data(std::int32_t stream_id, std::string_view bytes) {
   } else {
     nghttp2_session_consume(session_.get(), stream_id, bytes.size());
   }
+  if (call != nullptr && !call->has_grpc_body()) return;
   // A message may end the call, and even the channel; then it is not found any more.
   for (; call != nullptr; call = find(stream_id)) {
     const MessageReader::Step step = call->reader.next(bytes);

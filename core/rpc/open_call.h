@@ -42,6 +42,8 @@ class OpenCall final : private io::Timer {
   void on_header(std::string_view name, std::string_view value);
   // How the call ended, once the server has ended the stream.
   Status final_status() const;
+  // False for the error page of a proxy.
+  bool has_grpc_body() const { return http_status_ == "200"; }
 
   const Kind kind;
   std::int32_t stream_id = 0;  // 0 while, and if, it never reached the connection

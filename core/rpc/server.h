@@ -103,6 +103,8 @@ class StreamCall : public CallContext {
   void send(std::string_view message) { send({message}); }
   // Likewise; the second part may go to many streams, and is not copied for each.
   virtual void send(std::string_view begin, const SharedBytes& rest) { send({begin, *rest}); }
+  // Begins the response without a message, unless it has begun. A proxy takes a stream without headers for a server that hangs.
+  virtual void send_headers() {}
   // Bytes queued and not yet taken by HTTP/2 flow control; a sender that finds them too many asks for on_room().
   virtual std::size_t queued_bytes() const = 0;
   // Less than `queued_bytes_max` is queued, or than the server has memory for. Who finds no room asks for on_room().
@@ -180,6 +182,7 @@ struct ServerOptions {
   io::MemoryLedger* memory = nullptr;              // where the server counts what it holds for clients; null: in one of its own, without a bound
   // The same for HTTP/1 connections, and for HTTP/2 connections that begin with a page: they cannot use up what gRPC clients may have.
   io::MemoryLedger* http_memory = nullptr;         // null: one of the server's own, with a bound of 16 MiB
+  bool marks_errors = false;  // with the trailer kErrorOriginName (status.h)
   std::string no_memory_text = "grpc: the server's memory limit is reached; try again later";  // to whom it refuses for that: RESOURCE_EXHAUSTED
   base::Duration take_timeout = std::chrono::seconds(30);        // for a client to take some of what it is sent, while others wait for the memory
   // A zero means "not set", as it does for grpc-go: five minutes for the first, two hours and 20 s for the two others.

@@ -23,4 +23,8 @@ struct Status {
 std::string_view to_text(StatusCode code);  // `UNAVAILABLE`
 std::string to_text(const Status& status);  // `UNAVAILABLE: message`
 
+// A trailer of an error, by which a client knows that no proxy has made it.
+inline constexpr std::string_view kErrorOriginName = "lockstep-origin";
+inline constexpr std::string_view kErrorOriginValue = "member";
+
 }  // namespace rpc

@@ -5,9 +5,11 @@ usage: python_rules_test.py [TEST...]
 """
 import os
 import re
+import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 from unittest import mock
 
@@ -15,6 +17,7 @@ import grpc
 from grpc import StatusCode
 from lockstep_client import Client, Error, _caller, _connection, _failover, _stream_reader
 from rig import ROOT, messages_of, wait_until
+from certificates import Authority
 
 features: Any = messages_of(ROOT / 'core/service/features.proto')
 sessions: Any = messages_of(ROOT / 'lockstep/sessions.proto')
@@ -23,6 +26,7 @@ TIMEOUT = 60
 
 NO_LEADER = (StatusCode.UNAVAILABLE, 'lockstep: this member has no leader; try another')
 EXPIRED = (StatusCode.FAILED_PRECONDITION, _caller.SESSION_EXPIRED)
+OF_PROXY = (StatusCode.UNAVAILABLE, 'no healthy upstream')
 HANG, STOP = 'hang', 'stop'
 
 
@@ -35,8 +39,9 @@ class ScriptedMembers:
         self.session_count = 0
         self.calls: list[str] = []  # the member's number, the method, and the session and sequence number
         self.metadata: dict[str, str] = {}  # of the last call
+        self.origin = [('lockstep-origin', 'member')]
         self.open_streams = 0
-        self.servers = [grpc.server(ThreadPoolExecutor(4), [self._handler(number)]) for number in range(2)]
+        self.servers = [grpc.server(ThreadPoolExecutor(4), [self.handler(number)]) for number in range(2)]
         self.endpoints = [f'127.0.0.1:{server.add_insecure_port("127.0.0.1:0")}' for server in self.servers]
         for server in self.servers:
             server.start()
@@ -45,15 +50,21 @@ class ScriptedMembers:
         for server in self.servers:
             server.stop(None).wait()
 
-    def _handler(self, number: int) -> Any:
+    def handler(self, number: int) -> Any:
         def service(details: Any) -> Any:
             method = details.method.rpartition('/')[2]
             if method == 'Check':
-                return None
+                return grpc.unary_unary_rpc_method_handler(self._check_health)
             if method == 'Watch':
                 return grpc.unary_stream_rpc_method_handler(lambda _, context: self._stream(number, context))
             return grpc.unary_unary_rpc_method_handler(lambda _, context: self._unary(number, method, context))
         return mock.Mock(spec=['service'], service=service)
+
+    def _check_health(self, request: bytes, context: Any) -> bytes:
+        if request:
+            context.set_trailing_metadata(self.origin)
+            context.abort(StatusCode.NOT_FOUND, 'unknown service')
+        return b''
 
     def _unary(self, number: int, method: str, context: Any) -> bytes:
         self.metadata = dict(context.invocation_metadata())
@@ -70,6 +81,7 @@ class ScriptedMembers:
 
     def _stream(self, number: int, context: Any) -> Any:
         self.open_streams += 1
+        self.metadata = dict(context.invocation_metadata())
         try:
             yield from (row.SerializeToString() for row in self.script.pop(0))
             if self.script:
@@ -80,6 +92,7 @@ class ScriptedMembers:
     def _fail(self, number: int, context: Any) -> None:
         step = self.script.pop(0)
         if step not in (HANG, STOP):
+            context.set_trailing_metadata([] if step == OF_PROXY else self.origin)
             context.abort(*step)
         ended = threading.Event()
         if step == STOP:
@@ -114,6 +127,29 @@ class RulesTest(unittest.TestCase):
         self.put()
         for sequence, code in enumerate(set(StatusCode) - {StatusCode.OK}, 2):
             self.assertEqual(self.put((code, 'mine')), ((code, 'mine'), [f'm0 Put 1/{sequence}']))
+
+    def test_an_unmarked_error_is_a_proxys_unless_the_member_marks_none(self) -> None:
+        self.assertEqual(self.put(OF_PROXY), (None, ['m0 Open', 'm0 Put 1/1', 'm1 Put 1/1']))
+        self.members.origin = []
+        self.assertEqual(self.put(OF_PROXY), (OF_PROXY, ['m1 Put 1/2']))
+
+    def test_a_rejected_stream_resumes_with_the_current_metadata(self) -> None:
+        self.members.script = [[], (StatusCode.UNAUTHENTICATED, 'expired'), [Row(value='one')]]
+        stream = self.client.stream('Watch', Row(), Row)
+        self.client.set_metadata('x-token', 'new')
+        self.assertEqual(list(stream), [Row(value='one')])
+        self.assertEqual(self.members.metadata['x-token'], 'new')
+
+    def test_tls_on_a_unix_socket_expects_localhost(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        authority = Authority(folder + '/pki')
+        certificate, key = (Path(path).read_bytes() for path in authority.issue('server'))
+        server = grpc.server(ThreadPoolExecutor(1), [self.members.handler(2)])
+        server.add_secure_port(f'unix:{folder}/socket', grpc.ssl_server_credentials([(key, certificate)]))
+        server.start()
+        self.members.servers.append(server)
+        with Client('features.Rows', [f'unixs://{folder}/socket'], ca_file=authority.path('crt'), timeout=TIMEOUT) as client:
+            self.assertEqual(client.call('Put', Row(), Row), Row())
 
     def test_a_broken_connection_is_retried_whatever_grpcio_calls_it(self) -> None:
         with mock.patch.object(_connection, '_BROKEN', re.compile('words of another release')):

@@ -82,7 +82,10 @@ class Client:
         return self._call(Caller.call_stale, method, request, self._parser(method, response_type), timeout)
 
     def stream(self, method: str, request: Message, response_type: type[Response]) -> Stream[Response]:
-        """The stream has a connection of its own, so you may make calls meanwhile. It keeps the metadata that the client has now."""
+        """The stream has a connection of its own, so you may make calls meanwhile.
+
+        It keeps the metadata that the client has now, until a member rejects that as UNAUTHENTICATED. It then resumes with the current one.
+        """
         return self._stream(method, request, self._parser(method, response_type))
 
     def stub(self, stub_type: Callable[[Any], Stub]) -> Stub:
@@ -136,7 +139,8 @@ class Client:
 
     def _stream(self, method: str, request: Message, parse: Callable[[bytes], Response]) -> Stream[Response]:
         path = self._checked_path(method, request, is_stream=True)
-        return Stream(StreamReader(self._members, path, request, parse, tuple(self._metadata.copy().items())))
+        metadata = self._metadata
+        return Stream(StreamReader(self._members, path, request, parse, lambda: tuple(metadata.copy().items())))
 
     def _find_method(self, name: str) -> Any:
         if name not in self._methods:

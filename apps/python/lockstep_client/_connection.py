@@ -54,7 +54,12 @@ class Attempt:
     metadata: Metadata = ()
 
 
-def _outcome_of(error: Error, deadline: float) -> Outcome:
+def _is_marked(metadata: Metadata) -> bool:
+    """Whether a member has sent this error, and no proxy. Members of 0.4.0 mark none."""
+    return any(name == 'lockstep-origin' for name, _ in metadata)
+
+
+def _outcome_of(error: Error, metadata: Metadata, deadline: float) -> Outcome:
     code, text = error.code(), error.details()
     if any(code == known and text.startswith(prefix) for known, prefix in RETRYABLE):
         return Outcome.RETRYABLE
@@ -62,6 +67,8 @@ def _outcome_of(error: Error, deadline: float) -> Outcome:
         # Either the member or grpcio notices the deadline first. A handler's error with this code arrives earlier.
         has_timed_out = text == 'context deadline exceeded' or time.monotonic() + RETRY_PAUSE >= deadline
         return Outcome.TIMED_OUT if has_timed_out else Outcome.RESULT
+    if _is_marked(metadata):
+        return Outcome.RESULT
     if code == StatusCode.UNAVAILABLE and _NOT_CONNECTED.match(text):
         return Outcome.NOT_SENT
     return Outcome.RETRYABLE if code in _BROKEN_CODES and _BROKEN.match(text) else Outcome.RESULT
@@ -71,13 +78,21 @@ def _metadata_of(call: Any) -> Metadata:
     return (*(call.initial_metadata() or ()), *(call.trailing_metadata() or ()))
 
 
+def _failed_attempt(failed: Any, deadline: float) -> Attempt:
+    error, metadata = Error(failed.code(), failed.details() or ''), _metadata_of(failed)
+    return Attempt(_outcome_of(error, metadata, deadline), error, metadata=metadata)
+
+
 class Connection:
     def __init__(self, member: Member) -> None:
         """Raises OSError if a certificate file cannot be read."""
+        # grpcio would take a socket's path for the name in the certificate.
+        authority = [('grpc.default_authority', 'localhost')] if member.target.startswith('unix:') else []
+        options = (*_CHANNEL_OPTIONS, *authority)
         if member.tls:
-            self._channel = grpc.secure_channel(member.target, member.tls.credentials(), _CHANNEL_OPTIONS)
+            self._channel = grpc.secure_channel(member.target, member.tls.credentials(), options)
         else:
-            self._channel = grpc.insecure_channel(member.target, _CHANNEL_OPTIONS)
+            self._channel = grpc.insecure_channel(member.target, options)
 
     def close(self) -> None:
         self._channel.close()
@@ -101,22 +116,23 @@ class Connection:
 
     def stream_failed(self, failed: Any) -> Attempt:
         """`failed` is the exception of such an iterator."""
-        error = Error(failed.code(), failed.details() or '')
         deadline = time.monotonic() + CONNECT_TIMEOUT
-        return self._confirm(Attempt(_outcome_of(error, deadline), error), deadline)
+        return self._confirm(_failed_attempt(failed, deadline), deadline)
 
     def _send(self, path: str, request: bytes, metadata: Metadata, timeout: float) -> Attempt:
         deadline = time.monotonic() + timeout
         try:
             response, call = self._channel.unary_unary(path).with_call(request, metadata=metadata, timeout=timeout)
         except grpc.RpcError as failed:
-            error = Error(failed.code(), failed.details() or '')
-            return Attempt(_outcome_of(error, deadline), error, metadata=_metadata_of(failed))
+            return _failed_attempt(failed, deadline)
         return Attempt(Outcome.RESULT, response=response or b'', metadata=_metadata_of(call))
 
     def _confirm(self, attempt: Attempt, deadline: float) -> Attempt:
-        """grpcio does not promise its texts. So an unknown one with UNAVAILABLE is the handler's only if the member still responds."""
-        if attempt.outcome is Outcome.RESULT and attempt.error and attempt.error.code() == StatusCode.UNAVAILABLE:
-            if self.probe(deadline - time.monotonic()).outcome is not Outcome.RESULT:
-                return Attempt(Outcome.RETRYABLE, attempt.error)
-        return attempt
+        """An unmarked UNAVAILABLE is a handler's only if the member marks no errors at all (core/service/client/error_origin.h)."""
+        is_unavailable = attempt.error is not None and attempt.error.code() == StatusCode.UNAVAILABLE
+        if attempt.outcome is not Outcome.RESULT or not is_unavailable or _is_marked(attempt.metadata):
+            return attempt
+        unknown_service = b'\x0a\x01?'
+        probe = self._send('/grpc.health.v1.Health/Check', unknown_service, (), deadline - time.monotonic())
+        is_old_member = probe.error is not None and probe.error.code() == StatusCode.NOT_FOUND and not _is_marked(probe.metadata)
+        return attempt if is_old_member else Attempt(Outcome.RETRYABLE, attempt.error)

@@ -41,14 +41,16 @@ def _copy_position(response: Message, request: Message, name: str) -> None:
 
 
 class StreamReader:
-    def __init__(self, members: Sequence[Member], path: str, request: Message, parse: Callable[[bytes], Any], metadata: Metadata) -> None:
+    def __init__(self, members: Sequence[Member], path: str, request: Message, parse: Callable[[bytes], Any],
+                 metadata: Callable[[], Metadata]) -> None:
         self.pid = os.getpid()
         self.last_failure = ''  # empty while a member serves the stream
         self._failover = Failover(members)
         self._path = path
         self._request = copy.deepcopy(request)
         self._parse = parse
-        self._metadata = metadata
+        self._current_metadata = metadata
+        self._metadata = metadata()
         # After the messages comes an exception, or None for the status OK.
         self._items: queue.SimpleQueue[Message | Exception | None] = queue.SimpleQueue()
         self._free_slots = threading.Semaphore(_UNREAD_MAX)
@@ -117,7 +119,9 @@ class StreamReader:
             if self._is_silent:
                 return 'no response'
             attempt = connection.stream_failed(failed)
-            if attempt.outcome is Outcome.RESULT and attempt.error:
+            if failed.code() == grpc.StatusCode.UNAUTHENTICATED and self._current_metadata() != self._metadata:
+                self._metadata = self._current_metadata()
+            elif attempt.outcome is Outcome.RESULT and attempt.error:
                 raise attempt.error from None
             return str(attempt.error)
         finally:

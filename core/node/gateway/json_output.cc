@@ -45,7 +45,7 @@ void JsonOutput::start(rpc::HttpCall& call, const google::protobuf::MethodDescri
   type_ = method.output_type();
   is_stream_ = method.server_streaming();
   suffix_ = !is_stream_ ? "" : call.delimits_parts() ? "}" : "}\n";
-  has_begun_ = waits_for_client_ = wants_drained_ = false;
+  has_begun_ = waits_for_client_ = wants_drained_ = wants_headers_ = false;
   header_.reset();
 }
 
@@ -58,6 +58,10 @@ void JsonOutput::push(std::vector<std::string> parts) {
   backlog_.bytes += size;
   call_->set_backlog(backlog_);
   schedule();
+}
+
+void JsonOutput::send_headers() {
+  if (!has_begun_ && !std::exchange(wants_headers_, true)) schedule();
 }
 
 void JsonOutput::close(rpc::Status status) {
@@ -107,6 +111,7 @@ void JsonOutput::run_slice() {
     if (call_ == nullptr || conversion_ != nullptr) return;
   }
   if (status_) return end();
+  if (wants_headers_) begin_response(200);
   if (!wants_drained_) return;
   if (has_begun_ && call_->queued_bytes() > 0) return wait_for_client();
   wants_drained_ = false;
@@ -209,6 +214,7 @@ void JsonOutput::begin_response(int status) {
   rpc::HttpResponse head = gateway_answer("");
   head.status = status;
   if (header_) head.headers.push_back(*header_);
+  if (is_stream_) head.headers.push_back({"X-Accel-Buffering", "no"});  // nginx would hold the messages back
   call_->begin(std::move(head));
 }
 

@@ -45,6 +45,7 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   void set_header(std::string_view name, std::string_view value) { header_ = {std::string(name), std::string(value)}; }
   // One response: the concatenation of the parts.
   void push(std::vector<std::string> parts);
+  void send_headers();
   // Ends the call after what is queued.
   void close(rpc::Status status);
   void want_drained();
@@ -84,6 +85,7 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   bool has_begun_ = false;  // the response of HTTP
   bool waits_for_client_ = false;
   bool wants_drained_ = false;
+  bool wants_headers_ = false;
 
   // Of the first message.
   Conversion* conversion_ = nullptr;  // while a worker has it

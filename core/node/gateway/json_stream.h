@@ -40,6 +40,7 @@ class JsonStream final : private HttpCaller<rpc::StreamCall>,
   // For the service.
   void set_response_metadata(std::string_view name, std::string_view value) override { output_.set_header(name, value); }
   using StreamCall::send;
+  void send_headers() override { output_.send_headers(); }
   void send(std::initializer_list<std::string_view> parts) override;
   std::size_t queued_bytes() const override { return output_.queued_bytes(); }
   bool has_room(std::size_t queued_bytes_max) const override;
