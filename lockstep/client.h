@@ -76,7 +76,8 @@ class Client {
   }
 
   // For a method with a stream of responses (stream.h). The stream has a connection of its own and does not refer to the client, so you may
-  // make calls meanwhile, or move it to another thread. It keeps the metadata that the client has now.
+  // make calls meanwhile, or move it to another thread. It keeps the metadata that the client has now, until a member rejects that as
+  // UNAUTHENTICATED. It then resumes with the client's current metadata, so give each caller's identity a client of its own.
   template <typename Response>
   Stream<Response> stream(std::string_view method, const google::protobuf::Message& request) {
     return Stream<Response>(open_stream(method, request, Response::default_instance()));

@@ -161,6 +161,7 @@ const Hook* find_hook(const Definition& definition, std::string_view name);
 std::vector<const Hook*> hooks_in_order(const Definition& definition);
 
 // Turns an exception from a handler into an error, so that one request cannot stop every member. std::bad_alloc passes.
-Outcome catch_exceptions(const std::function<Outcome()>& handler);
+// With `lacked_memory`, std::bad_alloc is an error too, and sets it. That is for handlers that run on one member only.
+Outcome catch_exceptions(const std::function<Outcome()>& handler, bool* lacked_memory = nullptr);
 
 }  // namespace lockstep::detail

@@ -45,11 +45,13 @@ std::vector<const detail::Hook*> detail::hooks_in_order(const Definition& defini
   return hooks;
 }
 
-detail::Outcome detail::catch_exceptions(const std::function<Outcome()>& handler) {
+detail::Outcome detail::catch_exceptions(const std::function<Outcome()>& handler, bool* lacked_memory) {
   try {
     return handler();
   } catch (const std::bad_alloc&) {
-    std::terminate();  // other members may have had enough memory
+    if (lacked_memory == nullptr) std::terminate();  // other members may have had enough memory
+    *lacked_memory = true;
+    return Error{Code::resource_exhausted, "the handler could not allocate the memory that this request needs"};
   } catch (const std::exception& exception) {
     return Error{Code::internal, std::string("the handler threw an exception: ") + exception.what()};
   } catch (...) {

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <atomic>
 #include <limits>
+#include <mutex>
 
 #include "apps/client/client_world.h"
 #include "apps/client/setup.h"
@@ -198,10 +199,14 @@ class Client::Impl {
     base::Result<client::Setup> setup = client::set_up(options_);
     if (!setup) return std::make_unique<FailedStream>(setup_error(setup.error()));
     service::StreamClient::Options options{"/" + service_ + "/" + method, options_.metadata};
+    options.current_metadata = [shared = shared_metadata_] { return shared->get(); };
     return std::make_unique<BlockingStream>(std::move(*setup), std::move(options), request, response);
   }
 
-  void set_metadata(std::string name, std::string value) { service::set_item(options_.metadata, std::move(name), std::move(value)); }
+  void set_metadata(std::string name, std::string value) {
+    service::set_item(options_.metadata, std::move(name), std::move(value));
+    shared_metadata_->set(options_.metadata);
+  }
 
  private:
   std::optional<Error> check(const std::string& method, const Message& request, const Message& response, bool is_stream) const {
@@ -238,8 +243,28 @@ class Client::Impl {
     if (client_ != nullptr && client_->is_inherited()) static_cast<void>(client_.release());  // NOLINT(bugprone-unused-return-value)
   }
 
+  // A client's metadata for its streams, which may be on other threads and may outlive it.
+  class SharedMetadata {
+   public:
+    explicit SharedMetadata(service::ClientMetadata items) : items_(std::move(items)) {}
+
+    service::ClientMetadata get() {
+      const std::lock_guard lock(mutex_);
+      return items_;
+    }
+    void set(const service::ClientMetadata& items) {
+      const std::lock_guard lock(mutex_);
+      items_ = items;
+    }
+
+   private:
+    std::mutex mutex_;
+    service::ClientMetadata items_;
+  };
+
   const std::string service_;
   Options options_;
+  const std::shared_ptr<SharedMetadata> shared_metadata_ = std::make_shared<SharedMetadata>(options_.metadata);
   std::atomic<bool> is_busy_ = false;
   std::unique_ptr<BlockingClient> client_;  // null until a call has found the options valid
 };

@@ -7,6 +7,7 @@
 
 #include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_flags.h"
+#include "apps/runs/executable_id.h"
 #include "apps/settings/options.h"
 #include "apps/settings/release.h"
 #include "core/base/text.h"
@@ -101,6 +102,11 @@ base::Status ServiceProgram::add_own_flags(const lockstep::Flags& flags) {
   return {};
 }
 
+void ServiceProgram::use_monitor(std::shared_ptr<HandlerMonitor> monitor) {
+  monitor_ = std::move(monitor);
+  libraries_ = runs::libraries_id();  // before a lookup of a host name can load more
+}
+
 std::shared_ptr<io::Redaction> ServiceProgram::make_redaction() const {
   return has_authenticator_ ? std::make_shared<service::CredentialRedaction>() : nullptr;
 }
@@ -159,15 +165,17 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   options.has_ui_rows = *has_ui_rows;
   options.skips_crashed_entries = boolean_of(settings, "skip-crashed-entries");
   options.handler_watch = monitor_;
+  options.libraries = libraries_;
   member.make_application = [this, options, handler_timeout, directory = member.options.data_directory](const io::World& world,
                                                                                                         const node::Config& config) {
+    std::unique_ptr<lockstep::Service> made = make_service_();
     if (monitor_ != nullptr) {
-      monitor_->record_in(directory);
+      monitor_->record_in(directory, lockstep::detail::definition_of(*made));
       monitor_->start_watchdog(handler_timeout);
     }
     service::Options own = options;
     own.config = config;
-    return service::make_application(world, make_service_(), std::move(own));
+    return service::make_application(world, std::move(made), std::move(own));
   };
   return member;
 }

@@ -23,7 +23,7 @@ class ServiceProgram final : public Program {
   base::Status add_own_flags(const lockstep::Flags& flags);
 
   // Members run their handlers under it. Without one, a crash in a handler is like any other.
-  void use_monitor(std::shared_ptr<HandlerMonitor> monitor) { monitor_ = std::move(monitor); }
+  void use_monitor(std::shared_ptr<HandlerMonitor> monitor);
 
   std::string usage() const override;
   std::string version_text() const override;
@@ -38,6 +38,7 @@ class ServiceProgram final : public Program {
   const lockstep::ServiceFactory make_service_;
   lockstep::Flags own_flags_;
   std::shared_ptr<HandlerMonitor> monitor_;
+  std::string libraries_;
   // Other threads may read the variables from the first start on, and a process never changes its settings.
   mutable bool are_variables_set_ = false;
 };

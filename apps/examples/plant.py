@@ -70,6 +70,13 @@ SWITCHED = {
     # Only the members that have crashed in an entry honour its skip.
     'features-skip-needs-record': ('core/service/crash/gate.cc', 'if (command.kind == CommandKind::skip) skips_.push_back(command);',
                                    'if (command.kind == CommandKind::skip && !(BUG && records_.empty())) skips_.push_back(command);'),
+    # A blocked member accepts the snapshot of any member that has applied the entry.
+    'trusts-any-state': ('core/service/recovery/state_poll.cc', 'if (node::is_state_confirmed(', 'if (BUG || node::is_state_confirmed('),
+    # Deaths that leave no record are not counted, so a member restarts for ever.
+    'features-kills-not-noted': ('core/service/crash/running_note.cc', 'slot.is_running = 1;', 'slot.is_running = BUG ? 0 : 1;'),
+    # One kill in a handler blocks the member.
+    'features-one-kill-blocks': ('core/service/crash/running_note.cc', 'if (slot.deaths < kDeathsToBlame)',
+                                 'if (!BUG && slot.deaths < kDeathsToBlame)'),
     # A skip drops all timers of its tick.
     'skips-whole-tick': ('core/service/state/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
     # Crashes outside the log are not counted, so a read kills members for ever.

@@ -60,7 +60,7 @@ runs::CommandTable command_table(const runs::Program& program) {
           {{"Operate a cluster",
             {status_command(), doctor_command(), member_list_command(), member_add_command(), member_promote_command(), member_update_command(),
              member_remove_command(), alarm_disarm_command(), crashes_list_command(), crashes_skip_command(), crashes_retry_command(),
-             crashes_enable_command(), promote_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
+             crashes_trust_command(), crashes_enable_command(), promote_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
            {"Restore to any moment", archive_commands},
            // A recording is a directory too, so its forms of `replay` and `report` come before those for data directories.
            {"Investigate an incident",

@@ -19,6 +19,20 @@ base::Result<sim::Trace> read_trace(const std::string& path) {
   return trace;
 }
 
+// A service's simulator describes its build as `SERVICE on lockstep VERSION`.
+base::Result<sim::Trace> read_own_trace(const Program& program, const std::string& path) {
+  const auto service_of = [](const std::string& build) {
+    const std::size_t end = build.find(" on lockstep ");
+    return end == std::string::npos ? std::string() : build.substr(0, end);
+  };
+  base::Result<sim::Trace> trace = read_trace(path);
+  if (!trace) return trace;
+  const std::string service = service_of(trace->build);
+  if (service == service_of(program.build) || (service.empty() && !trace->build.starts_with("lockstep "))) return trace;
+  return base::fail(base::Code::invalid, path + (service.empty() ? ": this is no trace of a service; pass it to `lockstep`"
+                                                                 : ": this is a trace of " + service + "; pass it to that service's simulator"));
+}
+
 int refuse(const Program& program, const base::Error& error) {
   std::fprintf(stderr, "%s: %s\n", program.name.c_str(), error.detail.c_str());
   return 2;

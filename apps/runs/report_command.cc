@@ -38,7 +38,7 @@ int write_page(const Program& program, const Arguments& arguments, const sim::Tr
 }  // namespace
 
 int run_report(const Program& program, const Arguments& arguments) {
-  const base::Result<sim::Trace> trace = read_trace(arguments.file);
+  const base::Result<sim::Trace> trace = read_own_trace(program, arguments.file);
   if (!trace) return refuse(program, trace.error());
   warm_up(scenario_named(program, trace->plan.scenario), arguments.hang_seconds);
   const std::optional<int> code =

@@ -3,15 +3,17 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/utf8.h"
 
 namespace runs::inline lockstep_internal {
 
 std::string as_html(std::string_view text) {
   std::string out;
-  for (const char c : text) {
+  for (const char c : base::to_valid_utf8(text)) {
     if (c == '<') out += "&lt;";
     else if (c == '&') out += "&amp;";
     else if (c == '>' && out.ends_with("]]")) out += "&gt;";  // XML forbids `]]>`
+    else if ((c == '\xbe' || c == '\xbf') && out.ends_with("\xef\xbf")) out += '\xbd';  // and U+FFFE and U+FFFF
     else if (c == '"') out += "&quot;";
     else if (static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t') out += ' ';  // XML has no control characters
     else out += c;

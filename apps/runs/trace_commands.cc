@@ -32,7 +32,7 @@ std::string cause_of_other_digest(const Program& program, const sim::Trace& trac
 }  // namespace
 
 int run_replay(const Program& program, const Arguments& arguments) {
-  const base::Result<sim::Trace> trace = read_trace(arguments.file);
+  const base::Result<sim::Trace> trace = read_own_trace(program, arguments.file);
   if (!trace) return refuse(program, trace.error());
   const sim::Scenario& scenario = scenario_named(program, trace->plan.scenario);
   warm_up(scenario, arguments.hang_seconds);
@@ -64,7 +64,7 @@ int run_replay(const Program& program, const Arguments& arguments) {
 }
 
 int run_shrink(const Program& program, const Arguments& arguments) {
-  const base::Result<sim::Trace> trace = read_trace(arguments.file);
+  const base::Result<sim::Trace> trace = read_own_trace(program, arguments.file);
   if (!trace) return refuse(program, trace.error());
   const sim::Scenario& scenario = scenario_named(program, trace->plan.scenario);
   warm_up(scenario, arguments.hang_seconds);

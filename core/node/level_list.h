@@ -25,8 +25,9 @@ enum class Level : std::uint32_t {
   outboxes = 13,          // the result of a service's outbox request
   crashes = 14,           // a service's cluster can skip an entry whose handler has crashed, and disable that handler
   superseded_rows = 15,   // the store of a service keeps several superseded rows of a key
+  precise_limits = 16,    // a service counts crashes by request and time, and its growth during a NOSPACE alarm in bytes
 };
-inline constexpr Level kNewestLevel = Level::superseded_rows;
+inline constexpr Level kNewestLevel = Level::precise_limits;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

@@ -77,6 +77,7 @@ struct Tuning {
 
   // The application's wording, in the error of a member that has no memory for a request and in the log line about the quota.
   std::string_view overload_text = "etcdserver: too many requests";
+  bool marks_errors = false;  // as rpc::ServerOptions
   std::string_view how_to_free_space = "run etcdctl compact";
 };
 

@@ -21,6 +21,18 @@ void report_invalid(const io::World& world, base::MemberId from, std::string_vie
   world.observer.on_event(io::InvalidMessage{from, why});
 }
 
+// One message may come from a faulty peer. A leader that keeps sending other committed entries has a majority with another history.
+constexpr int kContradictionsMax = 50;
+
+base::Error contradicted_by(base::MemberId leader) {
+  return {base::Code::invalid,
+          "the leader " + base::to_text(leader) +
+              " has committed other entries than this member, so a majority has lost data, for example by going back to older copies of "
+              "its disks. Some acknowledged writes may be only in this data directory, so keep a copy. To go on with the cluster's data, "
+              "replace this member: remove it, delete its data directory and add it again. To go on with this member's, stop all others "
+              "and start it once with --force-new-cluster"};
+}
+
 void log_install(io::Observer& observer, std::string_view message, base::EntryId last) {
   observer.log(io::Level::info, message,
                {{"incoming-leader-snapshot-index", static_cast<std::int64_t>(last.index.value())},
@@ -313,12 +325,16 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
   }
   if (pass_on(message) || slow_down(message)) return wake();
   if (auto* const proposal = std::get_if<raft::ForwardedProposal>(&message)) stamp(proposal->items);
+  const auto* const append = std::get_if<raft::Append>(&message);
+  const bool is_of_quorum = append != nullptr && append->committed > append->previous.index;
   is_asked_to_lead_ = std::holds_alternative<raft::TimeoutNow>(message);
   step(raft::Received{from, std::move(message)});
   is_asked_to_lead_ = false;
   if (output_.message_ignored) {
     report_invalid(world_, from, "ignored a raft message that contradicts this member's log or leader; has its sender lost data?");
   }
+  if (is_of_quorum) contradiction_count_ = output_.message_ignored ? contradiction_count_ + 1 : 0;
+  if (contradiction_count_ == kContradictionsMax) return stop(contradicted_by(from));
   wake();
 }
 
@@ -533,6 +549,7 @@ std::unique_ptr<SnapshotSink> Replica::on_snapshot_offered(base::MemberId from, 
     wake();
     return nullptr;
   }
+  if (apply_gate_ != nullptr && !apply_gate_->accepts_snapshot(from)) return nullptr;
   return incoming_.receive({from, snapshot}, durable_.generation);
 }
 

@@ -1,5 +1,7 @@
 #include "core/service/command.h"
 
+#include <utility>
+
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/varint.h"
@@ -107,7 +109,8 @@ std::optional<OutboxResult> decode_result(const Command& command) {
 
 std::string encode_crash_command(const CrashCommand& command) {
   ASSERT(command.kind >= CommandKind::skip);
-  std::string bytes = encode(Command{command.kind, 0, command.entry.value(), command.handler});
+  const std::uint64_t number = command.kind == CommandKind::count_crash ? command.request : command.entry.value();
+  std::string bytes = encode(Command{command.kind, 0, number, command.handler});
   base::append_varint(bytes, command.is_by_operator ? kByOperator : kByCluster);
   base::append_varint(bytes, command.step);
   base::append_varint(bytes, command.id);
@@ -125,6 +128,7 @@ std::optional<CrashCommand> decode_crash_command(std::string_view bytes) {
   if (!author || !step || !id) return std::nullopt;
   if (*author != kByCluster && *author != kByOperator) return std::nullopt;
   CrashCommand command{outer->kind, base::LogIndex(outer->number), outer->name, *step, author == kByOperator, *id};
+  if (command.kind == CommandKind::count_crash) command.request = std::exchange(command.entry, {}).value();
   while (!payload.empty()) {
     const std::optional<std::uint64_t> build = base::take_varint(payload);
     if (!build) return std::nullopt;

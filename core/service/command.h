@@ -29,6 +29,9 @@ enum class CommandKind : std::uint8_t {
   enable = 73,       // forgets the crashes of the handler `name`
 };
 
+// The `name` of a tick whose handlers may not make the tables grow during a NOSPACE alarm, from feature level 16 on (state/growth.h).
+inline constexpr std::string_view kTickWithoutGrowth = "full";
+
 // The leader's clocks when it appended the entry.
 struct Stamp {
   base::Instant monotonic;
@@ -78,6 +81,8 @@ struct CrashCommand {
   bool is_by_operator = false;
   std::uint64_t id = 0;                 // of the crash, or of the retry
   std::set<std::uint64_t> builds = {};  // in which the handler has crashed
+  // Of count_crash: the request's hash, in the place of `entry`. Its `step` is the handler's role (crash/record.h).
+  std::uint64_t request = 0;
 };
 std::string encode_crash_command(const CrashCommand& command);
 // The result points into `bytes`. nullopt: malformed, or of another kind.

@@ -52,6 +52,11 @@ rpc::Status handler_disabled() {
                  "this method is disabled because it has crashed twice; deploy a new build, or run `lockstep crashes enable`");
 }
 
+rpc::Status request_refused() {
+  return failure(rpc::StatusCode::failed_precondition,
+                 "this method is disabled for this request, which has crashed twice; deploy a new build, or run `lockstep crashes enable`");
+}
+
 rpc::Status malformed(const google::protobuf::Descriptor& request) {
   return failure(rpc::StatusCode::invalid_argument, "the request is not a valid " + std::string(request.full_name()));
 }

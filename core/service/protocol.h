@@ -44,9 +44,10 @@ rpc::Status failure(rpc::StatusCode code, std::string_view text);
 // This attempt had no effect. An earlier attempt of the same write may have had one.
 rpc::Status session_expired();
 rpc::Status foreign_position();
-// Both are final, and the call has had no effect.
+// These three are final, and the call has had no effect.
 rpc::Status handler_crashed();
 rpc::Status handler_disabled();
+rpc::Status request_refused();
 rpc::Status malformed(const google::protobuf::Descriptor& request);
 // The node's errors, in words that do not mention etcd. Another member may serve a call that fails with UNAVAILABLE.
 rpc::Status status_of(node::ErrorId id);

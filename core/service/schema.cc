@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/hash.h"
+
 namespace service::inline lockstep_internal {
 
 Schema::Schema(std::unique_ptr<lockstep::Service> service)
@@ -39,6 +41,18 @@ base::Status Schema::check_data(std::string_view where, std::string_view name, s
   return base::fail(base::Code::invalid, std::string(where) + " has version " + std::to_string(version) + " of " + definition_.name +
                                              ", but this build has only version " + std::to_string(definition_.version) +
                                              "; run a later build");
+}
+
+std::string handler_name(const lockstep::detail::Definition& definition, std::uint64_t hash) {
+  std::vector<std::string_view> names;
+  names.reserve(definition.methods.size() + definition.tables.size() + definition.hooks.size() + definition.gauges.size());
+  for (const auto& method : definition.methods) names.emplace_back(method.name);
+  for (const auto& table : definition.tables) names.emplace_back(table.name);
+  for (const auto& hook : definition.hooks) names.emplace_back(hook.name);
+  for (const auto& gauge : definition.gauges) names.emplace_back(gauge.name);
+
+  const auto found = std::find_if(names.begin(), names.end(), [hash](std::string_view name) { return base::hash64(name) == hash; });
+  return found != names.end() ? std::string(*found) : "(a handler of another build)";
 }
 
 }  // namespace service

@@ -34,7 +34,7 @@ class Schema {
   TableId deadlines() const { return own_table_count(); }             // of all timers: (deadline, table, key) -> nothing
   TableId sessions() const { return own_table_count() + 1; }          // ID -> Session
   TableId session_timeouts() const { return own_table_count() + 2; }  // timers by ID
-  TableId skipped() const { return own_table_count() + 3; }           // see crash/crash_tables.h
+  TableId skipped() const { return own_table_count() + 3; }           // see state/crash_tables.h
   TableId crashes() const { return own_table_count() + 4; }           // likewise
   std::vector<std::string> table_names() const;
 
@@ -46,5 +46,8 @@ class Schema {
   lockstep::detail::Definition& definition_;
   const bool has_stale_reads_;
 };
+
+// The name of the method, table, hook or gauge that has this base::hash64().
+std::string handler_name(const lockstep::detail::Definition& definition, std::uint64_t hash);
 
 }  // namespace service

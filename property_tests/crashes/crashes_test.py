@@ -6,150 +6,25 @@ usage: crashes_test.py FAULTY LOCKSTEP [TEST...]
 The tests print how long each cluster could not serve.
 """
 import json
-import os
 import shlex
-import shutil
 import signal
 import sys
 import tempfile
-import threading
 import time
 import unittest
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
-import grpc
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'service'))
-from rig import ROOT, ServiceCluster, messages_of, run, wait_until  # noqa: E402
-from forms import slow  # noqa: E402
-
-FAULTY, LOCKSTEP = (str(Path(word).resolve()) for word in sys.argv[1:3])
-CHECKS = messages_of(ROOT / 'core/api/checks.proto')
-ALL_BUGS = 'null call recursion memory loop'
-INTERNAL, FAILED_PRECONDITION, UNAVAILABLE = 13, 9, 14
-
-
-def another_build(directory: str) -> str:
-    """A copy of the program with another build ID."""
-    path = shutil.copy(FAULTY, os.path.join(directory, 'faulty'))
-    with open(path, 'r+b') as file:
-        file.seek(file.read(4096).index(b'\3\0\0\0GNU\0') + 8)
-        file.write(b'next')
-    return str(path)
-
-
-class SupervisedCluster(ServiceCluster):  # type: ignore[misc]
-    """Starts a member again as soon as it ends, unless the test has taken it down."""
-
-    def __init__(self, directory: str, size: int, *flags: str) -> None:
-        super().__init__(FAULTY, directory, size, flags=flags)
-        self.bugs = dict.fromkeys(self.names, ALL_BUGS)
-        self.down: set[str] = set()
-        self.ends: list[float] = []
-        self.lock = threading.Lock()
-        self.is_over = threading.Event()
-        self.supervisor = threading.Thread(target=self.supervise)
-
-    def command(self, name: str) -> list[str]:
-        return ['prlimit', '--core=0', 'env', 'FAULTY_BUGS=' + self.bugs[name], *super().command(name)]
-
-    def supervise(self) -> None:
-        while not self.is_over.wait(0.01):
-            with self.lock:
-                for name in set(self.dead()) - self.down:
-                    self.ends.append(time.monotonic())
-                    self.start(name)
-
-    def take_down(self, *names: str) -> None:
-        with self.lock:
-            self.down.update(names)
-            for name in names:
-                self.processes[name].send_signal(signal.SIGKILL)
-            for name in names:
-                self.kill(name)
-
-    def bring_up(self, *names: str) -> None:
-        with self.lock:
-            for name in names:
-                self.start(name)
-                self.down.discard(name)
-
-    def serves(self, name: str) -> bool:
-        return bool(self.page(name, '/readyz') == 'ok\n')
-
-    def wait_until_all_serve(self) -> None:
-        wait_until(lambda: all(self.serves(name) for name in self.names if name not in self.down), 'all members to serve')
-
-    def call(self, name: str, method: str, body: object, *headers: str) -> Any:
-        """Returns None if the connection fails."""
-        output = run(*self.curl(name, '/faulty.Rows/' + method, body, *headers), '--max-time', '20').stdout
-        return json.loads(output) if output else None
-
-    def call_until_answered(self, method: str, body: object, *headers: str) -> Any:
-        """As a client that fails over."""
-        names = [name for name in self.names if name not in self.down]
-
-        def attempt() -> list[Any]:
-            names.append(names.pop(0))
-            response = self.call(names[0], method, body, *headers)
-            return [] if response is None or response.get('code') == UNAVAILABLE else [response]
-        return wait_until(attempt, 'a response')[0]
-
-    def tool(self, *words: str) -> Any:
-        return run(LOCKSTEP, *words, '--endpoints', self.endpoints)
-
-    def crashes(self) -> Any:
-        return json.loads(self.tool('crashes', 'list', '--json').stdout or '{"blocked": []}')
-
-    def wait_until_blocked(self, reason: str) -> int:
-        def entries() -> list[int]:
-            found = [one['entry'] for one in self.crashes()['blocked'] if reason in one['reason']]
-            return found if len(found) == len(self.names) - len(self.down) else []
-        return int(wait_until(entries, 'the members to be blocked: ' + reason)[0])
-
-    def state_hash(self, name: str) -> tuple[int, int, int]:
-        """The newest index and its hash, as members report them to each other."""
-        with grpc.insecure_channel(f'127.0.0.1:{self.peer_ports[name]}', [('grpc.enable_http_proxy', 0)]) as channel:
-            sealed = channel.unary_unary('/lockstep.etcd.Peers/State')(b'', timeout=20)
-        mark = CHECKS.StateMarks.FromString(sealed[8:]).marks[-1]
-        return mark.index, mark.high, mark.low
-
-    def fatal_lines(self, name: str) -> list[Any]:
-        return [json.loads(line) for line in self.last_words(name, lines=0).splitlines() if line.startswith('{"level":"fatal"')]
-
-
-class CrashTest(unittest.TestCase):
-    def setUp(self) -> None:
-        self.directory = self.enterContext(tempfile.TemporaryDirectory())
-
-    def cluster(self, size: int, *flags: str, bugs: dict[str, str] | None = None) -> SupervisedCluster:
-        cluster = SupervisedCluster(self.directory, size, *flags)
-        cluster.bugs |= bugs or {}
-        self.enterContext(cluster)
-        cluster.supervisor.start()
-        self.addCleanup(cluster.supervisor.join)
-        self.addCleanup(cluster.is_over.set)
-        cluster.wait_until_all_serve()
-        wait_until(lambda: cluster.metric('m0', 'lockstep_feature_level') >= 14, 'the feature level')
-        return cluster
-
-    def assert_equal_state(self, cluster: SupervisedCluster, **rows: str) -> None:
-        cluster.wait_until_all_serve()
-        for name in cluster.names:
-            for key, value in rows.items():
-                self.assertEqual(cluster.call(name, 'Get', {'key': key}).get('value', ''), value)
-
-        def are_hashes_equal() -> bool:
-            return len({cluster.state_hash(name) for name in cluster.names}) == 1
-        wait_until(are_hashes_equal, 'equal state hashes')
+from supervised import FAILED_PRECONDITION, FAULTY, INTERNAL, LOCKSTEP, RESOURCE_EXHAUSTED, CrashTest, SupervisedCluster, another_build
+from forms import slow
+from rig import run, wait_until
 
 
 class NamingTest(CrashTest):
     def test_the_last_log_line_names_the_handler(self) -> None:
         for key, cause, function in [('null', 'SIGSEGV', 'Faulty::put'), ('recursion', 'SIGSEGV', 'faulty::recurse'),
-                                     ('memory', 'SIGABRT', ''), ('call', 'SIGSEGV', '')]:
+                                     ('memory', 'SIGABRT', ''), ('call', 'SIGSEGV', ''), ('trap', 'SIGTRAP', 'Faulty::put'),
+                                     ('exit', 'exit() was called', ''), ('thread', 'a thread that it may be waiting', 'Faulty::put')]:
             with self.subTest(key), SupervisedCluster(tempfile.mkdtemp(dir=self.directory), 1) as cluster:
                 cluster.wait_until_all_serve()
                 self.assertIsNone(cluster.call('m0', 'Put', {'key': key}))
@@ -159,6 +34,7 @@ class NamingTest(CrashTest):
                 self.assertGreater(int(line['log-index']), 0)
                 self.assertIn(function, line.get('stacktrace', ''))  # no unwinder gets past a call through a null pointer
                 self.assertIn(cause, line['error'])
+                self.assertEqual(len(cluster.records('m0')), 0 if key == 'thread' else 1)
 
     @slow  # type: ignore[misc]
     def test_a_handler_that_runs_for_seconds_is_named_and_is_no_crash_without_a_limit(self) -> None:
@@ -170,7 +46,7 @@ class NamingTest(CrashTest):
             cluster.processes['m0'].send_signal(signal.SIGABRT)
             wait_until(cluster.dead, 'the end')
             self.assertIn('another process aborted', cluster.last_words('m0', lines=1))
-            self.assertFalse(Path(self.directory, 'm0/crashes').exists())
+            self.assertEqual(cluster.records('m0'), [])
 
     def test_the_simulator_and_the_property_test_name_it_too(self) -> None:
         def failure(bug: str) -> str:
@@ -199,6 +75,7 @@ class NamingTest(CrashTest):
         run(FAULTY, 'simulator', 'sim', '--seeds', '1', '--traces', self.directory, FAULTY_BUGS='null')
         trace = next(Path(self.directory).glob('*.trace.json'))
         self.assertIn('so the code is not deterministic', run(FAULTY, 'simulator', 'replay', trace).stdout)
+        self.assertIn('this is a trace of faulty.Rows', run(LOCKSTEP, 'replay', trace).stderr)
         self.assertIn('a different build', run(Path(self.directory, 'faulty'), 'simulator', 'replay', trace).stdout)
 
 
@@ -233,9 +110,13 @@ class AutomaticTest(CrashTest):
     def test_a_cluster_of_one(self) -> None:
         cluster = self.cluster(1)
         self.recover(cluster, 'alone', lambda: self.fail_in_session(cluster, 'null'))
+        cluster.call('m0', 'Send', {'key': 'recursion'})
+        wait_until(lambda: cluster.metric('m0', 'lockstep_service_refused_requests{method="sends"}'), 'the request to be held back')
+        self.assertEqual(cluster.fatal_lines('m0')[-1]['kind'], 'delivery')
+        cluster.call_until_answered('Send', {'key': 'a'})
+        wait_until(lambda: cluster.call('m0', 'Get', {'key': 'a'}).get('value') == 'sent', 'another request to be delivered')
         cluster.call('m0', 'Send', {'key': 'null'})
         wait_until(lambda: cluster.metric('m0', 'lockstep_service_disabled_method{method="sends"}'), 'the outbox to be disabled')
-        self.assertEqual(cluster.fatal_lines('m0')[-1]['kind'], 'delivery')
         self.assertNotIn('code', cluster.call_until_answered('Put', {'key': 'a'}))
 
     def test_a_crash_on_one_member_skips_nothing(self) -> None:
@@ -291,14 +172,29 @@ class OperatorTest(CrashTest):
         self.assert_equal_state(cluster, null='acknowledged')
         self.assertEqual(cluster.crashes()['skipped'], [])
 
-    def test_a_read_that_kills_members_is_disabled_until_doctors_advice_is_followed(self) -> None:
+    def test_a_read_that_kills_members_is_refused_until_doctors_advice_is_followed(self) -> None:
         cluster = self.cluster(3)
+        self.assertEqual(cluster.call('m0', 'Get', {'value': 'memory'})['code'], RESOURCE_EXHAUSTED)
         self.assertEqual(cluster.call_until_answered('Get', {'value': 'null'})['code'], FAILED_PRECONDITION)
-        cluster.wait_until_all_serve()
+        self.assert_equal_state(cluster, a='')
         findings = json.loads(cluster.tool('doctor', '--json').stdout)['findings']
         advice = next(one for one in findings if one['cause'] == 'method-disabled')['commands'][0]
         self.assertEqual(run(LOCKSTEP, *shlex.split(advice)[1:]).returncode, 0)
-        self.assert_equal_state(cluster, a='')
+        self.assertEqual(cluster.crashes()['handlers'], [])
+
+    def test_only_the_operator_gives_the_majority_the_state_of_a_diverged_member(self) -> None:
+        cluster = self.cluster(3, '--self-repair=off', bugs={'m2': 'changed'})
+        cluster.call('m0', 'Put', {'key': 'random', 'value': 'sound'})
+        cluster.call('m0', 'Put', {'key': 'null'})
+        wait_until(lambda: str(cluster.crashes()['blocked']).count('no majority of the voters confirms') == 2, 'both members to wait')
+        self.assertNotEqual(cluster.tool('doctor').returncode, 0)
+        self.assertEqual(cluster.count_logged('applied snapshot'), 0)
+        self.assertEqual(cluster.tool('crashes', 'trust', 'm2').returncode, 2)
+        self.assertEqual(cluster.tool('crashes', 'trust', 'm1', '--accept-data-loss').returncode, 1)
+        self.assertEqual(cluster.tool('crashes', 'trust', 'm2', '--accept-data-loss').returncode, 0)
+        wait_until(lambda: cluster.count_logged('applied snapshot') == 2, 'the snapshots')
+        cluster.tool('alarm', 'disarm')
+        self.assert_equal_state(cluster, random='sound!')
 
     def test_the_flag_leaves_the_decision_to_the_operator_who_may_retry(self) -> None:
         cluster = self.cluster(1, '--skip-crashed-entries=false')

@@ -1,44 +1,23 @@
-// faulty: a service whose handlers really crash, for the keys that FAULTY_BUGS lists. It is its own daemon, simulator and property test.
-#include <unistd.h>
-
+// faulty: a service whose handlers really crash, for the keys that FAULTY_BUGS lists. It is its own daemon, client and simulator.
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
-#include <memory>
-#include <new>
+#include <iostream>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "faulty.pb.h"
+#include "lockstep/client.h"
 #include "lockstep/service.h"
 #include "lockstep/simulation.h"
+#include "property_tests/crashes/bugs.h"
 
 // The crashes are deliberate, so the framework must report them, not a sanitizer. misbehave() is exempt from UBSan for the same reason.
 // NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming): ASan looks for this name
 extern "C" const char* __asan_default_options() { return "handle_segv=0"; }
 
 namespace faulty {
-
-const char* const kBugs = std::getenv("FAULTY_BUGS");  // NOLINT(concurrency-mt-unsafe)
-
-// The compiler must not know these values.
-int* volatile no_number = nullptr;
-void (*volatile no_function)() = nullptr;
-volatile bool goes_on = true;
-
-int recurse(int depth) { return goes_on ? recurse(depth + 1) + depth : 0; }  // NOLINT(misc-no-recursion)
-
-// Returns a value that changes from one process to the next for the key `random`. The bug `changed` gives it a fixed one instead.
-__attribute__((no_sanitize("undefined"))) std::string misbehave(const std::string& key) {
-  if (kBugs != nullptr && std::string_view(kBugs) == "changed") return key == "random" ? "!" : "";
-  if (kBugs == nullptr || key.empty() || std::string_view(kBugs).find(key) == std::string_view::npos) return {};
-  if (key == "null") *no_number = 1;
-  if (key == "call") no_function();
-  if (key == "recursion") recurse(0);
-  if (key == "memory") throw std::bad_alloc();
-  while (key == "loop" && goes_on) std::make_unique<std::string>(100, 'x').reset();
-  return key == "random" ? std::string(static_cast<std::size_t>(::getpid()) % 1000, 'x') : std::string();
-}
 
 class Faulty : public lockstep::Service {
  public:
@@ -47,6 +26,9 @@ class Faulty : public lockstep::Service {
     method("Get", &Faulty::get);
     method("Remind", &Faulty::remind);
     method("Send", &Faulty::send);
+    method("Watch", &Faulty::watch);
+    if (has_bug("clash")) gauge("value_bytes_count", "Has the name of a histogram's series.", [] { return 42; });
+    if (has_bug("expiry")) authenticate_with(accept_new_token);
   }
 
   static lockstep::Result<std::string> deliver(const Row& row, const lockstep::Delivery& /*delivery*/) { return misbehave(row.key()); }
@@ -60,7 +42,17 @@ class Faulty : public lockstep::Service {
   }
 
  private:
-  Row put(lockstep::Write& /*at*/, const Row& request) {
+  static lockstep::Result<std::string> accept_new_token(const lockstep::Metadata& metadata) {
+    if (metadata.bearer_token() != "new") return lockstep::Error{lockstep::Code::unauthenticated, "the token has expired"};
+    return std::string("ann");
+  }
+
+  lockstep::OrWait<Row> watch(const lockstep::Read& at, const Row& request) const {
+    if (!rows_.contains(request.key())) return at.wait();
+    return get(request);
+  }
+  Row put(lockstep::Write& at, const Row& request) {
+    if (has_bug("clash")) at.log(lockstep::LogLevel::info, "put a row", {{request.key(), request.value()}});
     rows_.put(request.key(), request.value() + misbehave(request.key()));
     Row response;
     response.set_value(*rows_.get(request.key()));
@@ -80,10 +72,11 @@ class Faulty : public lockstep::Service {
     sends.add(request);
     return {};
   }
-  void on_sent(lockstep::Write& /*at*/, const Row& request, const std::string& /*response*/) { rows_.put(request.key(), "sent"); }
+  void on_sent(lockstep::Write& /*at*/, const Row& request, const std::string& response) { rows_.put(request.key(), "sent" + response); }
 
   lockstep::Table<std::string, std::string> rows_{this, "rows"};
   lockstep::Timers<std::string> reminders_{this, "reminders", &Faulty::on_reminder};
+  lockstep::Histogram<> value_bytes_{this, "value_bytes", "Sizes of values.", {10}};
 };
 
 struct FaultySimulation : lockstep::Simulation<Faulty> {
@@ -98,11 +91,27 @@ struct FaultySimulation : lockstep::Simulation<Faulty> {
   }
 };
 
+// Puts each line of the standard input as a key, and reads it back through a stream whose token is replaced after it has been opened.
+int run_client(std::vector<std::string> endpoints) {
+  lockstep::Client client("faulty.Rows", {.endpoints = std::move(endpoints)});
+  for (Row row; std::getline(std::cin, *row.mutable_key());) {
+    client.set_metadata("token", "old");
+    lockstep::Stream<Row> stream = client.stream<Row>("Watch", row);
+    client.set_metadata("token", "new");
+    const lockstep::Result<Row> put = client.call<Row>("Put", row, std::chrono::seconds(60));
+    if (!put) std::cout << put.error().message << std::endl;
+    else std::cout << (stream.next(std::chrono::seconds(60)) ? "ok" : stream.error()->message) << std::endl;
+  }
+  return 0;
+}
+
 }  // namespace faulty
 
 int main(int argc, char** argv) {
   const std::string_view mode = argc > 1 ? argv[1] : "";
   if (mode == "simulator") return faulty::FaultySimulation().run(argc - 1, argv + 1);
   if (mode == "property") return std::fputs(faulty::FaultySimulation().find_counterexample().c_str(), stdout) < 0 ? 1 : 0;
+  if (mode == "client") return faulty::run_client({argv + 2, argv + argc});
+  faulty::start_libraries();
   return lockstep::serve<faulty::Faulty>(argc, argv);
 }

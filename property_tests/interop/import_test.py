@@ -230,6 +230,22 @@ class Swap(Case):
         self.assertEqual(self.ctl('get', 'account', '--print-value-only'), 'balance=100\n')
 
     @slow
+    def test_a_restore_with_two_tools_is_explained(self) -> None:
+        self.create(3)
+        backup = self.folder / 'backup.db'
+        etcdctl(self.cluster.client_url('m0'), 'snapshot', 'save', str(backup))
+        self.kill_all()
+        self.restore_all(backup)
+        shutil.rmtree(self.folder / 'm2')
+        peers = ','.join(f'{name}={self.cluster.peer_url(name)}' for name in self.cluster.names)
+        restored = run(LOCKSTEP, 'snapshot', 'restore', backup, '--name=m2', '--data-dir', self.folder / 'm2', '--initial-cluster', peers,
+                       '--initial-advertise-peer-urls', self.cluster.peer_url('m2'), '--initial-cluster-token=test')
+        self.assertEqual(restored.returncode, 0, restored.stderr)
+        self.cluster.program = LOCKSTEPD
+        self.cluster.heal()
+        self.cluster.wait_for_log('use the same tool on every member')
+
+    @slow
     def test_the_standard_restore(self) -> None:
         self.create(3)
         before = self.state()

@@ -122,9 +122,12 @@ class Kubelet:
         persistent: list[str] = []
         for mount in spec['containers'][0]['volumeMounts']:
             volume, path = volumes[mount['name']], self._folder / f'root{mount["mountPath"]}'
-            path.mkdir(exist_ok=True)
+            path.mkdir(parents=True, exist_ok=True)
             if 'persistentVolumeClaim' in volume:
                 persistent.append(mount['mountPath'])
+                continue
+            if 'emptyDir' in volume:
+                path.chmod(0o777)
                 continue
             for file, data in self._get('secret', volume['secret']['secretName'])['data'].items():
                 if not (path / file).exists():

@@ -3,6 +3,8 @@
 
 usage: orders_test.py ORDERSD LOCKSTEP [TEST...]
 """
+import base64
+import hmac
 import json
 import shutil
 import signal
@@ -196,6 +198,32 @@ class OrdersTest(unittest.TestCase):
         self.assertEqual(self.place(name, 300), lost)  # the same index as in the other history
         wait_until(lambda: len(self.payments.calls) == 4, 'the deliveries')
         self.assertEqual([form.split('=')[-1] for form in sorted(self.payments.charged)], ['100', '200', '300'])
+
+    def test_a_blank_secret_is_refused_and_a_short_one_is_reported(self) -> None:
+        check = [ORDERSD, '--check', f'--data-dir={self.folder / "data"}', *self.flags]
+        self.assertIn('has only white space', run(*check, '--payment-key= ').stderr)
+        for secret, code, text in ((b'\n', 1, 'has only white space'), (b'short\n', 0, 'shorter than 32 bytes')):
+            (self.folder / 'key').write_bytes(secret)
+            done = run(*check)
+            self.assertEqual(done.returncode, code)
+            self.assertIn(text, done.stderr)
+
+    def test_unusual_tokens(self) -> None:
+        cluster = self.start(1, '--admin-names=ann')
+        text = base64.urlsafe_b64encode(b'{"alg":"HS256","crit":["x"],"x":1}').rstrip(b'=') + b'.' + self.token.split('.')[1].encode()
+        critical = text + b'.' + base64.urlsafe_b64encode(hmac.digest(SECRET, text, 'sha256')).rstrip(b'=')
+        for token in (make_token(SECRET, 'ann', exp=0), critical.decode()):
+            self.assertEqual(cluster.post('m0', '/shop.Orders/Place', {'cents': 5}, bearer(token))['code'], 16)
+        for command in ([LOCKSTEP, 'crashes', 'list'], [ORDERSD, 'dump']):
+            command += ['--endpoints', cluster.endpoints, '--auth-jwt-token']
+            self.assertEqual(run(*command, f'\ufeff{self.token}\r').returncode, 0)
+            self.assertIn('has a line break', run(*command, 'one\ntwo').stderr)
+
+    def test_a_cursor_without_messages_sends_its_headers(self) -> None:
+        self.start(1)
+        events = self.events('m0', 0)
+        self.assertIn('lockstep-cursor', dict(events.initial_metadata()))
+        self.assertTrue(events.is_active())
 
     def test_flags_come_from_three_places_and_wrong_ones_are_named(self) -> None:
         self.assertRegex(run(ORDERSD, '--help').stdout, r"--jwt-sign-method 'RS256' +algorithm")

@@ -22,8 +22,9 @@ namespace {
 using std::chrono::milliseconds;
 
 // In the order of BugKind.
-constexpr std::array<std::string_view, 7> kCrashLines = {"crash entry",  "crash timer", "crash handler", "crash members",
-                                                         "crash replay", "crash read",  "crash tick"};
+constexpr std::array<std::string_view, 10> kCrashLines = {"crash entry",       "crash timer", "crash handler", "crash members",
+                                                          "crash replay",      "crash read",  "crash tick",    "crash memory",
+                                                          "crash read-memory", "crash kills"};
 constexpr base::Duration kOperatorPollInterval = milliseconds(100);
 constexpr base::Duration kOperatorTimeout = std::chrono::seconds(2);
 
@@ -60,7 +61,8 @@ class MemberOperator {
   }
 
   void consider(const lockstep::ListCrashesResponse& list) {
-    const auto disabled = std::find_if(list.handlers().begin(), list.handlers().end(), [](const auto& one) { return one.disabled(); });
+    const auto disabled = std::find_if(list.handlers().begin(), list.handlers().end(),
+                                       [](const auto& one) { return one.disabled() || one.refused_requests() > 0; });
     if (!list.has_blocked() && disabled == list.handlers().end()) {
       acts_at_.reset();
       return poll_later();
@@ -70,6 +72,9 @@ class MemberOperator {
     if (has_faults() && now() < *acts_at_) return poll_later();
     acts_at_.reset();
     context_.oracle.on_late_fault(now());
+    // No member diverges in these runs, so the operator may trust any.
+    if (const std::uint64_t source = list.blocked().unconfirmed_member(); source != 0 && draw_below(2) == 0)
+      return trust(list.blocked().entry(), source);
     list.has_blocked() ? unblock(base::LogIndex(list.blocked().entry())) : enable(disabled->name());
   }
 
@@ -90,6 +95,14 @@ class MemberOperator {
     }
     if (draw_below(4) != 0) bugs.remove_causes();
     send("/lockstep.Crashes/Retry", request);
+  }
+
+  void trust(std::uint64_t entry, std::uint64_t source) {
+    ++context_.oracle.counts()["members_trusted_by_operator"];
+    lockstep::TrustMemberRequest request;
+    request.set_entry(entry);
+    request.set_member_id(source);
+    send("/lockstep.Crashes/Trust", request);
   }
 
   void enable(const std::string& handler) {
@@ -145,9 +158,13 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
   for (std::uint32_t left = 1 + static_cast<std::uint32_t>(decisions.below("plan-crashes", {}, 8)); left > 0; --left) {
     const bool follows_at_once = !lines.empty() && decisions.happens("plan-crash-follows", {left}, 250'000);
     if (!follows_at_once) at = decisions.between("plan-crash-at", {left}, {}, plan.faults_until);
-    auto kind = static_cast<BugKind>(decisions.below("plan-crash-kind", {has_one_kind ? 0 : left}, kCrashLines.size() - 1));
+    auto kind =
+        static_cast<BugKind>(decisions.below("plan-crash-kind", {has_one_kind ? 0 : left}, static_cast<std::uint64_t>(BugKind::tick)));
     // Few ticks run several handlers, so half of the runs wait for one that does.
     if (kind == BugKind::timer && base::mix64(plan.seed, 0) % 2 != 0) kind = BugKind::tick;
+    constexpr std::array kWithoutRecord = {BugKind::memory, BugKind::memory, BugKind::read_memory, BugKind::kills};
+    const std::uint64_t other = decisions.below("plan-crash-leaves-no-record", {has_one_kind ? 0 : left}, 4 * kWithoutRecord.size());
+    if (other < kWithoutRecord.size()) kind = kWithoutRecord[other];
     lines.push_back({plan.clients, left, at, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
   }
   append_client(std::move(lines), plan);

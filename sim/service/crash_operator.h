@@ -1,6 +1,6 @@
 // sim/service/crash_operator.h: the client that arms the bugs of handlers (handler_bugs.h), and acts as the cluster's operator.
 //
-//   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `replay` or `read`
+//   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `replay`, `read`, `tick`, `memory`, `read-memory` or `kills`
 //
 // The operator asks members that may be blocked. After a delay, which may be none, it lets the cluster skip the entry, or removes the cause
 // and asks for a retry, or deploys a new build. It also enables handlers, with or without a fix. It never skips an entry that a member has

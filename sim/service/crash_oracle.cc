@@ -53,4 +53,22 @@ void CrashOracle::on_crash_outside_log(std::string_view handler) {
   findings_.safety(kName, "a handler keeps killing members, and is not disabled (" + std::string(handler) + ")");
 }
 
+void CrashOracle::on_death_without_record(std::uint32_t member, const ::service::CrashRecord& place) {
+  ++counts_["deaths_without_record"];
+  ++deaths_[{member, place_of(place)}];
+  auto& [last, count] = last_deaths_[member];
+  count = std::exchange(last, place_of(place)) == place_of(place) ? count + 1 : 1;
+  if (count > 3) findings_.safety(kName, "a member dies again and again in one handler, and does not notice", {.index = place.entry});
+}
+
+void CrashOracle::on_returned_at(std::uint32_t member, const ::service::CrashRecord& place) {
+  if (last_deaths_.contains(member) && last_deaths_[member].first == place_of(place)) on_deaths_settled(member);
+}
+
+void CrashOracle::on_blamed(std::uint32_t member, const ::service::CrashRecord& place) {
+  on_deaths_settled(member);
+  if (deaths_[{member, place_of(place)}] >= 3) return;
+  findings_.safety(kName, "a member blames a handler for kills that were not its fault", {.index = place.entry});
+}
+
 }  // namespace sim::service

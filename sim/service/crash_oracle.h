@@ -3,6 +3,7 @@
 //   - No entry is skipped after any member has completed it. Only such a member can have acknowledged it.
 //   - No member completes a handler that the cluster has skipped.
 //   - A handler that always crashes outside the log is disabled after a few crashes of each member.
+//   - A member blames a handler after three deaths in a row at one place that have left no record, and never after fewer.
 //
 // What a committed entry does is open until a member has applied it, since a later entry may skip its handler. So this class holds the
 // committed entries back from the reference until then.
@@ -14,11 +15,13 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "core/base/log_entry.h"
 #include "core/service/command.h"
+#include "core/service/crash/record.h"
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
@@ -47,7 +50,17 @@ class CrashOracle {
   void on_handler_returned(const std::string& member, base::LogIndex entry, std::uint64_t step);
   void on_crash_outside_log(std::string_view handler);
 
+  void on_death_without_record(std::uint32_t member, const ::service::CrashRecord& place);
+  void on_returned_at(std::uint32_t member, const ::service::CrashRecord& place);
+  // The member has made a record from its note.
+  void on_blamed(std::uint32_t member, const ::service::CrashRecord& place);
+  // The member's earlier deaths need not count any more.
+  void on_deaths_settled(std::uint32_t member) { last_deaths_.erase(member); }
+
  private:
+  using Place = std::tuple<base::LogIndex, std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t>;
+  static Place place_of(const ::service::CrashRecord& at) { return {at.entry, at.request_id, at.step, at.build, at.handler}; }
+
   const std::uint32_t machine_count_;
   Findings& findings_;
   Counts& counts_;
@@ -57,6 +70,8 @@ class CrashOracle {
   std::multimap<base::LogIndex, ::service::CrashCommand> skips_;
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_steps_;
   std::map<std::string, std::uint32_t, std::less<>> crashes_outside_log_;  // by handler, since it was last enabled
+  std::map<std::pair<std::uint32_t, Place>, int> deaths_;                  // without a record, by member
+  std::map<std::uint32_t, std::pair<Place, int>> last_deaths_;             // those in a row, by member
 };
 
 }  // namespace sim::service

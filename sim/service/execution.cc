@@ -77,7 +77,10 @@ class MemoryTransaction final : public lockstep::detail::Rows {
     std::optional<std::string> before = find_row(tables_, next.table, next.key);
     const bool existed = before.has_value();
     if (!existed && !next.value) return false;
-    execution_.added_rows += (next.value ? 1 : 0) - (existed ? 1 : 0);
+    const int added = (next.value ? 1 : 0) - (existed ? 1 : 0);
+    execution_.added_rows += added;
+    execution_.added_bytes += added * std::ssize(key) + (next.value ? std::ssize(*next.value) : 0) - (before ? std::ssize(*before) : 0);
+    if (definition_.tables[table].has_tasks) execution_.added_tasks[next.table] += added;
     undo_.push_back({next.table, next.key, std::move(before)});
     apply_changes({next}, tables_);
     execution_.changes.push_back(std::move(next));

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,7 +50,9 @@ struct Execution {
   // Empty unless the handler succeeded.
   Changes changes;
   std::vector<std::string> notified;
-  std::int64_t added_rows = 0;  // minus the erased ones
+  std::int64_t added_rows = 0;                      // minus the erased ones
+  std::int64_t added_bytes = 0;                     // of keys and values, likewise
+  std::map<std::string, std::int64_t> added_tasks;  // by table, likewise
 };
 
 // These leave `tables` as they were. Requires: the service has a method of that name.

@@ -13,11 +13,33 @@ std::uint32_t HandlerBugs::start_process(std::uint32_t member) {
   return build_;
 }
 
+void HandlerBugs::read_note(std::uint32_t member, io::Disk& disk) {
+  Note& note = notes_[member];
+  const std::uint64_t draw = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now_().count())) % 16;
+  if (draw < 4) note.on_disk = note.memory;
+  if (draw == 4 && now_() < plan_.faults_until) {
+    note.memory = note.on_disk;
+    crashes_.on_deaths_settled(member);
+  }
+
+  for (const ::service::CrashRecord& record : note.open.emplace(note.memory).records()) {
+    ++oracle_.counts()["crash_records_from_notes"];
+    crashes_.on_blamed(member, record);
+    oracle_.on_late_fault(now_());
+    if (write_crash_record(disk, record) && record.is_of_entry()) crashed_in_[member] = std::max(crashed_in_[member], record.entry);
+  }
+}
+
+void HandlerBugs::on_returned(std::uint32_t member) {
+  if (::service::RunningNote::Slot* const slot = std::exchange(notes_.at(member).running, nullptr)) ::service::RunningNote::leave(*slot);
+}
+
 // Without a version's handler or the filling of an index, the service would break in ways that no oracle could excuse.
 bool HandlerBugs::fits(BugKind kind, const ::service::RunningHandler& handler) const {
   if (handler.kind == "version" || handler.name.starts_with('$')) return false;
-  if (!handler.record->is_of_entry()) return kind == BugKind::read && oracle_.replay().allows_skips();
-  if (kind == BugKind::read || crashes_.was_completed(handler.entry)) return false;
+  const bool is_of_reads = kind == BugKind::read || kind == BugKind::read_memory;
+  if (!handler.record->is_of_entry()) return is_of_reads && oracle_.replay().allows_skips();
+  if (is_of_reads || crashes_.was_completed(handler.entry)) return false;
   if (kind == BugKind::tick) return handler.record->step > 0;
   return kind != BugKind::timer || handler.kind != "write";
 }
@@ -27,11 +49,14 @@ void HandlerBugs::settle_armed(const ::service::RunningHandler& handler) {
   if (armed == armed_.end()) return;
   Bug& bug = bugs_.emplace_back(Bug{*armed, build_, std::string(handler.name), handler.entry, handler.record->step});
   if (bug.kind == BugKind::members) bug.members = base::mix64(plan_.seed, handler.entry.value());
+  if (bug.kind == BugKind::read_memory) bug.request = handler.record->request_id;
+  if (bug.kind == BugKind::kills) kills_left_ = 12;
   armed_.erase(armed);
 }
 
 bool HandlerBugs::hits(const Bug& bug, std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler) const {
-  if (build > bug.last_build || bug.handler != handler.name) return false;
+  if (build > bug.last_build || bug.handler != handler.name || bug.kind == BugKind::kills) return false;
+  if (bug.kind == BugKind::read_memory) return bug.request == handler.record->request_id;
   if (bug.kind == BugKind::handler || bug.kind == BugKind::read) return true;
   if (bug.entry != handler.entry || bug.step != handler.record->step) return false;
   return bug.kind == BugKind::replay ? crashes_.was_completed(bug.entry) : ((bug.members >> member) & 1U) != 0;
@@ -39,6 +64,9 @@ bool HandlerBugs::hits(const Bug& bug, std::uint32_t member, std::uint32_t build
 
 bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk) {
   if (!handler.record) return false;
+  Note& note = notes_.at(member);
+  note.running = note.open->enter(*handler.record, handler.may_block);
+
   const std::pair step(handler.entry, handler.record->step);
   const bool has_faults = now_() < plan_.faults_until;
   if (has_faults) settle_armed(handler);
@@ -46,20 +74,40 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
   const bool is_doomed_step = is_doomed(handler.entry) && crashed_steps_.contains(step);
   // The operator goes on skipping such an entry. Once it is completed, a crash in another of its handlers would make that a loss.
   if (is_doomed(handler.entry) && crashes_.was_completed(handler.entry) && !is_doomed_step) return false;
-  if (!is_doomed_step && !(has_faults && std::any_of(bugs_.begin(), bugs_.end(), is_hit))) return false;
+  const auto bug = has_faults ? std::find_if(bugs_.begin(), bugs_.end(), is_hit) : bugs_.end();
+  if (!is_doomed_step && bug == bugs_.end()) return has_faults && kill_innocently(member, handler);
 
   ++oracle_.counts()["handler_crashes_in_" + std::string(handler.kind)];
-  const bool is_recorded = write_crash_record(disk, *handler.record).has_value();  // the disk has its own faults
+  if (bug != bugs_.end() && (bug->kind == BugKind::memory || bug->kind == BugKind::read_memory)) {
+    crashes_.on_death_without_record(member, *handler.record);
+  } else if (write_crash_record(disk, *handler.record)) {  // the disk has its own faults
+    note.memory = {};
+    crashes_.on_deaths_settled(member);
+    if (!handler.record->is_of_entry()) crashes_.on_crash_outside_log(handler.name);
+  } else {
+    crashes_.on_death_without_record(member, *handler.record);
+  }
   if (handler.record->is_of_entry()) {
     crashed_steps_.insert(step);
     crashed_in_[member] = std::max(crashed_in_[member], handler.entry);
-  } else if (is_recorded) {
-    crashes_.on_crash_outside_log(handler.name);
   }
   has_just_crashed_.insert(member);
+  end_process(member);
+  return true;
+}
+
+bool HandlerBugs::kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler) {
+  if (kills_left_ == 0 || handler.entry <= killed_in_[member]) return false;
+  --kills_left_;
+  killed_in_[member] = handler.entry;
+  crashes_.on_death_without_record(member, *handler.record);
+  end_process(member);
+  return true;
+}
+
+void HandlerBugs::end_process(std::uint32_t member) {
   oracle_.on_late_fault(now_());
   machines_->crash_handler(member);
-  return true;
 }
 
 void HandlerBugs::on_applied(std::uint32_t member, base::LogIndex index) {

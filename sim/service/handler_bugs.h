@@ -2,6 +2,8 @@
 //
 // A bug is *armed* by a line of the plan, and settles on the next handler run that fits it. It then belongs to all builds so far, and a
 // later build is free of it. All bugs end with the faults, except in an entry that the operator has decided to skip.
+//
+// Each machine has a note of its running handlers (core/service/crash/running_note.h), which now and then goes back to an older content.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/service/crash/running_note.h"
 #include "core/service/state/observers.h"
 #include "io/disk.h"
 #include "sim/plan/plan.h"
@@ -26,13 +29,16 @@
 namespace sim::service::inline lockstep_internal {
 
 enum class BugKind : std::uint8_t {
-  entry,    // one handler run of the log crashes on every member
-  timer,    // likewise, a timer's, a task's or an outbox's result
-  handler,  // every run of one handler crashes, in the log and outside it
-  members,  // one run of the log crashes on some members
-  replay,   // one run of the log succeeds once, and crashes ever after; its member restarts at once
-  read,     // as `handler`, for one that runs outside the log
-  tick,     // as `timer`, but not the first handler of its entry
+  entry,        // one handler run of the log crashes on every member
+  timer,        // likewise, a timer's, a task's or an outbox's result
+  handler,      // every run of one handler crashes, in the log and outside it
+  members,      // one run of the log crashes on some members
+  replay,       // one run of the log succeeds once, and crashes ever after; its member restarts at once
+  read,         // as `handler`, for one that runs outside the log
+  tick,         // as `timer`, but not the first handler of its entry
+  memory,       // as `entry`, but the process is killed, and writes no record
+  read_memory,  // likewise, for one request outside the log
+  kills,        // processes are killed in several handlers, once in each, which is no fault of those
 };
 
 class HandlerBugs {
@@ -46,8 +52,11 @@ class HandlerBugs {
 
   // Returns the build of a process that starts now.
   std::uint32_t start_process(std::uint32_t member);
-  // Whether the process must die in this handler. If so, it has written its record to `disk`, and is dead.
+  // Before that process opens its files, it turns its note into records.
+  void read_note(std::uint32_t member, io::Disk& disk);
+  // Whether the process must die in this handler. If so, it is dead, and may have written its record to `disk`.
   bool strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk);
+  void on_returned(std::uint32_t member);
   void on_applied(std::uint32_t member, base::LogIndex index);
 
   // --- what the operator knows and does ---
@@ -69,8 +78,17 @@ class HandlerBugs {
     base::LogIndex entry;
     std::uint64_t step = 0;
     std::uint64_t members = UINT64_MAX;  // a bit for each
+    std::uint64_t request = 0;
+  };
+  struct Note {
+    ::service::RunningNote::Memory memory{};
+    ::service::RunningNote::Memory on_disk{};
+    std::optional<::service::RunningNote> open;
+    ::service::RunningNote::Slot* running = nullptr;
   };
 
+  bool kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler);
+  void end_process(std::uint32_t member);
   bool fits(BugKind kind, const ::service::RunningHandler& handler) const;
   void settle_armed(const ::service::RunningHandler& handler);
   bool hits(const Bug& bug, std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler) const;
@@ -83,6 +101,9 @@ class HandlerBugs {
   std::uint32_t build_ = 1;
   std::deque<BugKind> armed_;
   std::vector<Bug> bugs_;
+  std::map<std::uint32_t, Note> notes_;  // by member
+  std::uint32_t kills_left_ = 0;
+  std::map<std::uint32_t, base::LogIndex> killed_in_;  // the last entry, by member
   std::set<base::LogIndex> doomed_;
   std::set<std::pair<base::LogIndex, std::uint64_t>> crashed_steps_;
   std::map<std::uint32_t, base::LogIndex> crashed_in_;  // by member

@@ -62,6 +62,7 @@ class ServiceMember final : public MemberSetup {
   }
 
   const io::World& world(const io::World& machine) override {
+    events_.on_starting(machine.disk);
     watch_ = std::make_shared<ProcessWatch>(workload_.watch(), events_, machine.disk);
     return outside_->wrap(machine);
   }

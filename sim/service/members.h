@@ -19,6 +19,7 @@ namespace sim::service::inline lockstep_internal {
 struct MemberEvents {
   std::function<void()> on_damaged;  // as MemberSetup::on_damaged()
   ::service::ChangeObserver on_change;
+  std::function<void(io::Disk& disk)> on_starting;
   // As HandlerBugs::strike(), before each handler.
   std::function<bool(const ::service::RunningHandler& handler, io::Disk& disk)> crashes;
   std::function<void(const ::service::RunningHandler& handler)> on_returned;

@@ -5,7 +5,7 @@ sim_service_lib = static_library('lockstep_sim_service',
   'reference.cc', 'reference_end.cc', 'rows.cc', 'stream_check.cc', 'workload.cc',
   'client_program.cc', 'client_streams.cc', 'inspection.cc', 'oracle.cc', 'outbox_oracle.cc', 'outside.cc', 'replay.cc', 'scenario.cc',
   'sizes.cc', 'stream_oracle.cc', 'teller.cc',
-  'change_comparison.cc', 'crash_operator.cc', 'crash_oracle.cc', 'handler_bugs.cc',
+  'change_comparison.cc', 'crash_operator.cc', 'crash_oracle.cc', 'divergence.cc', 'handler_bugs.cc',
   'backups.cc', 'members.cc', 'service_run.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: sim_service_lib, include_directories: root_inc, dependencies: sim_service_deps)

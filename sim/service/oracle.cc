@@ -34,6 +34,10 @@ base::Duration drift_gain(const Plan& plan, base::Duration from, base::Duration 
   return gain;
 }
 
+bool is_refusal_after_crashes(const rpc::Status& status) {
+  return status == ::service::handler_disabled() || status == ::service::request_refused();
+}
+
 const char* count_name(Replay::Fate fate) {
   switch (fate) {
     case Replay::Fate::other_entry: break;
@@ -176,7 +180,7 @@ bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, co
   const Answer answer{static_cast<std::uint8_t>(status.code), response};
   if (open.call.rejection) {
     check_rejection(open.name, open.call, status);
-  } else if (open.call.method->is_write && (status == ::service::handler_crashed() || status == ::service::handler_disabled())) {
+  } else if (open.call.method->is_write && (status == ::service::handler_crashed() || is_refusal_after_crashes(status))) {
     check_write(open, answer);
     return false;  // no action expects these
   } else if (status.message.starts_with("lockstep: ")) {
@@ -239,7 +243,7 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
   if (status == ::service::session_expired()) {
     return open.call.method->is_write && !open.call.rejection && writes_.at(key_of(open.call)).without_session > open.committed_before;
   }
-  if (status == ::service::handler_disabled()) return !open.call.method->is_write && ever_disabled_.contains(open.call.method->name);
+  if (is_refusal_after_crashes(status)) return !open.call.method->is_write && ever_disabled_.contains(open.call.method->name);
   if (status == ::service::status_of(node::ErrorId::corrupt)) return had_corrupt_alarm_;
   if (status == ::service::status_of(node::ErrorId::no_space)) {
     const auto fills_disk = [](const Action& action) { return action.kind == ActionKind::disk_full; };

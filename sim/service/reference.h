@@ -63,6 +63,10 @@ class Reference {
 
   // What the call would do now. It changes nothing.
   Execution trial(const Call& call) { return execute(*service_, tables_, moment, call); }
+  // Likewise for a timer.
+  Execution trial(const std::string& table, const std::string& key) {
+    return *run(*service_, tables_, Step{Step::Kind::timer, nullptr, table, key});
+  }
   // Runs a write or a read, with all checks.
   Execution perform(const Call& call) { return perform(Step{Step::Kind::call, &call}); }
   // The answers that a member may give now. There are two if the previous release reads differently.

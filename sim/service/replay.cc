@@ -41,7 +41,6 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
         std::tuple(entry.id.index.value(), skip.step, std::string(skip.handler), skip.is_by_operator, skipped_keys_[skip.step]);
     effect_.changes.push_back({"$skipped", encode(key), std::string()});
     skipped_.emplace(entry.id.index, skip.step);
-    count_crash(skip);
   }
   return std::exchange(effect_, {});
 }
@@ -52,12 +51,36 @@ bool Replay::allows_skips() const { return node::Level{level_} >= node::Level::c
 
 bool Replay::allows_several_garbage_rows() const { return node::Level{level_} >= node::Level::superseded_rows; }
 
-bool Replay::is_disabled(const std::string& handler) const { return crashes_.contains(handler) && crashes_.at(handler).size() >= 2; }
+bool Replay::has_precise_limits() const { return node::Level{level_} >= node::Level::precise_limits; }
+
+// No run lasts until a crash expires.
+bool Replay::is_refused(const std::string& handler, Role role, std::optional<std::uint64_t> request) const {
+  if (!crashes_.contains(handler)) return false;
+  for (const Role one : {Role::method, Role::uncalled, Role::delivery, Role::gauge}) {
+    std::multiset<std::uint64_t> requests;
+    for (const auto& [id, crash] : crashes_.at(handler)) {
+      if (crash.role == one || crash.role == Role::unknown) requests.insert(crash.request);
+    }
+    if ((role != one && role != Role::unknown) || requests.size() < 2) continue;
+    const std::uint64_t first = *requests.begin();
+    if (first == 0 || requests.count(first) < requests.size() || request.value_or(first) == first) return true;
+  }
+  return false;
+}
+
+bool Replay::needs_space(const Execution& execution) const {
+  if (!has_precise_limits()) return execution.added_rows > 0;
+  const auto starts_task = [this](const auto& added) {
+    const auto rows = reference_.tables().find(added.first);
+    return added.second > 0 && added.second + (rows != reference_.tables().end() ? std::ssize(rows->second) : 0) <= 1024;
+  };
+  return execution.added_bytes > (std::any_of(execution.added_tasks.begin(), execution.added_tasks.end(), starts_task) ? 4096 : 0);
+}
 
 std::vector<std::string> Replay::disabled() const {
   std::vector<std::string> handlers;
   for (const auto& one : crashes_) {
-    if (is_disabled(one.first)) handlers.push_back(one.first);
+    if (is_refused(one.first)) handlers.push_back(one.first);
   }
   return handlers;
 }
@@ -68,29 +91,34 @@ void Replay::apply_crash_command(const ::service::CrashCommand& command) {
   if (command.kind == CommandKind::skip && !skipped_.contains({command.entry, command.step})) {
     effect_.problem = "skips a handler of an earlier entry that was applied without it";
   }
-  if (command.kind == CommandKind::count_crash) count_crash(command);
+  if (command.kind == CommandKind::count_crash) count_crash(command, static_cast<Role>(command.step), command.request);
   if (command.kind != CommandKind::enable) return;
   const std::string handler(command.handler);
-  for (const auto& [id, builds] : crashes_[handler]) {
-    for (const std::uint64_t build : builds) effect_.changes.push_back({"$crashes", encode(std::tuple(handler, id, build)), std::nullopt});
+  for (const auto& [id, crash] : crashes_[handler]) {
+    for (const std::string& key : crash.rows) effect_.changes.push_back({"$crashes", key, std::nullopt});
   }
   crashes_.erase(handler);
 }
 
-void Replay::count_crash(const ::service::CrashCommand& crash) {
-  const std::string handler(crash.handler);
-  for (const std::uint64_t build : crash.builds) {
-    crashes_[handler][crash.id].insert(build);
-    effect_.changes.push_back({"$crashes", encode(std::tuple(handler, crash.id, build)), std::string()});
+void Replay::count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request) {
+  const std::string handler(command.handler);
+  const Crash fresh = has_precise_limits() ? Crash{role, request, now()} : Crash();
+  for (const std::uint64_t build : command.builds) {
+    Crash& crash = crashes_[handler].try_emplace(command.id, fresh).first->second;
+    std::string key = encode(std::tuple(handler, command.id, build));
+    if (fresh.role != Role::unknown) key += encode(std::tuple(static_cast<std::uint64_t>(role), request, crash.at));
+    crash.rows.insert(key);
+    effect_.changes.push_back({"$crashes", key, std::string()});
   }
 }
 
-bool Replay::is_skipped(std::uint64_t step, std::string_view key) {
-  const auto skip = std::find_if(skips_.begin(), skips_.end(), [step](const auto& one) { return one.step == step; });
-  if (skip == skips_.end()) return false;
-  skipped_keys_[step] = key.substr(0, 256);
-  count_crash(*skip);  // the later steps may find the handler disabled
-  return true;
+bool Replay::is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key) {
+  for (const ::service::CrashCommand& skip : skips_) {
+    if (skip.step != step) continue;
+    skipped_keys_[step] = key.substr(0, 256);
+    count_crash(skip, role, request);  // the later steps may find the handler disabled
+  }
+  return skipped_keys_.contains(step);
 }
 
 void Replay::change_without_handler(const Changes& changes) {
@@ -135,7 +163,7 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     }
     case ::service::CommandKind::tick:
       effect_.what = "tick";
-      tick(command.number);
+      tick(command);
       break;
     case ::service::CommandKind::open_session:
       effect_.what = "open a session";
@@ -183,13 +211,13 @@ void Replay::take_result(const ::service::Command& command) {
     return;
   }
   const std::string outbox(command.name);
-  if (has_alarm(etcdserverpb::CORRUPT) || !find_row(reference_.tables(), outbox, result->row) || is_disabled(outbox)) {
+  if (has_alarm(etcdserverpb::CORRUPT) || !find_row(reference_.tables(), outbox, result->row) || is_refused(outbox, Role::uncalled, 0)) {
     effect_.what = "an outbox's result that has no effect";
     return;
   }
   effect_.what = "an outbox's result";
   effect_.result = {outbox, result->row, std::string(result->response)};
-  if (is_skipped(0)) return change_without_handler({{outbox, result->row, std::nullopt}});
+  if (is_skipped(0, Role::uncalled, 0)) return change_without_handler({{outbox, result->row, std::nullopt}});
   note(reference_.take_result(outbox, result->row, effect_.result->response).changes);
 }
 
@@ -202,9 +230,11 @@ Replay::Fate Replay::call(const ::service::Command& command) {
   }
   if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
   Execution execution;
-  if (is_skipped(0)) execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::internal);
-  else if (is_disabled(effect_.call.method->name)) execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::failed_precondition);
-  else if (has_alarm(etcdserverpb::NOSPACE) && reference_.trial(effect_.call).added_rows > 0) return Fate::refused_by_alarm;
+  const std::uint64_t request = ::service::request_hash(effect_.call.caller, command.payload);
+  if (is_skipped(0, Role::method, request)) execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::internal);
+  else if (is_refused(effect_.call.method->name, Role::method, request))
+    execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::failed_precondition);
+  else if (has_alarm(etcdserverpb::NOSPACE) && needs_space(reference_.trial(effect_.call))) return Fate::refused_by_alarm;
   else execution = reference_.perform(effect_.call);
   const bool waits = execution.waits_for.has_value();
   if (command.session != 0) {
@@ -219,24 +249,28 @@ Replay::Fate Replay::call(const ::service::Command& command) {
   return waits ? Fate::waited : Fate::executed;
 }
 
-void Replay::tick(std::uint64_t count_max) {
-  while (effect_.fired.size() < count_max && !timers_.empty() && !has_alarm(etcdserverpb::CORRUPT)) {
+void Replay::tick(const ::service::Command& command) {
+  const bool may_grow = command.name.empty() || !has_precise_limits() || !has_alarm(etcdserverpb::NOSPACE);
+  while (effect_.fired.size() < command.number && !timers_.empty() && !has_alarm(etcdserverpb::CORRUPT)) {
     const auto is_earlier = [](const auto& one, const auto& other) { return one.second.deadline < other.second.deadline; };
     const Timer timer = std::min_element(timers_.begin(), timers_.end(), is_earlier)->second;
     if (timer.deadline > now()) break;
     effect_.fired.push_back(timer);
     ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
-    if (timer.table != kSessionTimers) fire(timer, effect_.fired.size() - 1);
+    if (timer.table != kSessionTimers) fire(timer, effect_.fired.size() - 1, may_grow);
     else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now()) set_session_timer(timer.key);
     else close_session(timer.key);
     ++reference_.moment.index;
   }
 }
 
-void Replay::fire(const Timer& timer, std::uint64_t step) {
-  if (is_skipped(step, timer.key)) change_without_handler({{timer.table, timer.key, std::nullopt}});
-  else if (is_disabled(timer.table)) change_without_handler({{timer.table, timer.key, encode(now() + std::chrono::seconds(10))}});
-  else note(reference_.fire(timer.table, timer.key).changes);
+void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
+  if (is_skipped(step, Role::uncalled, 0, timer.key)) return change_without_handler({{timer.table, timer.key, std::nullopt}});
+  const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
+  if (is_refused(timer.table, Role::uncalled, 0) || (!may_grow && reference_.trial(timer.table, timer.key).added_bytes > own_bytes)) {
+    return change_without_handler({{timer.table, timer.key, encode(now() + std::chrono::seconds(10))}});
+  }
+  note(reference_.fire(timer.table, timer.key).changes);
 }
 
 void Replay::note(const Changes& changes) {

@@ -16,6 +16,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/base/log_entry.h"
 #include "core/service/command.h"
+#include "core/service/crash/record.h"
 #include "sim/node/quota/alarm_log.h"
 #include "sim/service/call.h"
 #include "sim/service/reference.h"
@@ -66,7 +67,7 @@ class Replay {
   bool allows_outboxes() const;
   bool allows_skips() const;
   bool allows_several_garbage_rows() const;
-  bool is_disabled(const std::string& handler) const;
+  // The handlers that are disabled, or refuse a request.
   std::vector<std::string> disabled() const;
 
  private:
@@ -78,17 +79,29 @@ class Replay {
     std::uint64_t sequence = 0;
   };
 
+  using Role = ::service::HandlerRole;
+  struct Crash {
+    Role role = Role::unknown;
+    std::uint64_t request = 0;
+    lockstep::Time at = {};
+    std::set<std::string> rows = {};  // their keys
+  };
+
   void apply_for_node(std::string_view command);
   void apply_for_service(const ::service::Command& command, std::string_view caller);
   Fate call(const ::service::Command& command);
-  void tick(std::uint64_t count_max);
+  void tick(const ::service::Command& command);
   void set_version(const ::service::Command& command);
   void take_result(const ::service::Command& command);
   void apply_crash_command(const ::service::CrashCommand& command);
-  bool is_skipped(std::uint64_t step, std::string_view key = {});
-  void count_crash(const ::service::CrashCommand& crash);
+  bool is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key = {});
+  // The default asks about any role or request.
+  bool is_refused(const std::string& handler, Role role = Role::unknown, std::optional<std::uint64_t> request = {}) const;
+  bool has_precise_limits() const;
+  bool needs_space(const Execution& execution) const;
+  void count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request);
   void change_without_handler(const Changes& changes);
-  void fire(const Timer& timer, std::uint64_t step);
+  void fire(const Timer& timer, std::uint64_t step, bool may_grow);
   void note(const Changes& changes);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
@@ -111,7 +124,7 @@ class Replay {
   std::vector<::service::CrashCommand> skips_;         // of the newest entry
   std::map<std::uint64_t, std::string> skipped_keys_;  // of its timers, by step
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;
-  std::map<std::string, std::map<std::uint64_t, std::set<std::uint64_t>>> crashes_;  // the builds, by handler and ID
+  std::map<std::string, std::map<std::uint64_t, Crash>> crashes_;  // by handler and ID
 };
 
 }  // namespace sim::service

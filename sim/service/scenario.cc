@@ -21,6 +21,7 @@
 #include "sim/node/spans/span_clients.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/crash_operator.h"
+#include "sim/service/divergence.h"
 #include "sim/service/draw.h"
 #include "sim/service/lineages.h"
 #include "sim/service/members.h"
@@ -161,6 +162,7 @@ std::vector<std::unique_ptr<Scenario>> make_scenarios(const Workload& workload) 
   scenarios.push_back(std::make_unique<ServiceScenario>(workload, nullptr));
   for (const ScenarioKind& kind : kScenarioKinds) scenarios.push_back(std::make_unique<ServiceScenario>(workload, &kind));
   scenarios.push_back(make_lineage(workload));
+  scenarios.push_back(make_divergence());
   return scenarios;
 }
 

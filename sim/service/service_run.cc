@@ -190,9 +190,13 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     MemberEvents events;
     events.on_damaged = [this] { oracle_.on_late_fault(now()); };
     events.on_change = std::bind_front(&ChangeComparison::on_change, &changes_, name);
+    events.on_starting = std::bind_front(&HandlerBugs::read_note, &bugs_, member);
     events.crashes = std::bind_front(&HandlerBugs::strike, &bugs_, member, build);
-    events.on_returned = [this, name](const ::service::RunningHandler& handler) {
-      if (handler.record) crashes_.on_handler_returned(name, handler.entry, handler.record->step);
+    events.on_returned = [this, name, member](const ::service::RunningHandler& handler) {
+      if (!handler.record) return;
+      bugs_.on_returned(member);
+      crashes_.on_returned_at(member, *handler.record);
+      crashes_.on_handler_returned(name, handler.entry, handler.record->step);
     };
     return events;
   }

@@ -1,7 +1,5 @@
 #include "apps/daemon/handlers/handler_monitor.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -26,6 +24,21 @@ constexpr base::Duration kReportTimeout = std::chrono::seconds(3);
 std::atomic<HandlerMonitor*> the_monitor = nullptr;
 // Null outside handlers, and once the thread's end has been reported.
 thread_local std::atomic<const service::RunningHandler*> running_handler = nullptr;
+// Not null: the running handler has this record on the disk.
+thread_local std::atomic<const service::CrashRecord*> written_record = nullptr;
+thread_local service::RunningNote::Slot* noted_slot = nullptr;
+
+void crash_if_in_handler() {
+  if (running_handler != nullptr) flight::FatalSignals::crash("exit() was called");
+}
+
+// Returns false after the timeout. A signal handler may call it.
+template <typename Condition>
+bool poll_until(base::Duration timeout, const Condition& holds) {
+  constexpr timespec kPause{0, 1'000'000};
+  for (auto left = timeout / base::Duration(kPause.tv_nsec); left > 0 && !holds(); --left) ::nanosleep(&kPause, nullptr);
+  return holds();
+}
 
 // Returns false after the timeout.
 bool wait_for(sem_t& semaphore, base::Duration timeout) {
@@ -47,6 +60,7 @@ HandlerMonitor::HandlerMonitor(Output output, std::string advice) : output_(outp
   ::sem_init(&report_filled_, 0, 0);
   ::sem_init(&report_written_, 0, 0);
   StackTrace::prepare();
+  [[maybe_unused]] static const bool kSeesExit = std::atexit(crash_if_in_handler) == 0 && std::at_quick_exit(crash_if_in_handler) == 0;
 }
 
 HandlerMonitor::~HandlerMonitor() {
@@ -59,12 +73,17 @@ HandlerMonitor::~HandlerMonitor() {
   the_monitor = nullptr;
 }
 
-void HandlerMonitor::record_in(const std::string& data_directory) {
-  flight::FatalSignals::install_handlers();  // the log has installed one of its own
-  if (!directory_.is_open()) directory_ = io::real::Descriptor(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+void HandlerMonitor::record_in(const std::string& data_directory, const lockstep::detail::Definition& definition) {
+  flight::FatalSignals::ignore_children();
+  if (!files_) files_.emplace(data_directory, definition);
 }
 
 void HandlerMonitor::enter(const service::RunningHandler& handler) {
+  // The simulator runs deliveries on the loop.
+  if (handler.may_block && ::pthread_equal(::pthread_self(), loop_thread_) == 0) {
+    thread_local const flight::SignalStack kStack;
+  }
+  if (files_ && handler.record) noted_slot = files_->enter(*handler.record, handler.may_block);
   running_handler.store(&handler, std::memory_order_release);
   if (!handler.may_block) runs_.store(runs_.load(std::memory_order_relaxed) + 1, std::memory_order_release);
 }
@@ -75,20 +94,44 @@ void HandlerMonitor::leave() {
     runs_.store(runs_.load(std::memory_order_relaxed) + 1, std::memory_order_release);
   }
   running_handler.store(nullptr, std::memory_order_release);
+  if (written_record != nullptr) files_->remove_record(*written_record.exchange(nullptr));
+  if (noted_slot != nullptr) files_->leave(*std::exchange(noted_slot, nullptr), handler != nullptr && handler->may_block);
+}
+
+void HandlerMonitor::on_stopping() {
+  if (files_) files_->acquit_deliveries();
 }
 
 // --- in signal handlers -------------------------------------------------------------------------------
 
 void HandlerMonitor::on_crash(std::string_view text, bool is_from_outside) {
   const service::RunningHandler* const handler = running_handler.exchange(nullptr);
-  if (handler == nullptr) return;
+  if (handler == nullptr) return is_from_outside ? void() : blame_waiting_handler();
   // A supervisor may abort a process at any moment, which says nothing about the handler.
-  if (!is_from_outside) write_record(*handler);
+  if (!is_from_outside) write_final_record(*handler);
   // The signal may have interrupted the report of a slow handler, which the watchdog is still writing.
   wait_until_report_is_written();
   report_.fill(is_from_outside ? HandlerReport::Event::aborted : HandlerReport::Event::crashed, text, *handler,
                flight::FatalSignals::signal_frame());
   publish_report();
+}
+
+// A crash reporter may end the process from its signal handler, so the record cannot wait.
+void HandlerMonitor::on_possible_crash() {
+  const service::RunningHandler* const handler = running_handler;
+  if (handler == nullptr || !handler->record || !files_ || written_record != nullptr) return;
+  if (files_->write_record(*handler->record)) written_record = &*handler->record;
+}
+
+// A thread outside handlers has crashed. If the loop now stays in one handler, then that handler is probably waiting for this thread.
+// It may also be slow and innocent, so it is only named, and the death counts as a kill.
+void HandlerMonitor::blame_waiting_handler() {
+  constexpr base::Duration kWaitingTime = std::chrono::milliseconds(500);
+  const std::uint64_t run = runs_;
+  if (run % 2 == 0 || !watchdog_.joinable() || ::pthread_equal(::pthread_self(), loop_thread_) != 0) return;
+  if (poll_until(kWaitingTime, [&] { return runs_ != run; })) return;
+  interrupt(run, HandlerReport::Event::crashed);
+  poll_until(kReportTimeout, [&] { return is_loop_halted_ || runs_ != run; });
 }
 
 void HandlerMonitor::on_watchdog_signal(int /*number*/) {
@@ -97,22 +140,20 @@ void HandlerMonitor::on_watchdog_signal(int /*number*/) {
   const service::RunningHandler* const handler = running_handler;
   if (monitor == nullptr || handler == nullptr || monitor->interrupted_run_.exchange(0) != monitor->runs_) return;
   const HandlerReport::Event event = monitor->interruption_;
-  if (event == HandlerReport::Event::timed_out) monitor->write_record(*handler);
-  monitor->report_.fill(event, {}, *handler, __builtin_return_address(0));
+  if (event == HandlerReport::Event::timed_out) monitor->write_final_record(*handler);
+  monitor->report_.fill(event, event == HandlerReport::Event::crashed ? "a thread that it may be waiting for has crashed" : "", *handler,
+                        __builtin_return_address(0));
   monitor->publish_report();
   errno = saved_errno;
-  if (event != HandlerReport::Event::timed_out) return;
+  if (event == HandlerReport::Event::is_slow) return;
+
   running_handler = nullptr;
-  std::abort();  // the record says that this handler never returns
+  monitor->is_loop_halted_ = true;
+  flight::FatalSignals::crash("SIGABRT");  // a record may say that this handler never returns
 }
 
-// As service::write_crash_record(). If it fails, the next process runs the handler again.
-void HandlerMonitor::write_record(const service::RunningHandler& handler) const {
-  if (!handler.record || !directory_.is_open()) return;
-  static_assert(service::kCrashesDirectory == "crashes");
-  ::mkdirat(directory_.get(), "crashes", io::real::kDirectoryMode);
-  const io::real::Descriptor file(
-      ::openat(directory_.get(), path_of(*handler.record).data(), O_WRONLY | O_CREAT | O_CLOEXEC, io::real::kFileMode));
+void HandlerMonitor::write_final_record(const service::RunningHandler& handler) {
+  if (handler.record && files_ && files_->write_record(*handler.record)) files_->acquit_all();
 }
 
 void HandlerMonitor::publish_report() {

@@ -2,6 +2,9 @@
 //
 // The thread that crashes writes the record first, and only then touches anything that the crash may have broken. If there is a watchdog
 // thread, that one writes the report, because the other may have been interrupted inside the allocator.
+//
+// Invariant: no handler completes while a record says that it never did. Only the handler's own thread writes its record. That thread then
+// never returns from the signal, or it removes the record durably in leave().
 #pragma once
 
 #include <pthread.h>
@@ -10,16 +13,17 @@
 #include <atomic>
 #include <csignal>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <utility>
 
+#include "apps/daemon/handlers/crash_files.h"
 #include "apps/daemon/handlers/handler_report.h"
 #include "apps/flight/fatal_signals.h"
 #include "core/base/time.h"
 #include "core/service/state/observers.h"
-#include "io/real/descriptor.h"
 
 namespace shell::inline lockstep_internal {
 
@@ -32,19 +36,22 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   explicit HandlerMonitor(Output output, std::string advice = {});
   ~HandlerMonitor() override;
 
-  // Crash records go into this data directory from now on.
-  void record_in(const std::string& data_directory);
+  // Crash records go into this data directory from now on. Later calls have no effect.
+  void record_in(const std::string& data_directory, const lockstep::detail::Definition& definition);
   // Starts a thread that reports a handler after five seconds. With a `limit`, one that runs for longer counts as crashed. Later calls have
   // no effect.
   void start_watchdog(base::Duration limit);
 
   void enter(const service::RunningHandler& handler) override;
   void leave() override;
+  void on_stopping() override;
 
  private:
   void on_crash(std::string_view text, bool is_from_outside) override;
+  void on_possible_crash() override;
+  void blame_waiting_handler();
   static void on_watchdog_signal(int number);
-  void write_record(const service::RunningHandler& handler) const;
+  void write_final_record(const service::RunningHandler& handler);
   void publish_report();
   void wait_until_report_is_written();
   void write_report() const;
@@ -54,12 +61,14 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   const Output output_;
   const std::string advice_;
   const pthread_t loop_thread_ = ::pthread_self();
-  io::real::Descriptor directory_;
+  std::optional<CrashFiles> files_;
   std::atomic<std::uint64_t> runs_ = 0;  // counts each enter() and leave() of the loop's thread, so it is odd within a handler
 
   // What the watchdog wants of the loop's thread, if that is still in this run.
   std::atomic<std::uint64_t> interrupted_run_ = 0;
   std::atomic<HandlerReport::Event> interruption_ = HandlerReport::Event::is_slow;
+
+  std::atomic<bool> is_loop_halted_ = false;  // it has reported its handler, and waits for the end of the process
 
   HandlerReport report_;
   std::atomic<bool> is_report_pending_ = false;  // the watchdog may be reading `report_`

@@ -11,6 +11,7 @@ spec:
   completions: 8
   parallelism: 8
   backoffLimit: 16
+  podReplacementPolicy: Failed  # Otherwise the next pod of a shard starts while the evicted one still writes.
   template:
     spec:
       restartPolicy: Never

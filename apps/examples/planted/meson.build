@@ -45,10 +45,15 @@ foreach bug, oracle : {
   'features-skip-needs-record': 'crashed handlers',
   'skips-whole-tick': 'linearizability',
   'features-reads-not-counted': 'crashed handlers',
+  'features-kills-not-noted': 'crashed handlers',
+  'features-one-kill-blocks': 'crashed handlers',
 }
   test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'crashes'])
 endforeach
+
+test('planted_trusts-any-state', bank_python, suite: 'sim', timeout: 900, env: {'LOCKSTEP_BUG': 'trusts-any-state'},
+  args: [files('../mistakes_test.py'), planted_sim_exe, 'crashed handlers', 'divergence'])
 
 test('service_bugs', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
 test('service_bugs_simulated', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'SimulationTest'], suite: 'long', timeout: 1200)

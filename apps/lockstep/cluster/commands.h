@@ -17,6 +17,7 @@ runs::Command alarm_disarm_command();
 runs::Command crashes_list_command();
 runs::Command crashes_skip_command();
 runs::Command crashes_retry_command();
+runs::Command crashes_trust_command();
 runs::Command crashes_enable_command();
 
 }  // namespace lockstep

@@ -70,8 +70,10 @@ int print_crashes(const AdminOptions& options, const std::vector<MemberCrashes>&
   }
   std::vector<TableRow> handlers = {{"CRASHED HANDLER", "CRASHES", "STATE"}};
   for (const ListCrashesResponse::Handler& one : all.front().list.handlers()) {
-    handlers.push_back({one.name(), std::to_string(one.crashes()), one.disabled() ? "disabled" : "enabled"});
+    const std::string refused = one.refused_requests() > 0 ? "; refused requests: " + std::to_string(one.refused_requests()) : "";
+    handlers.push_back({one.name(), std::to_string(one.crashes()), one.disabled() ? "disabled" : "enabled" + refused});
     json["handlers"].push_back({{"handler", one.name()}, {"crashes", one.crashes()}, {"disabled", one.disabled()}});
+    if (one.refused_requests() > 0) json["handlers"].back()["refused_requests"] = one.refused_requests();
   }
   std::vector<TableRow> skipped = {{"SKIPPED ENTRY", "HANDLER", "KEY", "DECIDED BY"}};
   for (const ListCrashesResponse::Skipped& one : all.front().list.skipped()) {
@@ -161,6 +163,42 @@ base::Result<int> run_on_entry(const runs::Flags& flags, EntryAction action) {
       *options, [&](AdminClient& client) { return action(client, request); }, std::bind_front(print_sentence, *options));
 }
 
+// --- trust --------------------------------------------------------------------------------------------
+
+base::Result<std::string> trust_member(const std::string& word, AdminClient& client) {
+  const base::Result<std::vector<MemberCrashes>> all = list_crashes(client);
+  if (!all) return base::fail(all.error());
+  const auto is_named = [&word](const MemberCrashes& own) { return own.member == word || hex(own.list.member_id()) == word; };
+  const auto source = std::find_if(all->begin(), all->end(), is_named);
+  if (source == all->end())
+    return base::fail(base::Code::not_found, "no endpoint is the member " + word + "; pass all members in --endpoints");
+
+  std::vector<std::string> members;
+  const std::vector<std::string> failures = visit_crashes(client, [&](const MemberCrashes& own) -> rpc::Status {
+    if (!own.list.has_blocked() || own.list.blocked().entry() > source->list.applied()) return {};
+    TrustMemberRequest request;
+    request.set_entry(own.list.blocked().entry());
+    request.set_member_id(source->list.member_id());
+    CrashesResponse response;
+    rpc::Status status = call_crashes(client, "Trust", request, response);
+    if (status.code == rpc::StatusCode::ok) members.push_back(own.member);
+    return status;
+  });
+  if (!members.empty()) return joined(members) + " will install a snapshot of " + word + " once that leads; see `lockstep crashes list`.";
+  return base::fail(base::Code::invalid,
+                    failures.empty() ? word + " has applied no entry that blocks an endpoint" : joined(failures, "; "));
+}
+
+base::Result<int> run_crashes_trust(const runs::Flags& flags) {
+  const base::Result<AdminOptions> options = options_with_argument(flags, "the name or ID of the member that has applied the entry");
+  if (!options) return base::fail(options.error());
+  if (!flags.has("accept-data-loss")) {
+    return runs::usage_error("if that member has diverged, acknowledged writes will be lost; pass --accept-data-loss to go on");
+  }
+  const auto trust = [&flags](AdminClient& client) { return trust_member(flags.words().front(), client); };
+  return with_client(*options, trust, std::bind_front(print_sentence, *options));
+}
+
 // --- enable -------------------------------------------------------------------------------------------
 
 base::Result<int> run_crashes_enable(const runs::Flags& flags) {
@@ -221,6 +259,20 @@ runs::Command crashes_retry_command() {
           .example = "crashes retry 118 --endpoints 10.0.0.1:2379",
           .exit_codes = "0 success; 1 the entry blocks no endpoint that responded; 2 invalid command line.",
           .run = [](const runs::Flags& flags) { return run_on_entry(flags, retry_entry); }};
+}
+
+runs::Command crashes_trust_command() {
+  return {.name = "crashes trust",
+          .arguments = "MEMBER --accept-data-loss",
+          .summary = "give blocked members the state of one that has not crashed",
+          .description =
+              "Lets each blocked endpoint install a snapshot of this member, although no majority of the voters confirms its state. If "
+              "it has diverged, acknowledged writes are lost, so compare the members with the service's `dump` first. To keep the "
+              "state of the blocked members instead, deploy a fix, or stop this member and run `crashes skip`.",
+          .flags = admin_flags({{"accept-data-loss", "", "confirm that acknowledged writes may be lost"}}),
+          .example = "crashes trust m3 --accept-data-loss --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+          .exit_codes = "0 success; 1 no endpoint has accepted it; 2 invalid command line.",
+          .run = run_crashes_trust};
 }
 
 runs::Command crashes_enable_command() {

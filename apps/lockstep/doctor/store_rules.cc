@@ -86,7 +86,14 @@ void judge_no_space(const ClusterFacts& facts, Findings& findings) {
     if (alarm.kind == "NOSPACE" && member != nullptr) finding.members.push_back(name_of(member->listed));
   }
   finding.seen = use_text(*answer);
-  if (share_of_quota(*answer) < kQuotaNearly) {
+  const auto lacks_key_memory = [](const MemberFacts& member) {
+    const std::optional<double> limit = member.answer ? member.answer->metrics.value("lockstep_key_memory_max_bytes") : std::nullopt;
+    return limit && member.answer->metrics.sum("lockstep_key_memory_bytes") >= *limit;
+  };
+  if (std::any_of(facts.members.begin(), facts.members.end(), lacks_key_memory)) {
+    finding.seen = "the keys need three quarters of --memory-limit";
+    finding.todo = "Erase rows, or restart all members with more memory. Then disarm the alarm";
+  } else if (share_of_quota(*answer) < kQuotaNearly) {
     finding.todo = "The store is below its quota again. Disarm the alarm";
   } else if (answer->service) {
     finding.todo = std::string(kShrinkService) + ". Then disarm the alarm";

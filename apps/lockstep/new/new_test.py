@@ -42,6 +42,7 @@ class NewTest(unittest.TestCase):
         for name, label in (('a_b', 'a-b'), ('c_', 'c'), ('d' * 64, 'd' * 52), ('e' * 51 + '-f', 'e' * 51)):
             self.assertEqual(self.new(name).returncode, 0)
             self.assertIn(f'kind: StatefulSet\nmetadata:\n  name: "{label}"\n', self.files()[f'{name}/kubernetes.yaml'])
+            self.assertRegex(self.files()[f'{name}/kubernetes.yaml'], '(?s)--handler-timeout=.*mountPath: /var/tmp')
 
     def test_an_empty_directory_is_used_and_a_wrap_needs_a_url(self) -> None:
         (self.folder / 'tally').mkdir()

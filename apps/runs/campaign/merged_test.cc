@@ -59,10 +59,10 @@ TEST_CASE("a finding has the failures of all shards, and the example of one that
 
 TEST_CASE("the message of a finding stays text in the page and in JUnit XML") {
   ShardResults shard = finished_shard(0, 1, 5);
-  shard.results.findings["one"] = {.message = "<script>\"&\x01", .failures = {{"cluster", 1}}};
+  shard.results.findings["one"] = {.message = "<script>\"&\x01\xff\xef\xbf\xbf", .failures = {{"cluster", 1}}};
   const Merged merged = merge({shard}, 7, 1);
   for (const std::string& text : {campaign_page(merged), campaign_junit(merged)}) {
-    CHECK_NE(text.find("&lt;script>&quot;&amp; "), std::string::npos);
+    CHECK_NE(text.find("&lt;script>&quot;&amp; \ufffd\ufffd"), std::string::npos);
     CHECK_EQ(text.find("<script>"), std::string::npos);
   }
 }

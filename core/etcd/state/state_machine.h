@@ -95,6 +95,7 @@ class StateMachine final : public node::Machine, private mvcc::ChangeListener {
   node::Level level_of_command(std::uint8_t kind) const override { return level_of(CommandKind{kind}); }
   std::string_view name_of_command(std::uint8_t kind) const override;
   std::uint64_t key_count() const override { return open_store().store().key_count(); }
+  std::uint64_t key_memory_bytes() const override { return open_store().store().key_memory_bytes(); }
   std::int64_t revision() const override { return to_signed(open_store().store().current()); }
   base::Result<std::optional<node::ErrorId>> check_read() override;
 

@@ -24,6 +24,13 @@ void Publisher::start() {
   propose();
 }
 
+void Publisher::on_leader(base::MemberId leader) {
+  if (stage_ == Stage::idle || leader == base::MemberId::none) return;
+  wait_ = {};
+  // A proposal that has waited for a leader is on its way now, and needs no second entry.
+  world_.clock.arm(*this, world_.clock.now() + std::min(2 * config_.heartbeat_interval, config_.election_timeout));
+}
+
 void Publisher::stop() {
   if (stage_ == Stage::proposed) replica_.abandon(*this);
   stage_ = Stage::idle;

@@ -28,6 +28,8 @@ class Publisher final : private replica::Proposal, private io::Timer {
 
   // Requires: the replica has started.
   void start();
+  // The previous leader may have lost the proposal. May be called from within a call into the replica.
+  void on_leader(base::MemberId leader);
   void stop();  // gives up; no effect when it is not under way
 
  private:

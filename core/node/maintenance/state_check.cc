@@ -25,7 +25,11 @@ lockstep::records::StateMarks state_hashes(const Context& context) {
   lockstep::records::StateMarks message;
   message.set_cluster_id(machine.cluster().value());
   message.set_member_id(machine.member().value());
-  for (const auto& [index, state] : machine.state_marks().all()) {
+  message.set_copied_at(machine.copied_at().value());
+  std::map<base::LogIndex, base::Hash128> hashes = machine.state_marks().all();
+  // A member that has applied nothing since its start or its snapshot remembers no other hash.
+  if (hashes.empty() && !machine.is_within_entry()) hashes[machine.applied()] = machine.state_hash();
+  for (const auto& [index, state] : hashes) {
     lockstep::records::StateMark& mark = *message.add_marks();
     mark.set_index(index.value());
     mark.set_high(state.high);
@@ -56,8 +60,8 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   over();
   const base::MemberId self = context_.replica.identity().member;
   MemberStates states;
-  states[self] = context_.machine.state_marks().all();
   Reports reports = {{self, state_hashes(context_)}};
+  states[self] = hashes_of(reports[self]);
   for (const PeerResponse& one : answers) {
     lockstep::records::StateMarks message;
     if (!one.answer || !parse(message, *one.answer)) continue;
@@ -74,8 +78,10 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   for (const auto& [alarm, stored] : context_.machine.alarms().all()) {
     if (alarm.first == etcdserverpb::CORRUPT) known.insert(alarm.second);
   }
+  CopiedStates copies;
+  for (const auto& [sender, report] : reports) copies[sender] = base::LogIndex(report.copied_at());
   const std::optional<StateDifference> difference =
-      recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known, learners));
+      recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known, learners, copies));
   context_.world.observer.log(io::Level::debug, "compared state hashes", {{"members", static_cast<std::int64_t>(states.size())}});
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
@@ -89,7 +95,8 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
                                {"member-in-minority", std::string_view(difference->member == base::MemberId::none ? "unknown" : member)}});
   if (!difference->is_certain && ++undecided_count_ < kUndecidedMax) return;
   undecided_count_ = 0;
-  if (!repair(*difference, reports)) alarm_.raise(difference->member);
+  // A member that has settled an undecided difference may have a copy of either side, and may have restarted since.
+  if (known.contains(base::MemberId::none) || !repair(*difference, reports)) alarm_.raise(difference->member);
   if (!context_.is_stopping) context_.application->on_state_difference(difference->member, last_equal_index(states, known));
 }
 

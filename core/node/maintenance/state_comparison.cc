@@ -42,18 +42,54 @@ StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::si
   return found;
 }
 
+// Whether the majority against `found.member` remains without the copies that may have been made after the members began to differ.
+bool has_independent_majority(const StateDifference& found, const StatesAtIndex& at_index, const MemberStates& states,
+                              const CopiedStates& copies, std::size_t group_size, const std::set<base::MemberId>& learners) {
+  base::LogIndex last_equal;
+  for (const auto& other : states) {
+    if (other.first != found.member) last_equal = std::max(last_equal, last_equal_index({other, *states.find(found.member)}, {}));
+  }
+  StatesAtIndex independent = at_index;
+  std::erase_if(independent, [&](const auto& one) {
+    return one.first != found.member && copies.contains(one.first) && copies.at(one.first) > last_equal;
+  });
+  return judge(found.index, independent, group_size, learners).member == found.member;
+}
+
 }  // namespace
 
 // A difference persists, so any index that shows it will do. Prefer the one that most members remember, and then the newest.
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known,
-                                               const std::set<base::MemberId>& learners) {
+                                               const std::set<base::MemberId>& learners, const CopiedStates& copies) {
   const std::map<base::LogIndex, StatesAtIndex> all = by_index(states, known);
   const std::pair<const base::LogIndex, StatesAtIndex>* best = nullptr;
   for (const auto& one : all) {
     if (are_equal(one.second)) continue;
     if (best == nullptr || one.second.size() >= best->second.size()) best = &one;
   }
-  return best == nullptr ? std::nullopt : std::optional(judge(best->first, best->second, group_size, learners));
+  if (best == nullptr) return std::nullopt;
+
+  StateDifference found = judge(best->first, best->second, group_size, learners);
+  if (found.member != base::MemberId::none && !has_independent_majority(found, best->second, states, copies, group_size, learners)) {
+    found.member = base::MemberId::none;
+    found.is_certain = best->second.size() == group_size;
+    found.states += "; the majority rests on a member that has installed a snapshot";
+  }
+  return found;
+}
+
+bool is_state_confirmed(base::MemberId member, base::LogIndex entry, const MemberStates& states, const CopiedStates& copies,
+                        const std::set<base::MemberId>& voters) {
+  const auto own = states.find(member);
+  if (own == states.end() || own->second.lower_bound(entry) == own->second.end()) return false;
+
+  const auto confirms = [&](base::MemberId voter) {
+    if (!states.contains(voter) || (copies.contains(voter) && copies.at(voter) >= entry)) return false;
+    const std::map<base::LogIndex, base::Hash128>& hashes = states.at(voter);
+    const auto common = std::find_if(hashes.rbegin(), hashes.rend(), [&](const auto& one) { return own->second.contains(one.first); });
+    return common != hashes.rend() && common->first.next() >= entry && own->second.at(common->first) == common->second;
+  };
+  return 2 * std::count_if(voters.begin(), voters.end(), confirms) > std::ssize(voters);
 }
 
 std::set<base::MemberId> agreeing_majority(const MemberStates& states, const std::set<base::MemberId>& voters) {

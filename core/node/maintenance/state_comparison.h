@@ -16,6 +16,10 @@ namespace node::inline lockstep_internal {
 
 using MemberStates = std::map<base::MemberId, std::map<base::LogIndex, base::Hash128>>;
 
+// The index of the snapshot that each member's state comes from (Machine::copied_at()). A copy has whatever its sender had, so it does not
+// count for a majority about anything up to that index.
+using CopiedStates = std::map<base::MemberId, base::LogIndex>;
+
 struct StateDifference {
   base::LogIndex index;    // where it was seen
   base::MemberId member;   // the member that differs from the majority; none if no state has a majority
@@ -27,7 +31,12 @@ struct StateDifference {
 // responded. Members in `known` are already known to be corrupt, and are skipped. `learners` are among the `group_size` members, and
 // do not count for a majority.
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known,
-                                               const std::set<base::MemberId>& learners = {});
+                                               const std::set<base::MemberId>& learners = {}, const CopiedStates& copies = {});
+
+// Whether a majority of the voters confirms the state of `member`, which has applied `entry`. A voter confirms it if both have the same
+// hash at their newest common index, and that is not earlier than just before the entry.
+bool is_state_confirmed(base::MemberId member, base::LogIndex entry, const MemberStates& states, const CopiedStates& copies,
+                        const std::set<base::MemberId>& voters);
 
 // The voters that agree at the newest index that a majority of them remembers. Empty unless they are a majority.
 std::set<base::MemberId> agreeing_majority(const MemberStates& states, const std::set<base::MemberId>& voters);

@@ -5,6 +5,7 @@
 
 #include "core/node/level.h"
 #include "core/node/metrics/families.h"
+#include "core/node/request/quota.h"
 #include "io/measure_list.h"
 #include "io/memory_ledger.h"
 
@@ -40,6 +41,11 @@ void add_own_families(MetricsText& text, const Context& context, const rpc::Serv
              context.machine.backend().unmaterialised_bytes());
   text.gauge("lockstep_feature_level", "The cluster's feature level, which every member supports.",
              static_cast<std::uint64_t>(context.machine.members().level()));
+  text.gauge("lockstep_key_memory_bytes", "Estimated memory of the index of keys.", context.machine.key_memory_bytes());
+  if (context.quota != nullptr && context.quota->key_memory_max() < INT64_MAX) {
+    text.gauge("lockstep_key_memory_max_bytes", "Memory of the index of keys at which this member raises NOSPACE.",
+               context.quota->key_memory_max());
+  }
   text.gauge("lockstep_client_connections", "Open client connections.", server.connection_count());
   const io::MemoryLedger& memory = server.memory();
   const io::MemoryLedger& http_memory = server.http_memory();

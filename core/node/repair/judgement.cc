@@ -92,6 +92,19 @@ Health health_in(const RepairReport& report) {
   return {report.condition() == RepairReport::DAMAGED ? Condition::damaged : Condition::repairing, has_wal};
 }
 
+// A member that responds at the peer URLs of a silent one has replaced it, unless the cluster has removed the one that responds. The list
+// may be older than that, and the silent ID would then never return.
+const RepairReport* find_damaged_successor(const etcdserverpb::Member& silent, const SurveyResult& result,
+                                           const std::vector<RepairReport>& reports) {
+  const auto found = std::find_if(reports.begin(), reports.end(), [&](const RepairReport& report) {
+    const auto& urls = report.peer_urls();
+    const bool has_its_url = std::find_first_of(urls.begin(), urls.end(), silent.peerurls().begin(), silent.peerurls().end()) != urls.end();
+    const base::MemberId sender(report.state().member_id());
+    return has_its_url && sender != base::MemberId::none && report.condition() == RepairReport::DAMAGED && !result.removed.contains(sender);
+  });
+  return found != reports.end() ? &*found : nullptr;
+}
+
 Census take_census(const DamagedMember& self, const SurveyResult& result, const std::vector<RepairReport>& reports, std::size_t silent) {
   const Health own{Condition::damaged, self.acknowledges_entries};
   Census census;
@@ -108,7 +121,8 @@ Census take_census(const DamagedMember& self, const SurveyResult& result, const 
   for (const etcdserverpb::Member& listed : result.members.members()) {
     const base::MemberId member(listed.id());
     // A silent member with an alarm has exited because of its damage.
-    const Health unknown = has_alarm(reports, member) ? Health{Condition::damaged, false} : Health();
+    Health unknown = has_alarm(reports, member) ? Health{Condition::damaged, false} : Health();
+    if (const RepairReport* const successor = find_damaged_successor(listed, result, reports)) unknown = health_in(*successor);
     Health health = known.contains(member) ? known.at(member) : unknown;
     health.is_listed_as_voter = is_listed_as_voter(reports, member);
     if (!listed.islearner()) census.voters.emplace_back(member, health);

@@ -145,6 +145,12 @@ TEST_CASE("a repair does not wait for a member whose successor runs") {
   CHECK_EQ(with_wal.refusal, "");
   CHECK_EQ(with_wal.obstacle, "member 4 is not promoted yet; no sound member is the leader");
 
+  // A successor that is damaged too sends no member list.
+  RepairReport damaged = damage_report_of(4);
+  damaged.add_peer_urls("http://m4");
+  for (const Lost lost : {Lost::wal, Lost::store})
+    CHECK(judged({restarted, damaged}, lost).refusal.starts_with("2 of 3 voters are damaged"));
+
   // If the successor was removed, then member 3 is the later one at those URLs, and may still start.
   restarted.add_removed(4);
   const SurveyResult after_removal = judged({restarted, successor}, Lost::wal);

@@ -304,6 +304,9 @@ std::optional<std::string> SelfRepair::report() const {
   } else {
     return std::nullopt;
   }
+  if (report.condition() != RepairReport::SOUND) {
+    for (const std::string& url : damaged_member_of(context_.config, {}).peer_urls) report.add_peer_urls(url);
+  }
   return report.SerializeAsString();
 }
 

@@ -24,13 +24,6 @@ RepairReport sound_report(const Context& context) {
   RepairReport report;
   const Machine& machine = context.machine;
   *report.mutable_state() = state_hashes(context);
-  // After a snapshot, an idle member remembers no other hash.
-  if (report.state().marks().empty() && !machine.is_within_entry()) {
-    lockstep::records::StateMark& mark = *report.mutable_state()->add_marks();
-    mark.set_index(machine.applied().value());
-    mark.set_high(machine.state_hash().high);
-    mark.set_low(machine.state_hash().low);
-  }
   report.set_has_feature_level(machine.members().level() >= Level::self_repair);
   const replica::Status status = context.replica.status();
   report.set_is_leader(status.role == raft::Role::leader && status.applied_term == status.term);

@@ -1,6 +1,8 @@
 #include "core/node/request/quota.h"
 
+#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "core/api/maintenance.pb.h"
 #include "core/base/mark.h"
@@ -25,6 +27,7 @@ Quota::Quota(Context& context) : context_(context) { decide(); }
 Quota::~Quota() {
   if (is_proposed_) context_.replica.abandon(*this);
   context_.loop.forget(*this);
+  context_.world.clock.disarm(*this);
 }
 
 // The default quota is not enforced on a store that already exceeds it after an upgrade or a snapshot, so that writes keep working. A
@@ -33,6 +36,7 @@ void Quota::decide() {
   const io::World& world = context_.world;
   const std::int64_t used = store_size_in_use(context_.machine.backend());
   generation_ = context_.machine.generation();
+  checked_size_ = used;
   const bool is_default = context_.config.quota_backend_bytes == 0;
   bytes_ = is_default ? context_.tuning.quota_bytes_default : context_.config.quota_backend_bytes;
   const io::LogField in_force{"quota-size-bytes", bytes_};
@@ -55,8 +59,36 @@ void Quota::on_group() {
   if (generation_ != context_.machine.generation()) decide();
 }
 
+std::uint64_t Quota::key_memory_max() const {
+  constexpr std::uint64_t kKeyMemoryMin = 8U << 20U;  // a smaller limit is meant for clients alone
+  const std::uint64_t limit = context_.config.memory_limit_bytes;
+  // A default quota, such as etcd's, limits the keys already. Deleting etcd's keys also does not free their memory at once.
+  const bool has_default_quota = context_.tuning.quota_bytes_default >= 0;
+  return limit == 0 || has_default_quota ? INT64_MAX : std::max(limit / 4 * 3, kKeyMemoryMin);
+}
+
+bool Quota::has_reserve() const {
+  if (context_.machine.key_memory_bytes() >= key_memory_max() + key_memory_max() / 8) return false;
+  return bytes_ < 0 || store_size_in_use(context_.machine.backend()) - leeway_of(bytes_) < bytes_;
+}
+
+// The delay lets the store write its batch.
+void Quota::check_size_soon() {
+  if (!is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + std::chrono::milliseconds(250));
+}
+
+// An operator may disarm the alarm while the store is still shrinking, so only growth raises it again.
+void Quota::on_timer() {
+  if (context_.is_stopped || context_.is_stopping) return;
+  const std::int64_t used = store_size_in_use(context_.machine.backend());
+  const bool has_grown = used > std::exchange(checked_size_, used);
+  if (has_grown && ((bytes_ >= 0 && used >= bytes_) || !has_key_memory())) begin_alarm();
+  if (context_.machine.backend().unmaterialised_bytes() > 0) check_size_soon();
+}
+
 bool Quota::has_room_for(std::uint64_t cost) {
   const std::int64_t quota = bytes();
+  if (cost > 0 && !has_key_memory()) return false;
   if (quota < 0 || cost == 0) return true;
   const sqlite::Backend& backend = context_.machine.backend();
   const std::int64_t used = store_size_in_use(backend) + static_cast<std::int64_t>(backend.unmaterialised_bytes() + cost);
@@ -68,6 +100,13 @@ bool Quota::is_alarm_active() const {
 }
 
 bool Quota::raise_alarm(QuotaWait& wait) {
+  if (!begin_alarm()) return false;
+  waiting_.push_back(wait);
+  return true;
+}
+
+// Returns whether the alarm is in flight.
+bool Quota::begin_alarm() {
   if (is_alarm_active()) return false;
   if (!is_proposed_) {
     if (Level::alarms > context_.machine.members().level() || !propose_alarm()) return false;
@@ -75,7 +114,6 @@ bool Quota::raise_alarm(QuotaWait& wait) {
     is_proposed_ = true;
     context_.timeouts.begin(*this);
   }
-  waiting_.push_back(wait);
   return true;
 }
 
@@ -96,6 +134,13 @@ void Quota::on_new_leader(base::MemberId /*leader*/) {
 }
 
 void Quota::on_applied(std::string /*response*/) {
+  if (!has_key_memory()) {
+    const std::string help = std::string(context_.tuning.how_to_free_space) + ", or raise --memory-limit; then lockstep alarm disarm";
+    context_.world.observer.log(
+        io::Level::warn, "the keys need most of the memory limit: the NOSPACE alarm is active and the cluster rejects new data",
+        {{"key-memory-bytes", static_cast<std::int64_t>(context_.machine.key_memory_bytes())}, {"what-helps", help}});
+    return settle();
+  }
   const std::int64_t used = store_size_in_use(context_.machine.backend());
   const std::string help = std::string(context_.tuning.how_to_free_space) + ", then lockstep alarm disarm; or raise --quota-backend-bytes";
   context_.world.observer.log(io::Level::warn,

@@ -6,6 +6,8 @@
 //
 // The quota is compared with the pages in use, not with the file size, so a compaction alone frees space. Applied changes that are not yet
 // written to pages count with their size in bytes.
+//
+// All keys are in memory, on every member. So the store also counts as full when they need three quarters of --memory-limit.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +31,7 @@ class QuotaWait : public base::ListNode<QuotaWait> {
   ~QuotaWait() = default;
 };
 
-class Quota final : private replica::Proposal, private Expiring, private LeaderWait, private io::EndOfTurn {
+class Quota final : private replica::Proposal, private Expiring, private LeaderWait, private io::EndOfTurn, private io::Timer {
  public:
   // `context` outlives it. Requires: the store is open.
   explicit Quota(Context& context);
@@ -39,6 +41,7 @@ class Quota final : private replica::Proposal, private Expiring, private LeaderW
 
   // The quota in effect; negative if it is disabled.
   std::int64_t bytes() const { return bytes_; }
+  std::uint64_t key_memory_max() const;
   // Checks whether an installed snapshot has replaced the store.
   void on_group();
   // `cost`: quota_cost() of the request.
@@ -46,13 +49,22 @@ class Quota final : private replica::Proposal, private Expiring, private LeaderW
   // Call it after has_room_for() fails. Returns false if there is nothing to wait for: the alarm is active, or cannot be raised now.
   bool raise_alarm(QuotaWait& wait);
 
+  // False once the store is an eighth above its limits. Until then a service may use space in order to clean up.
+  bool has_reserve() const;
+  // For stores that grow without a request, or by more than its size. Raises the alarm shortly if the store has grown beyond its limits.
+  // May be called from within the state machine.
+  void check_size_soon();
+
  private:
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
   void on_expired() override;
   void on_new_leader(base::MemberId leader) override;
   void on_end_of_turn() override;
+  void on_timer() override;
   void decide();
+  bool begin_alarm();
+  bool has_key_memory() const { return context_.machine.key_memory_bytes() < key_memory_max(); }
   bool is_alarm_active() const;
   bool propose_alarm();  // false: the replica refused it
   void settle();
@@ -61,6 +73,7 @@ class Quota final : private replica::Proposal, private Expiring, private LeaderW
   std::int64_t bytes_ = 0;
   base::StoreGeneration generation_;  // of the store for which the quota was chosen
   bool is_proposed_ = false;          // the alarm is in flight
+  std::int64_t checked_size_ = 0;     // the bytes in use at the last check
   base::IntrusiveList<QuotaWait> waiting_;
 };
 

@@ -18,6 +18,7 @@ rpc::ServerOptions client_options(const Config& config, const Tuning& tuning, io
   options.http_memory = &http_memory;
   options.times_calls = config.times_calls;
   options.watch = watch;
+  options.marks_errors = tuning.marks_errors;
   options.no_memory_text =
       std::string(tuning.overload_text) + ": the memory limit for clients is reached; try again, or raise the server's --memory-limit";
   options.keepalive_min_time = config.grpc_keepalive_min_time;

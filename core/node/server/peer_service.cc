@@ -71,7 +71,10 @@ void PeerService::report_damage(rpc::UnaryCall& call, std::string_view request) 
   call.fail({rpc::StatusCode::unavailable, "the alarm is not committed yet"});
 }
 
-void PeerService::say_state(rpc::UnaryCall& call, std::string_view /*request*/) {
+void PeerService::say_state(rpc::UnaryCall& call, std::string_view request) {
+  const std::optional<std::string_view> bytes = request.empty() ? std::nullopt : peer::unseal(request, kPeerStatePath);
+  if (lockstep::records::StateMark wanted; bytes && parse(wanted, *bytes))
+    context_->machine.state_marks().pin(base::LogIndex(wanted.index()));
   call.respond(peer::seal(state_hashes(*context_).SerializeAsString(), kPeerStatePath));
 }
 

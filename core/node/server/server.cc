@@ -344,6 +344,7 @@ base::Status Server::Impl::check_opened() {
 void Server::Impl::on_leader(base::MemberId leader) {
   leadership_.on_leader(leader, world_.clock.now());
   if (running_ != nullptr) running_->on_leader(leader);
+  if (publisher_ != nullptr) publisher_->on_leader(leader);
   if (running_ != nullptr) repair_.on_cluster_changed();
   if (!foundings_.empty()) foundings_.back()->on_leader();
   const std::string self = to_text(member_.replica().identity().member);

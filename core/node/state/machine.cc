@@ -103,6 +103,7 @@ std::unique_ptr<replica::SnapshotSink> Machine::sink_for(sqlite::Receiver::Attem
 
 void Machine::on_store_replaced() {
   marks_.forget();
+  copied_at_ = applied();
   if (group_listener_ != nullptr) group_listener_->on_group_applied();
   while (!committing_.is_empty()) committing_.pop_front().on_committed();
 }

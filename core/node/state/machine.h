@@ -74,6 +74,9 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
 
   // Of the entries that were applied since the store was opened.
   const StateHashes& state_marks() const { return marks_; }
+  StateHashes& state_marks() { return marks_; }
+  // The index of the snapshot that this process has installed last, unless a majority had confirmed its sender's state. Otherwise 0.
+  base::LogIndex copied_at() const { return copied_at_; }
   // For work that needs none of the member's state. close() waits for it.
   OffLoop& off_loop() { return stores_.off_loop(); }
   // The rows in the store's files, for a worker that reads all of them `times` times.
@@ -88,6 +91,8 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   virtual std::string_view name_of_command(std::uint8_t kind) const = 0;
   // The keys that the store holds in memory.
   virtual std::uint64_t key_count() const = 0;
+  // An estimate of the memory that they need.
+  virtual std::uint64_t key_memory_bytes() const = 0;
   // For the headers of responses; 0 if the application has no revisions.
   virtual std::int64_t revision() const { return 0; }
   // Obsolete rows are being deleted, so the store is about to shrink.
@@ -118,6 +123,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
 
   const io::World world_;
   const sqlite::BackendOptions options_;
+  base::LogIndex copied_at_;
   StoreSwitch stores_;
   const std::unique_ptr<io::WorkQueue> queue_;  // destroyed before the stores, which its jobs use
 

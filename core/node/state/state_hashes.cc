@@ -3,6 +3,9 @@
 namespace node::inline lockstep_internal {
 
 void StateHashes::note(base::LogIndex applied, const base::Hash128& state) {
+  if (recent_.size() < kRecentMax) recent_.emplace_back();
+  recent_[noted_count_++ % kRecentMax] = {applied, state};
+
   std::uint64_t count = applied.value();
   for (std::array<Mark, kStride>& row : rows_) {
     row[count % kStride] = {applied, state};
@@ -12,13 +15,20 @@ void StateHashes::note(base::LogIndex applied, const base::Hash128& state) {
 }
 
 std::map<base::LogIndex, base::Hash128> StateHashes::all() const {
-  std::map<base::LogIndex, base::Hash128> all;
+  std::map<base::LogIndex, base::Hash128> all = pinned_;
   for (const std::array<Mark, kStride>& row : rows_) {
     for (const Mark& mark : row) {
       if (mark.index != base::LogIndex()) all.emplace(mark.index, mark.state);
     }
   }
   return all;
+}
+
+void StateHashes::pin(base::LogIndex index) {
+  for (const Mark& mark : recent_) {
+    if (mark.index == index) pinned_[index] = mark.state;
+  }
+  if (pinned_.size() > kPinnedMax) pinned_.erase(pinned_.begin());
 }
 
 }  // namespace node

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "core/base/hash.h"
 #include "core/base/ids.h"
@@ -21,18 +22,25 @@ class StateHashes {
   void note(base::LogIndex applied, const base::Hash128& state);
   // Call it when the store has been replaced.
   void forget() { *this = StateHashes(); }
+  // Adds this index to all(), if it is among the last few thousand. It stays there until several higher ones have been pinned.
+  void pin(base::LogIndex index);
 
   std::map<base::LogIndex, base::Hash128> all() const;
 
  private:
   static constexpr std::uint64_t kStride = 64;  // from one row to the next
   static constexpr std::size_t kRows = 4;
+  static constexpr std::size_t kRecentMax = 8192;
+  static constexpr std::size_t kPinnedMax = 8;
   struct Mark {
     base::LogIndex index;  // 0: none
     base::Hash128 state;
   };
   // Row 0 has the latest indices, row 1 the latest multiples of kStride, and so on. Each row is a ring buffer.
   std::array<std::array<Mark, kStride>, kRows> rows_{};
+  std::vector<Mark> recent_;  // a ring buffer, which grows up to kRecentMax
+  std::size_t noted_count_ = 0;
+  std::map<base::LogIndex, base::Hash128> pinned_;
 };
 
 }  // namespace node

@@ -77,6 +77,7 @@ void Client::on_disconnected(const base::Error& why) {
 
 void Client::send() {
   call_->stage = Stage::sent;
+  origin_.on_sent();
   base::Duration timeout = call_->attempt_timeout;
   // The attempts of a waiting call keep its session alive.
   if (session_) timeout = std::min(timeout, std::max<base::Duration>(session_->timeout / 4, std::chrono::seconds(1)));
@@ -103,13 +104,18 @@ void Client::send() {
 }
 
 void Client::on_metadata(std::string_view name, std::string_view value) {
+  origin_.on_metadata(name, value);
   // Calls follow each other, and none sees an older state than its predecessor.
   if (name == kPositionHeader && parse_position(value)) position_ = value;
 }
 
 void Client::on_status(const rpc::Status& status) {
+  origin_.judge(status, *channel_, world_.clock.now(), [this](const rpc::Status& judged, bool is_result) { on_judged(judged, is_result); });
+}
+
+void Client::on_judged(const rpc::Status& status, bool is_result) {
   const bool has_timed_out = is_attempt_timeout(status);
-  if (!has_timed_out && !is_retryable(status)) return on_result(status);
+  if (!has_timed_out && is_result) return on_result(status);
   if (call_->step == Step::request) call_->is_in_doubt = true;
   if (!has_timed_out) return retry(rpc::to_text(status));
   // The member's clock may reach the deadline slightly before ours. The timer ends the call.
@@ -175,6 +181,7 @@ void Client::on_deadline() {
   if (call_->stage != Stage::pausing) {
     text += (call_->stage == Stage::sent ? " without a response from " : " while connecting to ") + io::to_text(failover_.member());
     channel_->cancel(*this);
+    origin_.cancel(*channel_);
     // Calls whose deadlines are shorter than an attempt must also leave a member that hangs.
     silence_ += world_.clock.now() - call_->attempt_began_at;
     if (silence_ >= kAttemptTimeoutMin) leave_member();

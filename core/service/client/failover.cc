@@ -23,29 +23,31 @@ bool is_attempt_timeout(const rpc::Status& status) {
   return status.code == StatusCode::deadline_exceeded && status.message == "context deadline exceeded";
 }
 
-bool is_retryable(const rpc::Status& status) {
+bool is_retryable(const rpc::Status& status, bool is_marked) {
   struct Known {
     StatusCode code;
     std::string_view prefix;
   };
-  constexpr Known kKnown[] = {
+  constexpr Known kOfMembers[] = {
       {StatusCode::unavailable, "lockstep: "},
       {StatusCode::resource_exhausted, "lockstep: this member is overloaded"},  // its memory limit for clients
+      {StatusCode::unavailable, "the server is restarting"},
+      {StatusCode::deadline_exceeded, "grpc: request timed out"},
+  };
+  constexpr Known kOfConnections[] = {
       {StatusCode::unavailable, "connection error: "},
       {StatusCode::unavailable, "the connection is closed"},
       {StatusCode::unavailable, "the connection cannot accept new calls"},
       {StatusCode::unavailable, "the server sent GOAWAY"},
-      {StatusCode::unavailable, "the server is restarting"},
       {StatusCode::unavailable, "not sent: "},
       {StatusCode::unavailable, "unexpected HTTP status code"},
       {StatusCode::unavailable, "stream terminated by RST_STREAM"},
       {StatusCode::cancelled, "stream terminated by RST_STREAM"},
       {StatusCode::internal, "stream terminated by RST_STREAM"},
       {StatusCode::resource_exhausted, "stream terminated by RST_STREAM"},
-      {StatusCode::deadline_exceeded, "grpc: request timed out"},
   };
-  return std::any_of(std::begin(kKnown), std::end(kKnown),
-                     [&](const Known& known) { return known.code == status.code && status.message.starts_with(known.prefix); });
+  const auto matches = [&status](const Known& known) { return known.code == status.code && status.message.starts_with(known.prefix); };
+  return std::ranges::any_of(kOfMembers, matches) || (!is_marked && std::ranges::any_of(kOfConnections, matches));
 }
 
 Failover::Failover(const io::World& world, std::vector<io::Address> members) : world_(world), members_(std::move(members)) {

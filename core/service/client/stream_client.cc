@@ -48,6 +48,7 @@ void StreamClient::on_timer() {
 }
 
 void StreamClient::on_connected() {
+  origin_.on_sent();
   channel_->open_stream(options_.path, {std::nullopt, options_.metadata}, *this);
   channel_->send(*this, lockstep::detail::encode(*request_));
   channel_->half_close(*this);
@@ -67,6 +68,7 @@ void StreamClient::on_probed(const rpc::Status& status) {
 }
 
 void StreamClient::on_metadata(std::string_view name, std::string_view value) {
+  origin_.on_metadata(name, value);
   if (name == kCursorHeader) position_field_ = value;
 }
 
@@ -92,7 +94,18 @@ void StreamClient::on_message(std::string_view message) {
   if (options_.on_ready) options_.on_ready();
 }
 
-void StreamClient::on_status(const rpc::Status& status) { is_retryable(status) ? retry(rpc::to_text(status)) : end(status); }
+void StreamClient::on_status(const rpc::Status& status) {
+  if (status.code == rpc::StatusCode::unauthenticated && renew_metadata()) return retry(rpc::to_text(status));
+  origin_.judge(status, *channel_, world_.clock.now(),
+                [this](const rpc::Status& judged, bool is_result) { is_result ? end(judged) : retry(rpc::to_text(judged)); });
+}
+
+bool StreamClient::renew_metadata() {
+  ClientMetadata current = options_.current_metadata ? options_.current_metadata() : options_.metadata;
+  if (current == options_.metadata || !check_metadata(current).empty()) return false;
+  options_.metadata = std::move(current);
+  return true;
+}
 
 void StreamClient::retry(std::string_view failure) {
   last_failure_ = io::to_text(failover_.member()) + ": " + std::string(failure);

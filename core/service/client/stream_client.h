@@ -22,6 +22,7 @@
 
 #include "core/base/hash.h"
 #include "core/rpc/client.h"
+#include "core/service/client/error_origin.h"
 #include "core/service/client/failover.h"
 #include "core/service/client/metadata.h"
 #include "io/clock.h"
@@ -40,6 +41,8 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
     std::size_t window_bytes = 1U << 20U;
     // Called when take() has a message, or the stream has ended. It must not destroy the client.
     std::function<void()> on_ready = {};
+    // If a member rejects `metadata` as UNAUTHENTICATED, the stream goes on with what this returns, unless that is the same.
+    std::function<ClientMetadata()> current_metadata = {};
   };
 
   // It connects on a later turn. `response` is any message of the response's type. Requires: `members` is not empty.
@@ -71,12 +74,14 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void on_probed(const rpc::Status& status);
+  bool renew_metadata();
   void retry(std::string_view failure);
   void end(rpc::Status status);
   void expect_sign_of_life() { world_.clock.arm(*this, world_.clock.now() + kProbeInterval); }
 
   const io::World world_;
-  const Options options_;
+  Options options_;
+  ErrorOrigin origin_;
   Failover failover_;
   const std::unique_ptr<google::protobuf::Message> request_;
   const std::unique_ptr<google::protobuf::Message> response_;  // reused

@@ -38,6 +38,7 @@ base::Result<bool> CrashGate::load() {
     if (const base::Status removed = remove(record); !removed) return later_or_failed(removed.error());
   }
   is_loaded_ = true;
+  check_invariants();
   return true;
 }
 
@@ -58,16 +59,54 @@ void CrashGate::retry() {
   retry_id_ = world_.random.draw("crash retry", {retrying_.value()}) | 1U;
 }
 
-CrashRecord CrashGate::record_for(std::string_view handler, const replica::Command* command, std::uint64_t step) const {
-  CrashRecord record;
-  record.never_completed_from = std::max(never_completed_from_, machine_.applied().next());
-  record.build = build_;
-  record.handler = base::hash64(handler);
-  if (command == nullptr) return record;
-  record.entry = command->id.index;
-  record.request_id = command->requester.request_id;
-  record.step = step;
-  return record;
+void CrashGate::set_sources(std::set<base::MemberId> members) {
+  ASSERT(pending() != nullptr);
+  sources_ = {pending()->entry, std::move(members)};
+}
+
+std::set<base::MemberId> CrashGate::sources() const {
+  ASSERT(pending() != nullptr);
+  return sources_.first == pending()->entry ? sources_.second : std::set<base::MemberId>();
+}
+
+bool CrashGate::accepts_snapshot(base::MemberId from) {
+  if (!is_loaded_) return false;
+  is_snapshot_confirmed_ = pending() != nullptr && sources().contains(from);
+  return pending() == nullptr || is_snapshot_confirmed_;
+}
+
+void CrashGate::on_counted() {
+  ASSERT(!uncounted_.empty());
+  uncounted_.erase(uncounted_.begin());
+}
+
+CrashRecord CrashGate::record_in_log(std::string_view handler, const replica::Command& command, std::uint64_t step) const {
+  const base::LogIndex entry = command.id.index;
+  ASSERT(entry == admitted_);
+  ASSERT(records_.empty() || records_.front().entry > entry);
+  return {entry, command.requester.request_id, step, std::max(never_completed_from_, entry), build_, base::hash64(handler)};
+}
+
+CrashRecord CrashGate::record_outside_log(std::string_view handler, HandlerRole role, std::uint64_t request) const {
+  ASSERT(role != HandlerRole::unknown);
+  // During a delivery the loop goes on applying entries.
+  const base::LogIndex from =
+      role == HandlerRole::delivery ? CrashRecord::kNoPromise : std::max(never_completed_from_, machine_.applied().next());
+  return {{}, request, static_cast<std::uint64_t>(role), from, build_, base::hash64(handler)};
+}
+
+void CrashGate::check_invariants() const {
+  ASSERT(is_loaded_);
+  ASSERT(std::is_sorted(records_.begin(), records_.end()));
+  for (const CrashRecord& record : records_) {
+    ASSERT(record.is_of_entry());
+    ASSERT(record.entry > admitted_);
+    ASSERT(never_completed_from_ <= record.never_completed_from);
+  }
+  for (const CrashRecord& record : uncounted_) {
+    ASSERT(!record.is_of_entry());
+    ASSERT(record.build == build_);
+  }
 }
 
 std::optional<base::LogIndex> CrashGate::amended_entry(std::string_view command) const {
@@ -80,10 +119,12 @@ base::Result<bool> CrashGate::admit(const Request& request) {
   if (base::Result<bool> loaded = load(); !loaded || !*loaded) return loaded;
   // The cluster no longer asks a removed member whether it has applied an entry, so that member must acknowledge none.
   if (machine_.members().is_removed(request.self)) return false;
+  ASSERT(request.command.id.index == machine_.applied().next());
   never_completed_from_ = std::min(never_completed_from_, request.first_new);
   skips_.clear();
   for (const std::string_view amendment : request.amendments) {
     const CrashCommand command = *decode_crash_command(amendment);
+    ASSERT(command.entry == request.command.id.index);
     if (command.kind == CommandKind::skip) skips_.push_back(command);
   }
   while (!records_.empty() && records_.front().entry <= request.command.id.index) {
@@ -96,7 +137,11 @@ base::Result<bool> CrashGate::admit(const Request& request) {
   }
   // A removal syncs on the loop, which is enough for one turn. The simulator also relies on this: a kill there undoes the disk calls of the
   // last turn, but not what the oracles have seen of it.
-  return removed_at_ != world_.clock.now();
+  if (removed_at_ == world_.clock.now()) return false;
+
+  admitted_ = request.command.id.index;
+  check_invariants();
+  return true;
 }
 
 base::Status CrashGate::remove(const CrashRecord& record) {
@@ -105,6 +150,7 @@ base::Status CrashGate::remove(const CrashRecord& record) {
 }
 
 bool CrashGate::is_released(const CrashRecord& record, const Request& request) {
+  ASSERT(record.entry <= request.command.id.index);
   if (record.entry < request.command.id.index || record.request_id != request.command.requester.request_id) return true;
   if (std::any_of(skips_.begin(), skips_.end(), [&](const CrashCommand& skip) { return skip.step == record.step; })) return true;
   if (record.build != build_) retry();

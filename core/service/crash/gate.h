@@ -7,6 +7,12 @@
 //               voids its earlier promises: either a `skip` precedes it, or none is based on them.
 //   removed     The log has a `skip` of the record's step or this member's `retry`, or a snapshot has passed the entry.
 //
+// Invariants:
+//   - The member runs no entry at or after the index of a record that it has. So it never completes what a record says it has not.
+//   - A handler is skipped only by a committed `skip` of its entry.
+//   - While the member has a pending record, only the snapshot of a *source* replaces its store: a member whose state a majority of the
+//     voters has confirmed, or that the operator has named. A new process knows no source.
+//
 // If the process dies, the next one finds the record blocked, or finds none. The entry runs only on a turn after the durable removal.
 //
 // A record of a handler outside the log is removed at once, and is *uncounted* until the log has its crash.
@@ -14,7 +20,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/node/state/machine.h"
@@ -41,22 +49,30 @@ class CrashGate final : public replica::ApplyGate {
   std::uint64_t retry_id() const;
   // Requires: pending() is not null.
   void retry();
+  // The sources for the pending record, which both require.
+  void set_sources(std::set<base::MemberId> members);
+  std::set<base::MemberId> sources() const;
+  // The last snapshot that was accepted came from a source.
+  bool is_snapshot_confirmed() const { return is_snapshot_confirmed_; }
 
   // Crashes of this build outside the log, oldest first.
   const std::vector<CrashRecord>& uncounted() const { return uncounted_; }
-  void on_counted() { uncounted_.erase(uncounted_.begin()); }
+  void on_counted();
 
   // --- for the machine ---
   // The cluster's decisions about the entry that was admitted last. The views last for this turn.
   const std::vector<CrashCommand>& skips() const { return skips_; }
-  // The record to write if the process dies in this handler now. `command` is null outside the log.
-  CrashRecord record_for(std::string_view handler, const replica::Command* command, std::uint64_t step) const;
+  // The record to write if the process dies in this handler now.
+  CrashRecord record_in_log(std::string_view handler, const replica::Command& command, std::uint64_t step) const;
+  CrashRecord record_outside_log(std::string_view handler, HandlerRole role, std::uint64_t request) const;
 
   // replica::ApplyGate
   std::optional<base::LogIndex> amended_entry(std::string_view command) const override;
   base::Result<bool> admit(const Request& request) override;
+  bool accepts_snapshot(base::MemberId from) override;
 
  private:
+  void check_invariants() const;
   bool is_released(const CrashRecord& record, const Request& request);
   base::Status remove(const CrashRecord& record);
 
@@ -73,6 +89,9 @@ class CrashGate final : public replica::ApplyGate {
   std::uint64_t retry_id_ = 0;
   std::optional<base::Instant> removed_at_;  // the turn in which a record was last removed
   std::vector<CrashCommand> skips_;
+  base::LogIndex admitted_;                                      // the entry that may run
+  std::pair<base::LogIndex, std::set<base::MemberId>> sources_;  // with the entry that they are for
+  bool is_snapshot_confirmed_ = false;
 };
 
 }  // namespace service

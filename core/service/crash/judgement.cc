@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
+
 namespace service::inline lockstep_internal {
 
 namespace {
@@ -27,30 +29,36 @@ std::string missing_proof(const ReportedMember& member, const lockstep::CrashRep
   if (record == nullptr) return " has not crashed in the entry";
   if (record->retry_id() != 0) return " is about to run the entry again";
   if (record->step() != own.step()) return " crashed in another handler of the entry";
+  if (record->was_killed()) return " was killed in the entry repeatedly, perhaps for its use of memory or time, which proves nothing";
   if (!record->is_first_attempt()) return " may have applied the entry before it crashed in it";
   if (!member.report->skips_automatically()) return " runs with --skip-crashed-entries=false";
   return {};
 }
 
 std::optional<CrashJudgement> judge_if_applied(const CrashFacts& facts) {
-  CrashJudgement judgement{CrashJudgement::Kind::applied_elsewhere, false, {}, {}};
+  using Kind = CrashJudgement::Kind;
+  const auto& sources = facts.record.sources();
+  std::vector<base::MemberId> confirmed;
+  const ReportedMember* named = nullptr;
   for (const ReportedMember& member : facts.members) {
     if (!has_applied(member, facts.record.entry())) continue;
-    if (judgement.voters_past_it.empty()) {
-      judgement.reason = member_text(member) + " has applied the entry, so nothing is skipped; ";
-      judgement.reason += member.is_voter ? "this member waits for a snapshot"
-                                          : "a learner sends no snapshot, so run a build that does not crash in it, or see "
-                                            "`lockstep crashes retry --help`";
-    }
-    if (member.is_voter) judgement.voters_past_it.push_back(member.id);
+    if (named == nullptr || (member.is_voter && confirmed.empty())) named = &member;
+    if (member.is_voter && std::count(sources.begin(), sources.end(), member.id.value()) > 0) confirmed.push_back(member.id);
   }
-  return judgement.reason.empty() ? std::nullopt : std::optional(judgement);
+  if (named == nullptr) return std::nullopt;
+
+  const char* const advice = named->is_voter ? "this member waits for a snapshot"
+                                             : "a learner sends no snapshot, so run a build that does not crash in it, or see "
+                                               "`lockstep crashes retry --help`";
+  return {{Kind::applied_elsewhere, false, confirmed, member_text(*named) + " has applied the entry, so nothing is skipped; " + advice}};
 }
 
 }  // namespace
 
 CrashJudgement judge_crash(const CrashFacts& facts) {
   using Kind = CrashJudgement::Kind;
+  ASSERT(facts.record.entry() != 0);
+  ASSERT(!facts.members.empty());
   if (const std::optional<CrashJudgement> applied = judge_if_applied(facts)) return *applied;
   if (!facts.has_feature_level) {
     return {Kind::wait, false, {}, "the entry precedes feature level 14, so it cannot be skipped; run a build that does not crash in it"};
@@ -59,6 +67,7 @@ CrashJudgement judge_crash(const CrashFacts& facts) {
   std::string obstacle = facts.has_membership_change ? "the membership has changed since the entry" : "";
   for (const ReportedMember& member : facts.members) {
     const lockstep::CrashReport::Record* const record = record_of_entry(member, facts.record);
+    ASSERT(!has_applied(member, facts.record.entry()));
     operator_skips = operator_skips || (record != nullptr && record->operator_skips());
     const std::string missing = missing_proof(member, facts.record);
     if (obstacle.empty() && !missing.empty()) obstacle = member_text(member) + missing;

@@ -2,6 +2,11 @@
 //
 // Only a member that has completed an entry can acknowledge it. So the entry is skipped automatically only if every member that can have run
 // it proves that it never completed it, and promises not to run it.
+//
+// Invariants of a judgement:
+//   - Nothing is skipped if a member that responds has applied the entry, not even by the operator.
+//   - An automatic skip has the proof of every voter and learner.
+//   - The judging member hands its leadership only to a voter whose snapshot it accepts (gate.h).
 #pragma once
 
 #include <optional>
@@ -35,7 +40,7 @@ struct CrashJudgement {
   };
   Kind kind = Kind::wait;
   bool is_by_operator = false;                 // of a skip
-  std::vector<base::MemberId> voters_past_it;  // they have applied the entry
+  std::vector<base::MemberId> voters_past_it;  // they have applied the entry, and are sources
   std::string reason;                          // for the operator; empty for a skip
 };
 

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <string>
 
+#include "core/base/hash.h"
+
 namespace service::inline lockstep_internal {
 
 namespace {
@@ -12,6 +14,8 @@ constexpr std::string_view kRecordPrefix = "1";  // the format
 constexpr std::size_t kRecordNumbers = 6;
 
 }  // namespace
+
+std::uint64_t request_hash(std::string_view caller, std::string_view request) { return base::hash64(request, base::hash64(caller)) | 1U; }
 
 std::array<char, 128> path_of(const CrashRecord& record) {
   std::array<char, 128> path{};
@@ -47,11 +51,12 @@ base::Result<std::vector<CrashRecord>> read_crash_records(io::Disk& disk) {
   if (!*exists) return records;
   const base::Result<std::vector<std::string>> names = disk.list(kCrashesDirectory);
   if (!names) return base::fail(names.error());
-  for (const std::string_view directory : {kCrashesDirectory, std::string_view()}) {
-    if (base::Status synced = disk.sync_directory(directory); !synced) return base::fail(synced.error());
-  }
   for (const std::string& name : *names) {
     if (const std::optional<CrashRecord> record = parse_crash_record(name)) records.push_back(*record);
+  }
+  // The last process may also have died between a removal and its sync.
+  for (const std::string_view directory : {kCrashesDirectory, std::string_view()}) {
+    if (base::Status synced = disk.sync_directory(directory); !synced) return base::fail(synced.error());
   }
   std::sort(records.begin(), records.end());
   return records;

@@ -20,6 +20,19 @@ namespace service::inline lockstep_internal {
 
 inline constexpr std::string_view kCrashesDirectory = "crashes";
 
+// Handlers of different roles may have the same name. The numbers are stored.
+enum class HandlerRole : std::uint8_t {
+  unknown = 0,  // of a crash from before feature level 16, which counts for all roles
+  method = 1,
+  uncalled = 2,  // of a timer, a task, a version, or an outbox's result
+  delivery = 3,
+  gauge = 4,
+};
+
+// Identifies a request among the crashes of its handler. It is never 0, which stands for a handler without requests.
+std::uint64_t request_hash(std::string_view caller, std::string_view request);
+
+// Outside the log, `request_id` is the request_hash() or 0, and `step` is the HandlerRole.
 struct CrashRecord {
   static constexpr base::LogIndex kNoPromise{UINT64_MAX};
 
@@ -33,6 +46,9 @@ struct CrashRecord {
   bool is_of_entry() const { return entry != base::LogIndex(); }
   // The member has never completed the entry, so it cannot have acknowledged it.
   bool is_first_attempt() const { return never_completed_from <= entry; }
+  // It comes from deaths that the process could not record itself (running_note.h). Requires: is_of_entry().
+  bool is_from_note() const { return never_completed_from == kNoPromise; }
+
   friend auto operator<=>(const CrashRecord&, const CrashRecord&) = default;
 };
 

@@ -18,6 +18,8 @@ namespace {
 
 // Overdue attempts leak their threads. With this many, the outbox waits for one of them to return.
 constexpr std::size_t kOverdueAttemptsMax = 64;
+constexpr std::size_t kOverdueAttemptsPerRequestMax = 4;
+constexpr base::Duration kHeldRequestDelay = std::chrono::seconds(1);
 constexpr std::size_t kFailureBytesMax = 500;
 constexpr base::Duration kWarningInterval = std::chrono::seconds(10);
 constexpr std::uint64_t kPiecesPerThread = 4;  // about as long as starting one
@@ -62,16 +64,35 @@ bool OutboxSender::may_deliver() {
   const Machine& machine = context_.machine;
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
-  if (!machine.may_run_outside_log(name())) return false;
+  if (!machine.may_run_outside_log(name(), HandlerRole::delivery)) return false;
+  if (machine.crash_tables().is_disabled(name(), HandlerRole::uncalled)) return false;  // no result could be applied
   if (machine.members().level() >= node::Level::outboxes) return true;
   warn("an outbox waits for the cluster's feature level; upgrade, start or remove the members that hold it back", {{"outbox", name()}});
   return false;
 }
 
+std::size_t OutboxSender::count_attempts(const std::function<bool(const Attempt&)>& counts) const {
+  return static_cast<std::size_t>(std::count_if(attempts_.begin(), attempts_.end(), std::cref(counts)));
+}
+
 bool OutboxSender::has_slot() const {
-  const auto is_overdue = [](const Attempt& attempt) { return attempt.stage == Stage::overdue; };
-  const auto overdue = static_cast<std::size_t>(std::count_if(attempts_.begin(), attempts_.end(), is_overdue));
-  return attempts_.size() - overdue < outbox_.options.in_flight_max && overdue < kOverdueAttemptsMax;
+  const std::size_t overdue = count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; });
+  const std::size_t resting = count_attempts([](const Attempt& one) { return one.stage == Stage::resting; });
+  return attempts_.size() - overdue - resting < outbox_.options.in_flight_max && overdue < kOverdueAttemptsMax;
+}
+
+bool OutboxSender::has_slot_for_retry() const {
+  const std::size_t retries = count_attempts([](const Attempt& one) { return one.request.attempt > 1 && one.stage != Stage::overdue; });
+  return has_slot() && retries < std::max<std::size_t>(outbox_.options.in_flight_max * 3 / 4, 1);
+}
+
+// Whether the request has hung or crashed too often for another attempt now.
+bool OutboxSender::must_wait(const Request& request) const {
+  const std::size_t overdue = count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; });
+  const std::size_t own = count_attempts([&](const Attempt& one) { return one.stage == Stage::overdue && one.request.row == request.row; });
+  if (own >= kOverdueAttemptsPerRequestMax || (own > 0 && overdue >= kOverdueAttemptsMax / 2)) return true;
+  const CrashTables crashes = context_.machine.crash_tables();
+  return crashes.has_crashes() && crashes.crashes_of(name()).refuses(request_hash({}, request.row));
 }
 
 std::optional<std::string> OutboxSender::next_row() const {
@@ -81,7 +102,7 @@ std::optional<std::string> OutboxSender::next_row() const {
 std::optional<OutboxSender::Request> OutboxSender::take_request() {
   const std::optional<std::string> row = next_row();
   prefers_retry_ = !prefers_retry_;
-  const bool has_retry = !retries_.empty() && retries_.begin()->first <= now();
+  const bool has_retry = !retries_.empty() && retries_.begin()->first <= now() && has_slot_for_retry();
   if (has_retry && (prefers_retry_ || !row)) return std::move(retries_.extract(retries_.begin()).mapped());
   if (!row) return std::nullopt;
   newest_ = *row;
@@ -98,7 +119,7 @@ void OutboxSender::on_timer() {
     if (!request) break;
     if (const base::Status started = start(std::move(*request)); !started) return context_.failure.on_read_failed(started.error());
   }
-  if (has_slot() && !retries_.empty()) wake_at(retries_.begin()->first);
+  if (has_slot_for_retry() && !retries_.empty()) wake_at(retries_.begin()->first);
 }
 
 void OutboxSender::advance_attempts() {
@@ -117,14 +138,19 @@ base::Status OutboxSender::start(Request request) {
   // An overdue attempt may have completed the request meanwhile.
   std::optional<lockstep::detail::OutboxRow> row = *value ? lockstep::detail::decode_outbox_row(**value) : std::nullopt;
   if (!row) return {};
+  if (must_wait(request)) {
+    warn("an outbox request waits, because its earlier attempts have crashed or have not returned",
+         {{"outbox", name()}, {"key", row->key}});
+    retries_.insert({now() + kHeldRequestDelay, std::move(request)});
+    return {};
+  }
   context_.loop.budget().pay(io::Work::piece_parsed, kPiecesPerThread);
   context_.loop.budget().pay(io::Work::kilobyte, row->request.size() / 1024);
   Attempt& attempt = attempts_.emplace_back(*this, std::move(request));
   attempt.key = row->key;
   attempt.until = now() + outbox_.options.timeout;
   RunningHandler which{.kind = "delivery", .name = name(), .may_block = true};
-  which.record = context_.machine.crash_gate().record_for(name(), nullptr, 0);
-  which.record->never_completed_from = CrashRecord::kNoPromise;  // the loop goes on applying entries
+  which.record = context_.machine.crash_gate().record_outside_log(name(), HandlerRole::delivery, request_hash({}, attempt.request.row));
   // The thread may outlive this member, so it shares the ownership of the service, which holds the function.
   auto deliver = [service = context_.machine.schema().service(), &outbox = outbox_, bytes = std::move(row->request),
                   delivery = lockstep::Delivery{attempt.key, attempt.request.attempt}, watch = context_.machine.handler_watch(), which] {
@@ -166,13 +192,15 @@ void OutboxSender::fail(Attempt& attempt, Stage next, std::string_view why) {
   backoff -= base::Duration(io::below(draw, static_cast<std::uint64_t>(backoff.count()) / 4 + 1));
   retries_.emplace(now() + std::max(backoff, options.backoff_min), Request{attempt.request.row, attempt.request.attempt + 1});
   attempt.stage = next;
-  attempt.until = now() + std::min(options.backoff_min, context_.config.heartbeat_interval);
-  wake_at(attempt.until);
+  const bool is_retry = attempt.request.attempt > 1;
+  attempt.until = now() + (is_retry ? std::min(options.backoff_min, context_.config.heartbeat_interval) : base::Duration());
+  wake_at(now());
 }
 
 void OutboxSender::propose(Attempt& attempt) {
   attempt.stage = Stage::proposed;
-  const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) || context_.machine.crash_tables().is_disabled(name());
+  const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ||
+                         context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
   if (is_paused || !context_.replica.propose(attempt.command, {}, 0, attempt)) defer(attempt);
 }
 

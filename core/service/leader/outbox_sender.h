@@ -2,15 +2,19 @@
 //
 // The outbox's table is the only durable state. Each leader begins at its first row, so a crash at any stage only repeats a delivery.
 //
-//   calling -> proposed -> gone          An *attempt* holds one of the outbox's slots in every stage but `overdue`.
-//   calling -> resting -> gone           It has failed. The rest limits the rate of calls to a system that is down.
+//   calling -> proposed -> gone          An *attempt* holds one of the outbox's slots unless it is resting or overdue.
+//   calling -> resting -> gone           A retry has failed. The rest limits the rate of retries to a system that is down.
 //   calling -> overdue -> proposed, gone It has timed out, or its term has ended. Its thread may still return a response.
 //   proposed <-> deferred                The result was refused, or its handler must wait.
 //
 // Invariant: while this member leads, each row up to `newest_` has an attempt that holds a slot, or is in `retries_`.
+//
+// No request takes the outbox from the others. Retries leave some slots and half of the overdue threads to first attempts, and one request
+// has only a few overdue threads.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <list>
 #include <map>
@@ -64,6 +68,9 @@ class OutboxSender final : private io::Timer {
   void on_timer() override;
   bool may_deliver();
   bool has_slot() const;
+  bool has_slot_for_retry() const;
+  std::size_t count_attempts(const std::function<bool(const Attempt&)>& counts) const;
+  bool must_wait(const Request& request) const;
   std::optional<std::string> next_row() const;
   std::optional<Request> take_request();
   void advance_attempts();

@@ -21,7 +21,7 @@ struct OutsideSystem {
     times.push_back(cluster.sim.now().since_start());
     if (request.value() == "throw" && delivery.attempt == 1) static_cast<void>(std::stoi("x"));
     if (request.value() == "huge") return std::string(2U << 20U, 'x');
-    if (is_down) return lockstep::Error{lockstep::Code::unavailable, "it is down"};
+    if (is_down || request.value() == "rejected") return lockstep::Error{lockstep::Code::unavailable, "it is down"};
     return std::string("done");
   }
   // Returns the request's key.
@@ -67,11 +67,12 @@ TEST_CASE("a request keeps its key across attempts and leaders, with growing pau
   CHECK_EQ(cluster.get((leader + 1) % 3, "a"), "done");
 }
 
-TEST_CASE("a system that is down gets calls at a limited rate") {
+TEST_CASE("a system that is down gets retries at a limited rate") {
   OutsideSystem outside(1, {.in_flight_max = 2});
   outside.cluster.start();
   outside.is_down = true;
   for (int i = 0; i < 100; ++i) outside.send(0, row("a"));
+  outside.cluster.sim.run_for(1s);  // each has one first attempt
   outside.keys.clear();
   outside.cluster.sim.run_for(2s);
   CHECK_LE(outside.keys.size(), 42);
@@ -130,6 +131,15 @@ TEST_CASE("an outbox waits for its feature level") {
   cluster.restart(2, cluster[2].make_service);
   cluster.sim.run_for(15s);
   CHECK_EQ(cluster.get(0, "a"), "done");
+}
+
+TEST_CASE("a new request does not wait behind many that keep failing") {
+  OutsideSystem outside(1, {.in_flight_max = 1});
+  outside.cluster.start();
+  for (int i = 0; i < 200; ++i) outside.send(0, row("a", "rejected"));
+  outside.send(0, row("b"));
+  outside.cluster.sim.run_for(1s);
+  CHECK_EQ(outside.cluster.get(0, "b"), "done");
 }
 
 }  // namespace

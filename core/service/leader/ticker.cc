@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mark.h"
+#include "core/node/request/quota.h"
 
 namespace service::inline lockstep_internal {
 
@@ -78,7 +79,8 @@ void Ticker::on_timer() {
   const base::Instant now = context_.world.clock.now();
   if (!at) return;
   if (*at > now) return arm(*at);
-  const auto tick = [](std::uint64_t timer_count) { return encode({CommandKind::tick, 0, timer_count}); };
+  const std::string_view mark = context_.quota->has_reserve() ? "" : kTickWithoutGrowth;
+  const auto tick = [mark](std::uint64_t timer_count) { return encode({CommandKind::tick, 0, timer_count, mark}); };
   std::uint64_t left = plan_round();
   for (ExtraTick& extra : extra_ticks_) {
     if (left <= kTimersPerTick || extra.is_proposed) continue;

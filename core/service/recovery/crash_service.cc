@@ -25,6 +25,7 @@ void CrashService::add_to(rpc::Server& server) {
   server.add_unary("/lockstep.Crashes/List", list_);
   server.add_unary("/lockstep.Crashes/Skip", skip_);
   server.add_unary("/lockstep.Crashes/Retry", retry_);
+  server.add_unary("/lockstep.Crashes/Trust", trust_);
   server.add_unary("/lockstep.Crashes/Enable", enable_);
 }
 
@@ -38,6 +39,7 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     blocked.set_entry(pending->entry.value());
     blocked.set_handler(base::to_valid_utf8(recovery_.blocking_handler()));
     blocked.set_waits_for(recovery_.waits_for());
+    blocked.set_unconfirmed_member(recovery_.unconfirmed_member().value());
   }
   for (const SkippedHandler& one : machine.crash_tables().last_skipped(kSkippedListedMax)) {
     lockstep::ListCrashesResponse::Skipped& skipped = *response.add_skipped();
@@ -51,6 +53,7 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     handler.set_name(base::to_valid_utf8(one.name));
     handler.set_crashes(static_cast<std::uint32_t>(one.crashes.size()));
     handler.set_disabled(one.is_disabled());
+    handler.set_refused_requests(static_cast<std::uint32_t>(one.refused_request_count()));
   }
   call.respond(response.SerializeAsString());
 }
@@ -75,6 +78,12 @@ void CrashService::retry(rpc::UnaryCall& call, const lockstep::BlockedEntryReque
   call.respond(std::string_view());
 }
 
+void CrashService::trust(rpc::UnaryCall& call, const lockstep::TrustMemberRequest& request) {
+  if (!is_blocked_by(call, request.entry())) return;
+  const rpc::Status status = recovery_.trust_for_operator(base::MemberId(request.member_id()));
+  status.code == rpc::StatusCode::ok ? call.respond(std::string_view()) : call.fail(status);
+}
+
 void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerRequest& request) {
   if (context_.machine.crash_tables().crashes_of(request.name()).crashes.empty()) {
     return call.fail(failure(rpc::StatusCode::not_found, "no crash of that handler is counted; `lockstep crashes list` shows the names"));
@@ -97,6 +106,10 @@ void add_crash_metrics(Machine& machine, node::MetricsText& text) {
   for (const CrashedHandler& handler : tables.all_crashed()) {
     text.gauge("lockstep_service_disabled_method", "1 if a handler is disabled because it has crashed twice, and 0 after its first crash.",
                handler.is_disabled() ? 1 : 0, {{"method", handler.name}});
+  }
+  for (const CrashedHandler& handler : tables.all_crashed()) {
+    text.gauge("lockstep_service_refused_requests", "Distinct requests that a handler refuses because each has crashed it twice.",
+               handler.refused_request_count(), {{"method", handler.name}});
   }
 }
 

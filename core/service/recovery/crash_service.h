@@ -38,6 +38,7 @@ class CrashService {
   void list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest& request);
   void skip(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request);
   void retry(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request);
+  void trust(rpc::UnaryCall& call, const lockstep::TrustMemberRequest& request);
   void enable(rpc::UnaryCall& call, const lockstep::EnableHandlerRequest& request);
   // Fails the call if it returns false.
   bool is_blocked_by(rpc::UnaryCall& call, std::uint64_t entry);
@@ -48,6 +49,7 @@ class CrashService {
   Handler<lockstep::ListCrashesRequest> list_{*this, &CrashService::list};
   Handler<lockstep::BlockedEntryRequest> skip_{*this, &CrashService::skip};
   Handler<lockstep::BlockedEntryRequest> retry_{*this, &CrashService::retry};
+  Handler<lockstep::TrustMemberRequest> trust_{*this, &CrashService::trust};
   Handler<lockstep::EnableHandlerRequest> enable_{*this, &CrashService::enable};
 };
 

@@ -17,16 +17,6 @@ namespace {
 constexpr base::Duration kOperatorSkipLifetime = std::chrono::seconds(10);
 constexpr base::Duration kBlockedLogInterval = std::chrono::seconds(30);
 
-std::vector<std::string_view> handler_names(const lockstep::detail::Definition& definition) {
-  std::vector<std::string_view> names;
-  names.reserve(definition.methods.size() + definition.tables.size() + definition.hooks.size() + definition.gauges.size());
-  for (const auto& method : definition.methods) names.emplace_back(method.name);
-  for (const auto& table : definition.tables) names.emplace_back(table.name);
-  for (const auto& hook : definition.hooks) names.emplace_back(hook.name);
-  for (const auto& gauge : definition.gauges) names.emplace_back(gauge.name);
-  return names;
-}
-
 }  // namespace
 
 CrashRecovery::CrashRecovery(CallContext& context, bool skips_automatically)
@@ -47,6 +37,8 @@ void CrashRecovery::stop() {
   is_stopped_ = true;
   context_.world.clock.disarm(*this);
   round_.stop();
+  own_poll_.stop();
+  poll_for_others_.stop();
   if (std::exchange(counts_until_, std::nullopt)) context_.replica.abandon(*this);
 }
 
@@ -67,10 +59,7 @@ void CrashRecovery::on_timer() {
 bool CrashRecovery::has_feature_level() const { return context_.machine.members().level() >= node::Level::crashes; }
 
 std::string CrashRecovery::handler_name(const CrashRecord& record) const {
-  for (const std::string_view name : handler_names(context_.machine.schema().definition())) {
-    if (base::hash64(name) == record.handler) return std::string(name);
-  }
-  return "(a handler of another build)";
+  return service::handler_name(context_.machine.schema().definition(), record.handler);
 }
 
 // --- an entry that blocks this member -----------------------------------------------------------------
@@ -79,6 +68,11 @@ std::string CrashRecovery::blocking_handler() const { return handler_name(*gate(
 
 std::string CrashRecovery::waits_for() const {
   if (context_.leadership.leader() == base::MemberId::none) return "the cluster has no leader; start the members that are down";
+  if (unconfirmed_ != base::MemberId::none) {
+    return "member " + to_text(unconfirmed_) +
+           " has applied the entry, so nothing is skipped; no majority of the voters confirms its state, so it may have diverged; start "
+           "the members that are down, run a build that does not crash in it, or see `lockstep crashes trust --help`";
+  }
   if (!judged_ || judged_->first != gate().pending()->entry) return "this member has not yet compared its crash with the other members";
   return judged_->second.kind == CrashJudgement::Kind::skip ? "the leader is about to skip the entry" : judged_->second.reason;
 }
@@ -88,13 +82,28 @@ rpc::Status CrashRecovery::skip_for_operator() {
   const bool is_judged = judged_ && judged_->first == entry && context_.leadership.leader() != base::MemberId::none;
   if (!is_judged) return failure(rpc::StatusCode::unavailable, waits_for());
   const CrashJudgement::Kind kind = judged_->second.kind;
-  if (kind == CrashJudgement::Kind::applied_elsewhere || kind == CrashJudgement::Kind::wait) {
+  if (kind != CrashJudgement::Kind::needs_operator && kind != CrashJudgement::Kind::skip) {
     return failure(rpc::StatusCode::failed_precondition, waits_for());
   }
   operator_skips_until_ = {entry, context_.world.clock.now() + kOperatorSkipLifetime};
   context_.world.observer.log(io::Level::warn, "an operator asks to skip an entry, which may lose an acknowledged write",
                               {{"log-index", to_text(entry)}});
   return {};
+}
+
+rpc::Status CrashRecovery::trust_for_operator(base::MemberId member) {
+  if (member == context_.machine.member()) return failure(rpc::StatusCode::failed_precondition, "the entry blocks that member too");
+  trusted_ = {gate().pending()->entry, member};
+  context_.world.observer.log(io::Level::warn, "an operator accepts the state of a member, which may lose an acknowledged write",
+                              {{"log-index", to_text(trusted_.first)}, {"member", to_text(member)}});
+  return {};
+}
+
+void CrashRecovery::update_sources() {
+  const base::LogIndex entry = gate().pending()->entry;
+  std::set<base::MemberId> sources = own_poll_.confirmed(entry).value_or(std::set<base::MemberId>());
+  if (trusted_.first == entry) sources.insert(trusted_.second);
+  gate().set_sources(std::move(sources));
 }
 
 lockstep::CrashReport CrashRecovery::own_report() const {
@@ -115,6 +124,9 @@ lockstep::CrashReport CrashRecovery::own_report() const {
   record.set_step(pending->step);
   record.set_is_first_attempt(pending->is_first_attempt());
   record.set_is_reached(gate().has_reached_pending());
+  record.set_was_killed(pending->is_from_note());
+  record.set_checks_sources(true);
+  for (const base::MemberId source : gate().sources()) record.add_sources(source.value());
   record.set_retry_id(gate().retry_id());
   record.set_operator_skips(operator_skips_until_.first == pending->entry && context_.world.clock.now() < operator_skips_until_.second);
   return report;
@@ -126,6 +138,8 @@ void CrashRecovery::begin_round() {
     static_cast<void>(port_->listen());  // the addresses are bound already
   }
   log_wait();
+  update_sources();
+  own_poll_.refresh(gate().pending()->entry);
   const lockstep::CrashReport report = own_report();
   help(report);
   round_term_ = is_leader() ? std::optional(context_.replica.status().term) : std::nullopt;
@@ -162,13 +176,29 @@ CrashFacts CrashRecovery::facts_of(const std::vector<node::PeerResponse>& respon
 
 void CrashRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
   context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
-  if (context_.is_stopped || !gate().has_reached_pending()) return;
+  if (context_.is_stopped || gate().pending() == nullptr) return;
+  // Without the hashes, every member that has applied the entry would seem to have diverged.
+  if (!own_poll_.confirmed(gate().pending()->entry)) return;
+  update_sources();
   const CrashFacts facts = facts_of(responses);
+  find_unconfirmed(facts);
+  if (!gate().has_reached_pending()) return;
   const CrashJudgement& judgement = judged_.emplace(gate().pending()->entry, judge_crash(facts)).second;
   if (!is_leader()) return;
   if (!judgement.voters_past_it.empty()) return hand_over(judgement.voters_past_it);
   const bool are_promises_fresh = round_term_ == context_.replica.status().term;
   if (judgement.kind == CrashJudgement::Kind::skip && are_promises_fresh) append_skip(facts, judgement.is_by_operator);
+}
+
+// Only a leader sends snapshots, and a blocked leader hands over to any source.
+void CrashRecovery::find_unconfirmed(const CrashFacts& facts) {
+  const std::set<base::MemberId> sources = gate().sources();
+  unconfirmed_ = {};
+  for (const ReportedMember& member : facts.members) {
+    if (!member.is_voter || !member.report || member.report->applied() < gate().pending()->entry.value() || sources.contains(member.id))
+      continue;
+    if (member.id == context_.leadership.leader() || (unconfirmed_ == base::MemberId::none && sources.empty())) unconfirmed_ = member.id;
+  }
 }
 
 // The voters take turns, because one that responds may be unable to lead: its disk may hang.
@@ -179,7 +209,10 @@ void CrashRecovery::hand_over(const std::vector<base::MemberId>& voters) {
 
 void CrashRecovery::append_skip(const CrashFacts& facts, bool is_by_operator) {
   const lockstep::CrashReport::Record& record = facts.record;
+  ASSERT(is_leader());
+  ASSERT(round_term_ == context_.replica.status().term);
   ASSERT(has_feature_level());
+  ASSERT(is_by_operator || record.is_first_attempt());
   ASSERT(record.entry() == context_.replica.applied().next().value());
   const std::tuple decision(context_.replica.status().term, record.entry(), record.step());
   if (skipped_ == decision) return;
@@ -202,16 +235,24 @@ std::optional<std::string> CrashRecovery::respond(std::string_view request) {
   return own_report().SerializeAsString();
 }
 
+bool CrashRecovery::is_source_for(const lockstep::CrashReport::Record& record) {
+  const base::MemberId self = context_.machine.member();
+  if (record.checks_sources()) return std::count(record.sources().begin(), record.sources().end(), self.value()) > 0;
+  const base::LogIndex entry(record.entry());
+  poll_for_others_.refresh(entry);
+  return poll_for_others_.confirmed(entry).value_or(std::set<base::MemberId>()).contains(self);
+}
+
 void CrashRecovery::help(const lockstep::CrashReport& report) {
   const lockstep::CrashReport::Record& record = report.record();
   const base::MemberId member(report.member_id());
   const base::LogIndex entry(record.entry());
   const bool is_member = context_.replica.configuration().find(member) != nullptr;
-  if (!is_leader() || !is_member || !record.is_reached() || entry > context_.replica.status().last) return;
+  if (!is_leader() || !is_member || !record.is_reached() || record.entry() == 0 || entry > context_.replica.status().last) return;
   // The log brings a `skip` or a `retry` to the member, unless the member has no room for the entries before it.
   const bool is_released_by_log = record.retry_id() != 0 || context_.machine.crash_tables().was_skipped(entry, record.step());
   if (entry <= context_.replica.applied() && (!is_released_by_log || report.is_log_full())) {
-    if (!report.is_installing() && member != context_.machine.member()) context_.replica.send_snapshot(member);
+    if (!report.is_installing() && member != context_.machine.member() && is_source_for(record)) context_.replica.send_snapshot(member);
     return;
   }
   const std::pair retry(context_.replica.status().term, record.retry_id());
@@ -235,10 +276,11 @@ void CrashRecovery::count_crash() {
       gate().on_counted();
     return;
   }
-  const std::string handler = handler_name(gate().uncounted().front());
+  const CrashRecord& record = gate().uncounted().front();
+  const std::string handler = handler_name(record);
   // Each attempt has the same ID.
   const std::uint64_t id = context_.world.random.draw("crash", {gate().uncounted().size()});
-  const CrashCommand crash{CommandKind::count_crash, {}, handler, 0, false, id, {gate().build()}};
+  const CrashCommand crash{CommandKind::count_crash, {}, handler, record.step, false, id, {gate().build()}, record.request_id};
   if (context_.replica.propose(encode_crash_command(crash), {}, 0, *this)) counts_until_ = now + 2 * context_.config.election_timeout;
 }
 

@@ -2,7 +2,8 @@
 //
 // While an entry blocks this member (gate.h), the member exchanges reports with all others in rounds, and judges them (judgement.h).
 //   - A blocked leader appends a `skip`, or hands over to a voter that has applied the entry.
-//   - A leader that gets the report of a blocked member appends that member's `retry`, or sends it a snapshot.
+//   - A leader that gets the report of a blocked member appends that member's `retry`, or sends it a snapshot. It sends one only if
+//     a majority confirms its own state (state_poll.h), or if the operator has named it.
 //
 // Invariant: a `skip` rests only on promises that were made after the leader's election, and after the last `retry` in its log.
 //
@@ -20,6 +21,7 @@
 
 #include "core/node/forwarding/peer_round.h"
 #include "core/service/crash/judgement.h"
+#include "core/service/recovery/state_poll.h"
 #include "core/service/request/call_context.h"
 
 namespace node::inline lockstep_internal {
@@ -47,12 +49,16 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
   std::optional<std::string> respond(std::string_view request);
   void stop();
 
-  // These three require that an entry blocks this member.
+  // These five require that an entry blocks this member.
   std::string blocking_handler() const;
   // What the member waits for, in words.
   std::string waits_for() const;
+  // The member whose snapshot would unblock this one if the operator trusted it, or none.
+  base::MemberId unconfirmed_member() const { return unconfirmed_; }
   // The operator wants the entry skipped. An UNAVAILABLE error may pass by itself.
   rpc::Status skip_for_operator();
+  // The operator accepts this member's state without a majority.
+  rpc::Status trust_for_operator(base::MemberId member);
 
  private:
   void on_timer() override;
@@ -67,9 +73,12 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
   lockstep::CrashReport own_report() const;
   void begin_round();
   CrashFacts facts_of(const std::vector<node::PeerResponse>& responses) const;
+  void find_unconfirmed(const CrashFacts& facts);
   void hand_over(const std::vector<base::MemberId>& voters);
   void append_skip(const CrashFacts& facts, bool is_by_operator);
   void help(const lockstep::CrashReport& report);
+  void update_sources();
+  bool is_source_for(const lockstep::CrashReport::Record& record);
   void count_crash();
   void log_wait();
 
@@ -84,6 +93,10 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
   std::optional<base::Term> round_term_;  // that this member has led since the round began, without appending a `retry`
   std::optional<std::pair<base::LogIndex, CrashJudgement>> judged_;  // the last round's entry and result
   std::pair<base::LogIndex, base::Instant> operator_skips_until_;
+  std::pair<base::LogIndex, base::MemberId> trusted_;  // by the operator, for that entry
+  base::MemberId unconfirmed_;
+  StatePoll own_poll_{context_};
+  StatePoll poll_for_others_{context_};
   std::string logged_;
   base::Instant logs_again_at_;
 

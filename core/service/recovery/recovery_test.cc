@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 #include <memory>
+#include <memory_resource>
 #include <string>
 #include <vector>
 
@@ -80,7 +81,7 @@ TEST_CASE("many requests that are already in the log cost two crashes, and a new
   const std::size_t leader = cluster.leader();
   std::vector<std::unique_ptr<TestCall>> calls;
   calls.reserve(20);
-  for (int i = 0; i < 20; ++i) calls.push_back(cluster.begin_later(leader, "put b 2"));
+  for (int i = 0; i < 20; ++i) calls.push_back(cluster.begin_later(leader, "put b " + std::to_string(i)));
   cluster.wait_for_crashes({2, 2, 2});
   expect_rows(cluster, "", 2);
   CHECK(cluster.outcome(*cluster.begin_later(0, "put b 2")) == rpc::to_text(handler_disabled()));
@@ -95,16 +96,24 @@ TEST_CASE("many requests that are already in the log cost two crashes, and a new
   CHECK(cluster.crash_counts == std::vector{2, 2, 2});
 }
 
-TEST_CASE("a read that kills members in turn is disabled everywhere, until the operator enables it") {
+TEST_CASE("a read that kills members in turn is refused everywhere, and a second one disables its method until the operator enables it") {
   CrashingCluster cluster(3);
-  cluster.has_bug = [](std::size_t, const RunningHandler& handler) { return handler.name == "Read"; };
+  cluster.has_bug = [](std::size_t, const RunningHandler& handler) {
+    return handler.name == "Read" && !handler.request.ends_with("harmless");
+  };
   cluster.start();
   for (std::size_t member = 0; member < 2; ++member) {
     static_cast<void>(cluster.read(member));
     cluster.wait_until_ready();
   }
-  CHECK(cluster.read(2) == rpc::to_text(handler_disabled()));
+  CHECK(cluster.read(2) == rpc::to_text(request_refused()));
   CHECK(cluster.crash_counts == std::vector{1, 1, 0});
+  CHECK(cluster.read(2, "harmless").empty());
+  CHECK(cluster.has_metric(2, "lockstep_service_refused_requests{method=\"Read\"} 1"));
+
+  static_cast<void>(cluster.read(2, "another"));
+  cluster.wait_until_ready();
+  CHECK(cluster.read(0, "harmless") == rpc::to_text(handler_disabled()));
   remove_bug(cluster);
   lockstep::EnableHandlerRequest request;
   request.set_name("Read");
@@ -112,7 +121,7 @@ TEST_CASE("a read that kills members in turn is disabled everywhere, until the o
   expect_rows(cluster, "", 0);
 }
 
-TEST_CASE("a write that crashes in its trial is disabled before it reaches the log") {
+TEST_CASE("a write that crashes in its trial is refused before it reaches the log") {
   CrashingCluster cluster(3);
   cluster.has_bug = [](std::size_t, const RunningHandler& handler) { return handler.name == "Later"; };
   cluster.start();
@@ -120,7 +129,7 @@ TEST_CASE("a write that crashes in its trial is disabled before it reaches the l
     static_cast<void>(cluster.outcome(*cluster.begin_later(member, "put b 2")));
     cluster.wait_until_ready();
   }
-  CHECK(cluster.outcome(*cluster.begin_later(2, "put b 2")) == rpc::to_text(handler_disabled()));
+  CHECK(cluster.outcome(*cluster.begin_later(2, "put b 2")) == rpc::to_text(request_refused()));
   CHECK(cluster.crash_counts == std::vector{1, 1, 0});
   expect_rows(cluster, "", 0);
 }
@@ -297,6 +306,94 @@ TEST_CASE("a new cluster survives a crash in its first version's handler") {
   cluster.start();
   expect_rows(cluster, "", 1);
   CHECK(cluster.list(0).skipped(0).handler() == "on_version(1)");
+}
+
+TEST_CASE("crashes add up only within an hour, and only for one handler") {
+  using Role = HandlerRole;
+  struct Case {
+    std::string_view name;
+    Crash second;
+    bool disables;
+    bool refuses;
+  };
+  const Crash first{Role::method, 1, {}};
+  for (const Case& one :
+       {Case{"the same request", {Role::method, 1, first.at + 1h}, false, true},
+        Case{"another request", {Role::method, 3, first.at + 1h}, true, false},
+        Case{"later", {Role::method, 3, first.at + 61min}, false, false},
+        Case{"a gauge of that name", {Role::gauge, 0, first.at}, false, false}, Case{"from before the feature level", {}, true, false}}) {
+    CAPTURE(one.name);
+    const CrashedHandler handler{"Get", {{1, first}, {2, one.second}}};
+    CHECK(handler.is_disabled(Role::method) == one.disables);
+    CHECK(handler.refuses(1) == one.refuses);
+    CHECK_FALSE(handler.is_disabled(Role::uncalled));
+  }
+}
+
+TEST_CASE("a new crash erases those that have expired" * doctest::test_suite("slow")) {
+  CrashingCluster cluster(1);
+  cluster.start();
+  for (int count = 1; count <= 2; ++count) {
+    const auto call = cluster.begin_later(0, "put b " + std::to_string(count));
+    cluster.wait_for_crashes({count});
+    cluster.wait_until_ready();
+    CHECK(cluster.list(0).handlers(0).crashes() == 1);
+    if (count == 1) cluster.sim.run_for(kCrashLifetime + 1min);
+  }
+}
+
+TEST_CASE("sound members that crash do not take the state of a diverged one, unless the operator trusts it") {
+  CrashingCluster cluster(3);
+  for (std::size_t member = 0; member < 3; ++member) {
+    cluster[member].options.tuning.state_check_interval = 1h;
+    cluster[member].make_service = [member] {
+      auto service = std::make_unique<Script>(2);
+      service->custom = [member](Script& script, lockstep::Write& /*at*/) {
+        if (member < 2) script.rows.put("paid", "1");
+        return "";
+      };
+      return service;
+    };
+  }
+  cluster.has_bug = [](std::size_t member, const RunningHandler& handler) { return member < 2 && is_later_in_log(handler); };
+  cluster.start();
+  CHECK(cluster.write(0, "custom").empty());
+  const auto call = cluster.begin_later(0, "put b 2");
+  cluster.wait_for_crashes({1, 1, 0});
+  expect_blocked(cluster, 0, "so it may have diverged");
+  expect_blocked(cluster, 1, "so it may have diverged");
+
+  SUBCASE("a fixed build keeps their state") {
+    remove_bug(cluster);
+    for (const std::size_t member : {0U, 1U}) cluster.deploy(member, "fixed");
+    cluster.wait_until_ready();
+    CHECK(cluster.read(0) == "b=2 paid=1 ");
+  }
+  SUBCASE("so does a skip without the diverged member") {
+    cluster[2].crash();
+    expect_blocked(cluster, 0, "does not respond");
+    CHECK(cluster.decide(0, "Skip").empty());
+    cluster.wait_until_ready();
+    CHECK(cluster.read(0) == "paid=1 ");
+  }
+  SUBCASE("the operator trusts the other one") {
+    lockstep::TrustMemberRequest request;
+    request.set_entry(cluster.list(0).blocked().entry());
+    request.set_member_id(cluster.list(0).blocked().unconfirmed_member());
+    for (const std::size_t member : {0U, 1U})
+      CHECK(static_cast<bool>(cluster.call<lockstep::CrashesResponse>(member, "/lockstep.Crashes/Trust", request)));
+    expect_rows(cluster, "b=2 ", 0);
+  }
+}
+
+TEST_CASE("a write that lacks memory in its trial fails, and does not reach the log") {
+  ScriptCluster cluster(1);
+  cluster.set_custom([](Script& /*script*/, lockstep::Write& /*at*/) {
+    return std::string(std::pmr::string(100, 'x', std::pmr::null_memory_resource()));
+  });
+  cluster.start();
+  CHECK(cluster.write(0, "put a 1 custom").starts_with("RESOURCE_EXHAUSTED: the handler could not allocate"));
+  CHECK(cluster.read(0).empty());
 }
 
 }  // namespace service::testing

@@ -31,12 +31,16 @@ void CursorStream::run_slice() {
     if (!has_room()) return context_.waiters.leave(*this);
     const std::string answer = context_.read(method_, request_, caller_);
     const std::string_view rest = std::string_view(answer).substr(1);
-    if (answer.front() == kWaitAnswer) return context_.waiters.park(*this, Waiters::Kind::read, rest);
+    if (answer.front() == kWaitAnswer) {
+      send_headers();
+      return context_.waiters.park(*this, Waiters::Kind::read, rest);
+    }
     if (answer.front() == kEndAnswer) return end({});
     if (answer.front() == kSkipAnswer) continue;
     if (answer.front() != 0) return end(error_in(answer));
     call_->send(rest);
   }
+  send_headers();  // it may go on skipping for a long time
   context_.waiters.leave(*this);
   context_.slices.add(*this);
 }

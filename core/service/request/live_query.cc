@@ -68,8 +68,14 @@ void LiveQuery::run_slice() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget());
   while (!due_.is_empty() && slice.take(io::Work::row_added)) {
     LiveStream& stream = due_.pop_front();
-    if (response_ == nullptr) stream.end(error_);
-    else if (stream.offer(response_, *hash_)) current_.push_back(stream);
+    if (is_waiting_) {
+      stream.send_headers();
+      current_.push_back(stream);
+    } else if (response_ == nullptr) {
+      stream.end(error_);
+    } else if (stream.offer(response_, *hash_)) {
+      current_.push_back(stream);
+    }
   }
   is_in_slice_ = false;
   if (stream_count_ == 0) {
@@ -86,9 +92,10 @@ void LiveQuery::run_handler() {
   std::string unchanged = request;
   const std::string answer = context_.read(method, unchanged, caller);
   context_.waiters.park(*this, Waiters::Kind::read, context_.machine.last_reads());
-  if (answer.front() == kWaitAnswer) {
+  is_waiting_ = answer.front() == kWaitAnswer;
+  if (is_waiting_) {
     hash_.reset();
-    return current_.take_all(joining_);
+    return due_.take_all(joining_);
   }
   const std::optional<base::Hash128> before = hash_;
   if (answer.front() == 0) {

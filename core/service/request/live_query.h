@@ -73,6 +73,7 @@ class LiveQuery final : private node::Sliced, private Waiter {
   const std::uint64_t connection_;
   std::size_t stream_count_ = 0;
   bool must_run_ = false;
+  bool is_waiting_ = false;  // the handler, so the streams that are due get only their headers
   bool is_in_slice_ = false;
   base::IntrusiveList<LiveStream> joining_;
   base::IntrusiveList<LiveStream> due_;

@@ -28,21 +28,23 @@ void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string comm
 void WriteCall::attempt() {
   HeldCall::unlink();
   if (context_.is_stopped) return fail(node::ErrorId::stopped);
-  // Only a trial tells whether a write adds rows, which matters only if there is no space for them.
-  const bool has_room =
-      context_.quota->has_room_for(command_.size()) && context_.machine.backend().has_room_for(context_.growing_bytes + command_.size());
-  bool adds_rows = false;
+  // Only a trial tells whether a write needs space, which matters only if there is none.
+  const bool has_disk_space = context_.machine.backend().has_room_for(context_.growing_bytes + command_.size());
+  const bool has_room = has_disk_space && context_.quota->has_room_for(command_.size());
+  bool needs_space = false;
   if (CommandKind(command_.front()) == CommandKind::call && (may_wait_ || !has_room)) {
-    base::Result<Machine::Trial> trial = context_.machine.try_call(command_, caller_);
+    base::Result<Machine::Trial> trial = context_.machine.try_call(command_, caller_, !has_room);
     if (!trial) {
       fail(node::ErrorId::stopped);
       return context_.failure.on_read_failed(trial.error());
     }
     if (trial->waits_for) return park(*trial->waits_for);
-    adds_rows = trial->adds_rows;
+    if (trial->refusal) return was_withdrawn_ ? fail(node::ErrorId::timeout) : node::respond(finish(), *trial->refusal);
+    const bool has_reserve = has_disk_space && context_.quota->has_reserve();
+    needs_space = trial->growth == Growth::rows || (trial->growth == Growth::task_and_rows && !has_reserve);
   }
   if (session_ != 0) context_.leadership.wait(*this);
-  propose(*call_, command_, adds_rows ? command_.size() : 0);
+  propose(*call_, command_, needs_space ? command_.size() : 0);
 }
 
 void WriteCall::park(std::string_view reads) {

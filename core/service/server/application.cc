@@ -17,7 +17,8 @@ class ServiceApplication final : public node::Application {
       : observer_(world.observer),
         options_(std::move(options)),
         schema_(std::move(service)),
-        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level, options_.config.build) {
+        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level,
+                 options_.config.build + options_.libraries) {
     machine_.set_observers(options_.handler_watch, options_.on_change);
   }
 
@@ -32,6 +33,7 @@ class ServiceApplication final : public node::Application {
     if (schema_.definition().authenticator && options_.admins.empty()) {
       observer_.log(io::Level::warn, "no client may change the cluster or take a backup; name the administrators with --admin-names");
     }
+    machine_.reports().warn_of_renamed();
     for (int i = 0; i < schema_.descriptor().method_count(); ++i) {
       const std::string method(schema_.descriptor().method(i)->name());
       if (!schema_.find_method(method))
@@ -68,6 +70,7 @@ node::Tuning Options::default_tuning() {
   node::Tuning tuning;
   tuning.quota_bytes_default = -1;
   tuning.overload_text = "lockstep: this member is overloaded";
+  tuning.marks_errors = true;
   tuning.how_to_free_space = "erase rows";
   return tuning;
 }

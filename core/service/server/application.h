@@ -24,6 +24,7 @@ struct Options {
   bool skips_crashed_entries = true;                 // automatically, if all members agree (crash/judgement.h)
   std::shared_ptr<HandlerWatch> handler_watch = {};  // null: a crash leaves no record
   ChangeObserver on_change = {};
+  std::string libraries = {};  // identifies the shared ones, because a fix of a crash may lie in one
 
   // Without a quota, unless the operator sets one.
   static node::Tuning default_tuning();

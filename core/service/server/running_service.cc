@@ -5,6 +5,7 @@
 #include "core/node/gateway/json_gateway.h"
 #include "core/node/log/log_api.h"
 #include "core/node/metrics/metrics_text.h"
+#include "core/node/request/quota.h"
 #include "core/node/server/client_port.h"
 #include "core/service/backup/backup.h"
 #include "core/service/recovery/build_monitor.h"
@@ -91,6 +92,7 @@ void RunningService::on_leader(base::MemberId leader) {
 void RunningService::on_applied() {
   context_.waiters.on_entry_end();
   ticker_.look();
+  if (context_.quota != nullptr) context_.quota->check_size_soon();
   for (OutboxSender& sender : senders_) sender.look();
 }
 
@@ -132,7 +134,7 @@ void RunningService::add_metrics(node::MetricsText& text) {
     if (context_.is_stopped) return;
     const base::Result<std::optional<double>> value = machine.measure(gauge);
     if (!value) return context_.failure.on_read_failed(value.error());
-    if (*value) text.add(node::MetricsText::Kind::gauge, gauge.name, gauge.help, **value);
+    if (*value) text.add(node::MetricsText::Kind::gauge, machine.reports().exported_name(gauge.name), gauge.help, **value);
   }
 }
 
@@ -144,6 +146,7 @@ void RunningService::stop() {
   crash_recovery_.stop();
   for (OutboxSender& sender : senders_) sender.stop();
   context_.held.stop();
+  if (context_.machine.handler_watch() != nullptr) context_.machine.handler_watch()->on_stopping();
 }
 
 node::RequestSummary RunningService::Observer::describe(std::string_view /*path*/, std::string_view /*bytes*/, std::size_t size,

@@ -1,5 +1,6 @@
 #include "core/service/state/crash_tables.h"
 
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -12,6 +13,39 @@ namespace {
 using SkippedKey = std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>;  // as SkippedHandler
 using CrashKey = std::tuple<std::string, std::uint64_t, std::uint64_t>;                       // handler, ID, build
 
+// From feature level 16 on, the fields of a Crash follow.
+using DetailedCrashKey = std::tuple<std::string, std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t, lockstep::Time>;
+
+struct CrashRow {
+  std::string handler;
+  std::uint64_t id = 0;
+  std::uint64_t build = 0;
+  Crash crash = {};
+};
+
+std::optional<CrashRow> decode_crash_row(std::string_view key) {
+  if (CrashKey parts; lockstep::detail::decode(key, parts)) return CrashRow{std::get<0>(parts), std::get<1>(parts), std::get<2>(parts)};
+  DetailedCrashKey parts;
+  if (!lockstep::detail::decode(key, parts)) return std::nullopt;
+  const auto& [handler, id, build, role, request, at] = parts;
+  return CrashRow{handler, id, build, {static_cast<HandlerRole>(role), request, at}};
+}
+
+bool roles_match(HandlerRole one, HandlerRole other) {
+  return one == other || one == HandlerRole::unknown || other == HandlerRole::unknown;
+}
+
+// Whether `holds` is true of any two crashes that add up.
+bool has_crash_pair(const CrashedHandler& handler, const std::function<bool(const Crash&, const Crash&)>& holds) {
+  for (const auto& [id, one] : handler.crashes) {
+    for (auto later = handler.crashes.upper_bound(id); later != handler.crashes.end(); ++later) {
+      const Crash& other = later->second;
+      if (roles_match(one.role, other.role) && std::chrono::abs(one.at - other.at) <= kCrashLifetime && holds(one, other)) return true;
+    }
+  }
+  return false;
+}
+
 std::string crash_prefix(std::string_view handler) {
   std::string prefix;
   lockstep::detail::Encoding<std::string>::append(prefix, handler, false);
@@ -19,6 +53,26 @@ std::string crash_prefix(std::string_view handler) {
 }
 
 }  // namespace
+
+bool CrashedHandler::is_disabled(HandlerRole role) const {
+  return has_crash_pair(*this, [role](const Crash& one, const Crash& other) {
+    return roles_match(role, one.role) && roles_match(role, other.role) && (one.request == 0 || one.request != other.request);
+  });
+}
+
+bool CrashedHandler::refuses(std::uint64_t request) const {
+  return request != 0 && has_crash_pair(*this, [request](const Crash& one, const Crash& other) {
+           return one.request == request && other.request == request;
+         });
+}
+
+std::size_t CrashedHandler::refused_request_count() const {
+  std::set<std::uint64_t> refused;
+  for (const auto& [id, crash] : crashes) {
+    if (refuses(crash.request)) refused.insert(crash.request);
+  }
+  return refused.size();
+}
 
 std::vector<std::string> CrashTables::keys_with_prefix(TableId table, std::string_view prefix) const {
   std::vector<std::string> keys;
@@ -46,10 +100,10 @@ std::vector<SkippedHandler> CrashTables::last_skipped(std::size_t count_max) con
 CrashedHandler CrashTables::crashes_of(std::string_view handler) const {
   CrashedHandler crashed{std::string(handler)};
   for (const std::string& key : keys_with_prefix(schema_.crashes(), crash_prefix(handler))) {
-    CrashKey parts;
-    if (!lockstep::detail::decode(key, parts)) continue;
-    crashed.crashes.insert(std::get<1>(parts));
-    crashed.builds.insert(std::get<2>(parts));
+    const std::optional<CrashRow> row = decode_crash_row(key);
+    if (!row) continue;
+    crashed.crashes.emplace(row->id, row->crash);
+    crashed.builds.insert(row->build);
   }
   return crashed;
 }
@@ -57,21 +111,36 @@ CrashedHandler CrashTables::crashes_of(std::string_view handler) const {
 std::vector<CrashedHandler> CrashTables::all_crashed() const {
   std::vector<CrashedHandler> all;
   for (const std::string& key : keys_with_prefix(schema_.crashes(), {})) {
-    CrashKey parts;
-    if (!lockstep::detail::decode(key, parts)) continue;
-    if (all.empty() || all.back().name != std::get<0>(parts)) all.push_back(crashes_of(std::get<0>(parts)));
+    const std::optional<CrashRow> row = decode_crash_row(key);
+    if (row && (all.empty() || all.back().name != row->handler)) all.push_back(crashes_of(row->handler));
   }
   return all;
 }
 
 void CrashTables::add_skipped(Transaction& rows, const CrashCommand& skip, std::string_view key) const {
+  ASSERT(skip.kind == CommandKind::skip);
   const SkippedKey parts(skip.entry.value(), skip.step, skip.handler, skip.is_by_operator, key.substr(0, kSkippedKeyBytesMax));
   rows.put(schema_.skipped(), lockstep::detail::encode(parts), {});
 }
 
-void CrashTables::add_crash(Transaction& rows, const CrashCommand& crash) const {
-  for (const std::uint64_t build : crash.builds) {
-    rows.put(schema_.crashes(), lockstep::detail::encode(CrashKey(crash.handler, crash.id, build)), {});
+void CrashTables::add_crash(Transaction& rows, const CrashCommand& command, const Crash& crash) const {
+  using lockstep::detail::encode;
+  if (crash.role == HandlerRole::unknown) {
+    for (const std::uint64_t build : command.builds) rows.put(schema_.crashes(), encode(CrashKey(command.handler, command.id, build)), {});
+    return;
+  }
+
+  const CrashedHandler before = crashes_of(command.handler);
+  for (const std::string& key : keys_with_prefix(schema_.crashes(), crash_prefix(command.handler))) {
+    const std::optional<CrashRow> old = decode_crash_row(key);
+    const bool has_expired = old && crash.at - old->crash.at > kCrashLifetime;
+    if (has_expired && !before.is_disabled(old->crash.role) && !before.refuses(old->crash.request)) rows.erase(schema_.crashes(), key);
+  }
+
+  const lockstep::Time at = before.crashes.contains(command.id) ? before.crashes.at(command.id).at : crash.at;
+  const auto role = static_cast<std::uint64_t>(crash.role);
+  for (const std::uint64_t build : command.builds) {
+    rows.put(schema_.crashes(), encode(DetailedCrashKey(command.handler, command.id, build, role, crash.request, at)), {});
   }
 }
 

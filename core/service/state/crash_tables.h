@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,12 +13,13 @@
 #include <vector>
 
 #include "core/service/command.h"
+#include "core/service/crash/record.h"
 #include "core/service/state/transaction.h"
 
 namespace service::inline lockstep_internal {
 
-// A handler with this many crashes is disabled.
-inline constexpr std::size_t kCrashesToDisable = 2;
+// Two crashes add up only within this much cluster time. What they have caused lasts until the handler is enabled.
+inline constexpr lockstep::Duration kCrashLifetime = std::chrono::hours(1);
 // The timers and tasks of a disabled handler are set again, this much later.
 inline constexpr lockstep::Duration kDisabledTimerDelay = std::chrono::seconds(10);
 inline constexpr std::size_t kSkippedKeyBytesMax = 256;
@@ -30,12 +32,23 @@ struct SkippedHandler {
   std::string key;  // the first bytes of a timer's or a task's
 };
 
+// Below feature level 16 a crash has only the default values, so any two disable all handlers of their name.
+struct Crash {
+  HandlerRole role = HandlerRole::unknown;
+  std::uint64_t request = 0;  // request_hash(); 0: the handler has no request
+  lockstep::Time at = {};
+};
+
+// The handlers of one name. Two crashes in the same request refuse that request, and any other two disable their handler.
 struct CrashedHandler {
   std::string name;
-  std::set<std::uint64_t> crashes = {};  // their IDs
+  std::map<std::uint64_t, Crash> crashes = {};  // by ID
   std::set<std::uint64_t> builds = {};
 
-  bool is_disabled() const { return crashes.size() >= kCrashesToDisable; }
+  // The default asks about any role.
+  bool is_disabled(HandlerRole role = HandlerRole::unknown) const;
+  bool refuses(std::uint64_t request) const;
+  std::size_t refused_request_count() const;
 };
 
 class CrashTables {
@@ -47,13 +60,15 @@ class CrashTables {
   // The highest indexes first.
   std::vector<SkippedHandler> last_skipped(std::size_t count_max) const;
 
-  bool is_disabled(std::string_view handler) const { return tables_.size(schema_.crashes()) > 0 && crashes_of(handler).is_disabled(); }
+  bool has_crashes() const { return tables_.size(schema_.crashes()) > 0; }
+  bool is_disabled(std::string_view handler, HandlerRole role) const { return has_crashes() && crashes_of(handler).is_disabled(role); }
   CrashedHandler crashes_of(std::string_view handler) const;
   std::vector<CrashedHandler> all_crashed() const;
 
   // `rows` is a transaction on the same tables. Repeating one of these changes nothing.
   void add_skipped(Transaction& rows, const CrashCommand& skip, std::string_view key) const;
-  void add_crash(Transaction& rows, const CrashCommand& crash) const;
+  // It also erases the crashes of that name that have expired without any effect.
+  void add_crash(Transaction& rows, const CrashCommand& command, const Crash& crash) const;
   void forget_crashes(Transaction& rows, std::string_view handler) const;
 
  private:

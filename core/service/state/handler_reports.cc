@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <utility>
 #include <variant>
 
 #include "core/base/overloaded.h"
+#include "core/base/text.h"
 #include "core/base/utf8.h"
 #include "io/work_list.h"
 
@@ -16,6 +18,15 @@ namespace {
 // Clients may choose the labels. These limit the memory, and the time that /metrics takes.
 constexpr std::size_t kSeriesMax = 200;
 constexpr std::size_t kLabelBytesMax = 128;
+
+// A handler's field must not replace one that every line has.
+std::string_view unreserved(std::string_view key) {
+  constexpr std::size_t kPrefixBytes = std::string_view("field-").size();
+  for (const std::string_view renamed : {"field-level", "field-ts", "field-caller", "field-msg"}) {
+    if (base::lower(key) == renamed.substr(kPrefixBytes)) return renamed;  // Go's parser of JSON ignores case
+  }
+  return key;
+}
 
 io::Level level_of(lockstep::LogLevel level) {
   switch (level) {
@@ -35,6 +46,27 @@ HandlerReports::HandlerReports(const io::World& world, const lockstep::detail::D
   for (std::size_t metric = 0; metric < metrics_.size(); ++metric) {
     if (metrics_[metric].labels.empty()) series_of(metric, {});
   }
+
+  std::set<std::string> names;
+  for (const lockstep::detail::Gauge& gauge : definition.gauges) names.insert(gauge.name);
+  for (const lockstep::detail::MetricDefinition& metric : metrics_) names.insert(metric.name);
+  for (const lockstep::detail::MetricDefinition& metric : metrics_) {
+    for (const char* const suffix : {"_bucket", "_count", "_sum"}) {
+      std::string name = metric.name + suffix;
+      while (metric.bounds && names.contains(name)) renamed_[metric.name + suffix] = name.append("_value");
+    }
+  }
+}
+
+const std::string& HandlerReports::exported_name(const std::string& name) const {
+  return renamed_.contains(name) ? renamed_.at(name) : name;
+}
+
+void HandlerReports::warn_of_renamed() const {
+  for (const auto& [name, exported] : renamed_) {
+    world_.observer.log(io::Level::warn, "a metric has the name of a histogram's series, and is exported under another; rename it",
+                        {{"metric", name}, {"exported-as", exported}});
+  }
 }
 
 void HandlerReports::report(const lockstep::detail::Effects& effects) {
@@ -47,7 +79,7 @@ void HandlerReports::log(const lockstep::detail::Effects::Line& line) {
   world_.loop.budget().pay(io::Work::row_added);
   std::vector<io::LogField> fields;
   for (const lockstep::LogField& field : line.fields) {
-    io::LogField& added = fields.emplace_back(io::LogField{field.key, false});
+    io::LogField& added = fields.emplace_back(io::LogField{unreserved(field.key), false});
     std::visit(base::Overloaded{[&](const std::string& text) { added.value = std::string_view(text); },
                                 [&](auto number) { added.value = number; }},
                field.value);
@@ -80,8 +112,8 @@ void HandlerReports::add_to(node::MetricsText& text) const {
       node::MetricLabels labels;
       for (std::size_t i = 0; i < values.size(); ++i) labels.emplace_back(metric.labels[i], values[i]);
       std::sort(labels.begin(), labels.end());
-      if (metric.bounds) text.histogram(metric.name, metric.help, *metric.bounds, series.buckets, series.sum, labels);
-      else text.add(node::MetricsText::Kind::counter, metric.name, metric.help, series.sum, labels);
+      if (metric.bounds) text.histogram(exported_name(metric.name), metric.help, *metric.bounds, series.buckets, series.sum, labels);
+      else text.add(node::MetricsText::Kind::counter, exported_name(metric.name), metric.help, series.sum, labels);
     }
   }
 }

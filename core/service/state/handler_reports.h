@@ -20,6 +20,9 @@ class HandlerReports {
   // Of a handler that has succeeded.
   void report(const lockstep::detail::Effects& effects);
   void add_to(node::MetricsText& text) const;
+  // A histogram `items` takes names such as `items_count`, and Prometheus rejects a series that appears twice.
+  const std::string& exported_name(const std::string& name) const;
+  void warn_of_renamed() const;
 
  private:
   struct Series {
@@ -35,6 +38,7 @@ class HandlerReports {
   const io::World& world_;
   const std::vector<lockstep::detail::MetricDefinition>& metrics_;
   std::vector<SeriesByLabels> series_;  // one for each metric
+  std::map<std::string, std::string> renamed_;
 };
 
 }  // namespace service

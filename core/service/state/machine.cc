@@ -76,7 +76,10 @@ void Machine::on_store_replaced() {
   history_.restart(applied());
   if (listener_ != nullptr) listener_->on_all_changed();
   node::Machine::on_store_replaced();
+  if (crash_gate_.is_snapshot_confirmed()) copied_at_ = {};
 }
+
+bool Machine::has_precise_limits() const { return members().level() >= node::Level::precise_limits; }
 
 void Machine::commit(std::uint16_t method) {
   Header& header = store().header();
@@ -128,7 +131,11 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
       break;
     case CommandKind::skip:
     case CommandKind::retry: break;  // they have had their effect at the entry that they amend
-    case CommandKind::count_crash: count_crash(rows, *decode_crash_command(applying_command_->bytes)); break;
+    case CommandKind::count_crash: {
+      const CrashCommand crash = *decode_crash_command(applying_command_->bytes);
+      count_crash(rows, crash, crash_now(crash.step, crash.request));
+      break;
+    }
     case CommandKind::enable: enable(rows, command.name); break;
   }
   add_skips(rows);

@@ -18,6 +18,7 @@
 #include "core/service/crash/gate.h"
 #include "core/service/state/change_history.h"
 #include "core/service/state/crash_tables.h"
+#include "core/service/state/growth.h"
 #include "core/service/state/handler_reports.h"
 #include "core/service/state/observers.h"
 #include "core/service/state/read_set.h"
@@ -59,7 +60,7 @@ class Machine final : public node::Machine {
   CrashGate& crash_gate() { return crash_gate_; }
   CrashTables crash_tables() const { return {schema_, tables()}; }
   // False if the handler is disabled, or if this member has died in it and the log does not have that yet.
-  bool may_run_outside_log(std::string_view handler) const;
+  bool may_run_outside_log(std::string_view handler, HandlerRole role) const;
   // The handlers of this term's entries write their log lines and metrics on this member. A term has one leader, and a restarted member
   // leads no old term, so each entry is reported at most once.
   void set_led_term(base::Term term) { led_term_ = term; }
@@ -82,11 +83,12 @@ class Machine final : public node::Machine {
   // A view is valid until the next call.
   base::Result<std::optional<std::string_view>> row(TableId table, std::string_view key) { return store().tables().get(table, key); }
   struct Trial {
-    std::optional<std::string> waits_for;  // an encoded ReadSet
-    bool adds_rows = false;
+    std::optional<std::string> waits_for;     // an encoded ReadSet
+    Growth growth = Growth::none;             // if it was measured
+    std::optional<std::string> refusal = {};  // an answer: the call must not reach the log
   };
   // Finds out what a call would do now, and changes nothing.
-  base::Result<Trial> try_call(std::string_view command, std::string_view caller);
+  base::Result<Trial> try_call(std::string_view command, std::string_view caller, bool measures_growth);
   // Runs a function that may read the tables.
   base::Result<lockstep::detail::Outcome> inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader);
   // nullopt if the gauge's function fails.
@@ -96,6 +98,7 @@ class Machine final : public node::Machine {
   node::Level level_of_command(std::uint8_t kind) const override;
   std::string_view name_of_command(std::uint8_t kind) const override;
   std::uint64_t key_count() const override { return tables().row_count(); }
+  std::uint64_t key_memory_bytes() const override { return tables().key_memory_bytes(); }
   base::Result<std::optional<node::ErrorId>> check_read() override;
 
   // replica::StateMachine
@@ -121,6 +124,7 @@ class Machine final : public node::Machine {
   // These leave their last changes in `rows`.
   base::Status call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer);
   base::Status fire_timers(Transaction& rows, const Command& command);
+  base::Status fire_timer(Transaction& rows, const Command& command, TableId table, const std::string& key);
   base::Status set_version(Transaction& rows, const Command& command);
   base::Status take_result(Transaction& rows, const Command& command, std::string& answer);
   base::Status run_method(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at, std::string& answer);
@@ -131,10 +135,14 @@ class Machine final : public node::Machine {
   // Runs a handler under the watch, unless the cluster has skipped this step. A disabled handler has the outcome `if_disabled`.
   lockstep::detail::Outcome run_watched(RunningHandler which, const std::function<lockstep::detail::Outcome()>& handler,
                                         lockstep::detail::Outcome (*if_disabled)());
-  bool is_disabled_now(std::string_view handler) const;
+  bool is_disabled_now(std::string_view handler, HandlerRole role) const;
+  bool has_precise_limits() const;
+  // Of the open transaction. An error is the disk's.
+  base::Result<Growth> growth();
+  Crash crash_now(std::uint64_t role, std::uint64_t request) const;
   base::Status check_skip_was_seen(std::string_view command) const;
   void add_skips(Transaction& rows);
-  void count_crash(Transaction& rows, const CrashCommand& crash);
+  void count_crash(Transaction& rows, const CrashCommand& command, const Crash& crash);
   void enable(Transaction& rows, std::string_view handler);
 
   // Also prepares `effects_` for one handler.
@@ -161,7 +169,12 @@ class Machine final : public node::Machine {
   CrashGate crash_gate_;
   const replica::Command* applying_command_ = nullptr;  // null: handlers run outside the log
   std::uint64_t step_ = 0;                              // the position of the running handler in that command
-  std::map<std::uint64_t, std::string> skipped_keys_;   // of its timers, by step
+  struct SkippedStep {
+    std::string key;  // of a timer
+    Crash crash;
+  };
+  std::map<std::uint64_t, SkippedStep> skipped_steps_;  // of that command
+  bool lacked_memory_ = false;                          // the last handler outside the log
 };
 
 }  // namespace service

@@ -13,40 +13,49 @@ void Machine::set_observers(std::shared_ptr<HandlerWatch> watch, ChangeObserver 
   on_change_ = std::move(on_change);
 }
 
-bool Machine::may_run_outside_log(std::string_view handler) const {
+bool Machine::may_run_outside_log(std::string_view handler, HandlerRole role) const {
   const std::vector<CrashRecord>& uncounted = crash_gate_.uncounted();
   const auto is_its = [handler](const CrashRecord& record) { return record.handler == base::hash64(handler); };
-  return !crash_tables().is_disabled(handler) && std::none_of(uncounted.begin(), uncounted.end(), is_its);
+  return !crash_tables().is_disabled(handler, role) && std::none_of(uncounted.begin(), uncounted.end(), is_its);
 }
 
 // The rows get an entry's crashes only at its end, but its later timers must not crash again.
-bool Machine::is_disabled_now(std::string_view handler) const {
-  if (applying_command_ == nullptr || crash_gate_.skips().empty()) return crash_tables().is_disabled(handler);
+bool Machine::is_disabled_now(std::string_view handler, HandlerRole role) const {
+  if (applying_command_ == nullptr || crash_gate_.skips().empty()) return crash_tables().is_disabled(handler, role);
   CrashedHandler crashed = crash_tables().crashes_of(handler);
   for (const CrashCommand& skip : crash_gate_.skips()) {
-    if (skip.handler == handler && skip.step < step_) crashed.crashes.insert(skip.id);
+    if (skip.handler == handler && skip.step < step_) crashed.crashes.emplace(skip.id, crash_now(static_cast<std::uint64_t>(role), 0));
   }
-  return crashed.is_disabled();
+  return crashed.is_disabled(role);
 }
 
 lockstep::detail::Outcome Machine::run_watched(RunningHandler which, const std::function<lockstep::detail::Outcome()>& handler,
                                                lockstep::detail::Outcome (*if_disabled)()) {
+  const auto request = [&which] {
+    return which.role == HandlerRole::method ? request_hash(which.sees_caller ? which.caller : "", which.request) : 0;
+  };
   const std::vector<CrashCommand>& skips = crash_gate_.skips();
   if (applying_command_ != nullptr && std::any_of(skips.begin(), skips.end(), [this](const auto& skip) { return skip.step == step_; })) {
-    skipped_keys_[step_] = which.key;
+    skipped_steps_[step_] = {std::string(which.key), crash_now(static_cast<std::uint64_t>(which.role), request())};
     world_.observer.log(io::Level::warn, "skipped a handler that has crashed, as the cluster has decided; it fails with INTERNAL",
                         {{"log-index", to_text(applying_command_->id.index)},
                          {"handler", which.name},
                          {"key", which.key_text != nullptr ? which.key_text(which.key) : ""},
-                         {"caller", which.caller}});
+                         {"called-by", which.caller}});
     return lockstep::Error{lockstep::Code::internal, handler_crashed().message};
   }
-  if (is_disabled_now(which.name)) return if_disabled();
-  which.record = crash_gate_.record_for(which.name, applying_command_, step_);
+  if (is_disabled_now(which.name, which.role)) return if_disabled();
+  if (crash_tables().has_crashes() && crash_tables().crashes_of(which.name).refuses(request())) {
+    return lockstep::Error{lockstep::Code::failed_precondition, request_refused().message};
+  }
+
+  const bool is_in_log = applying_command_ != nullptr;
+  which.record = is_in_log ? crash_gate_.record_in_log(which.name, *applying_command_, step_)
+                           : crash_gate_.record_outside_log(which.name, which.role, request());
   which.entry = which.record->entry;
   const WatchedHandler watched(watch_.get(), which);
   // An exception that ends the process must do so while the watch knows the handler.
-  return lockstep::detail::catch_exceptions(handler);
+  return lockstep::detail::catch_exceptions(handler, is_in_log ? nullptr : &lacked_memory_);
 }
 
 // A member that did not take part in an operator's decision may have run the entry. Its state then differs from the cluster's.
@@ -59,22 +68,35 @@ base::Status Machine::check_skip_was_seen(std::string_view command) const {
 
 void Machine::add_skips(Transaction& rows) {
   for (const CrashCommand& skip : crash_gate_.skips()) {
-    crash_tables().add_skipped(rows, skip, skipped_keys_[skip.step]);
-    count_crash(rows, skip);
+    ASSERT(skip.entry == applying_command_->id.index);
+    crash_tables().add_skipped(rows, skip, skipped_steps_[skip.step].key);
+    count_crash(rows, skip, skipped_steps_[skip.step].crash);
   }
-  skipped_keys_.clear();
+  skipped_steps_.clear();
 }
 
-void Machine::count_crash(Transaction& rows, const CrashCommand& crash) {
-  const bool was_disabled = crash_tables().is_disabled(crash.handler);
-  crash_tables().add_crash(rows, crash);
-  if (was_disabled || !crash_tables().is_disabled(crash.handler)) return;
-  world_.observer.log(io::Level::error, "disabled a handler that has crashed twice; deploy a new build, or run `lockstep crashes enable`",
-                      {{"handler", crash.handler}});
+Crash Machine::crash_now(std::uint64_t role, std::uint64_t request) const {
+  if (!has_precise_limits() || role > static_cast<std::uint64_t>(HandlerRole::gauge)) return {};
+  return {static_cast<HandlerRole>(role), request, header().now};
+}
+
+void Machine::count_crash(Transaction& rows, const CrashCommand& command, const Crash& crash) {
+  const CrashedHandler before = crash_tables().crashes_of(command.handler);
+  crash_tables().add_crash(rows, command, crash);
+  const CrashedHandler after = crash_tables().crashes_of(command.handler);
+  ASSERT(after.is_disabled() || !before.is_disabled());
+
+  const bool disables = after.is_disabled(crash.role) && !before.is_disabled(crash.role);
+  if (!disables && after.refuses(crash.request) == before.refuses(crash.request)) return;
+  const std::string what = disables ? "disabled a handler" : "refusing a request";
+  world_.observer.log(io::Level::error, what + " that has crashed twice; deploy a new build, or run `lockstep crashes enable`",
+                      {{"handler", command.handler}});
 }
 
 void Machine::enable(Transaction& rows, std::string_view handler) {
-  if (crash_tables().is_disabled(handler)) world_.observer.log(io::Level::info, "enabled a handler again", {{"handler", handler}});
+  const CrashedHandler crashed = crash_tables().crashes_of(handler);
+  if (crashed.is_disabled() || crashed.refused_request_count() > 0)
+    world_.observer.log(io::Level::info, "enabled a handler again", {{"handler", handler}});
   crash_tables().forget_crashes(rows, handler);
 }
 

@@ -72,7 +72,16 @@ base::Status Machine::run_method(Transaction& rows, std::size_t method, std::str
   const bool tracks_reads = (handler.may_wait || handler.is_stream) && &answer != &unwanted_answer_;
   reads_.clear();
   const std::string_view kind = !handler.is_write ? "read" : applying_command_ != nullptr ? "write" : "trial";
-  const auto run = [&] { return run_watched({kind, handler.name, at.caller}, std::cref(parse_and_run), refuse_call); };
+  const bool sees_caller = handler.is_write || handler.sees_caller;
+  const auto run = [&] {
+    return run_watched({.kind = kind,
+                        .name = handler.name,
+                        .caller = at.caller,
+                        .role = HandlerRole::method,
+                        .request = request,
+                        .sees_caller = sees_caller},
+                       std::cref(parse_and_run), refuse_call);
+  };
   const base::Result<Outcome> outcome = rows.run(std::cref(run), at, handler.is_write, tracks_reads ? &reads_ : nullptr);
   if (!outcome) return base::fail(outcome.error());
   const auto on_wait = [&](const lockstep::Wait& wait) {
@@ -118,11 +127,17 @@ base::Result<Outcome> Machine::inspect(const RunningHandler& which, const std::f
 }
 
 base::Result<std::optional<double>> Machine::measure(const lockstep::detail::Gauge& gauge) {
-  if (!may_run_outside_log(gauge.name)) return std::nullopt;
+  if (!may_run_outside_log(gauge.name, HandlerRole::gauge)) return std::nullopt;
   double value = 0;
-  const base::Result<Outcome> outcome = inspect({"gauge", gauge.name}, [&](const lockstep::Read& /*at*/) { value = gauge.value(); });
+  const base::Result<Outcome> outcome = inspect({.kind = "gauge", .name = gauge.name, .role = HandlerRole::gauge},
+                                                [&](const lockstep::Read& /*at*/) { value = gauge.value(); });
   if (!outcome) return base::fail(outcome.error());
   return outcome->index() == 0 ? std::optional(value) : std::nullopt;
+}
+
+base::Result<Growth> Machine::growth() {
+  if (has_precise_limits()) return measure_growth(schema_, store().tables());
+  return tables().growth(schema_.own_table_count()) > 0 ? Growth::rows : Growth::none;
 }
 
 base::Status Machine::call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer) {
@@ -137,7 +152,9 @@ base::Status Machine::call(Transaction& rows, const Command& command, std::strin
   describe(at, caller, command.stamp);
   if (base::Status ran = run_method(rows, *schema_.find_method(command.name), command.payload, at, answer); !ran) return ran;
   // Writes that free space must still work. The refusal is not the session's answer, so a retry can succeed later.
-  if (alarms().is_active(etcdserverpb::NOSPACE) && tables().growth(schema_.own_table_count()) > 0) {
+  const base::Result<Growth> grown = alarms().is_active(etcdserverpb::NOSPACE) ? growth() : Growth::none;
+  if (!grown) return base::fail(grown.error());
+  if (*grown == Growth::rows) {
     store().tables().roll_back();
     drop_effects();
     answer = answer_of(status_of(node::ErrorId::no_space));
@@ -149,17 +166,22 @@ base::Status Machine::call(Transaction& rows, const Command& command, std::strin
   return {};
 }
 
-base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::string_view caller) {
+base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::string_view caller, bool measures_growth) {
   Transaction rows(schema_, store().tables(), world_.loop.budget());
   Command decoded = *decode(command);
   decoded.stamp.wall = world_.clock.wall_now();
   const bool renews = decoded.session != 0 && Sessions(schema_, rows, caller, header().now).needs_renewal(decoded.session);
   std::string answer;
+  lacked_memory_ = false;
   const base::Status called = call(rows, decoded, caller, answer);
   drop_effects();
   if (!called) return base::fail(called.error());
   if (answer.front() == kWaitAnswer) return renews ? Trial{} : Trial{answer.substr(1)};
-  return Trial{std::nullopt, tables().growth(schema_.own_table_count()) > 0};
+  if (lacked_memory_) return Trial{std::nullopt, Growth::none, std::move(answer)};  // in the log it would end every member
+
+  const base::Result<Growth> grown = measures_growth ? growth() : Growth::none;
+  if (!grown) return base::fail(grown.error());
+  return Trial{std::nullopt, *grown};
 }
 
 // --- handlers that no client has called -------------------------------------------------------------
@@ -190,6 +212,30 @@ base::Duration Machine::timer_cost(std::string_view table) const {
   return id && *id < timer_costs_.size() ? timer_costs_[*id] : base::Duration();  // this build has no handler for the others
 }
 
+// Requires: the timer's removal is committed.
+base::Status Machine::fire_timer(Transaction& rows, const Command& command, TableId table, const std::string& key) {
+  const lockstep::detail::TableDefinition& timers = schema_.definition().tables[table];
+  const RunningHandler which{.kind = timers.has_tasks ? "task" : "timer", .name = timers.name, .key = key, .key_text = timers.key_text};
+  const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, timers.has_tasks ? "a task's" : "a timer's", which,
+                                                     [&](lockstep::Write& at) { timers.on_timer(at, key); });
+  if (!outcome) return base::fail(outcome.error());
+  if (std::holds_alternative<lockstep::Wait>(*outcome)) {
+    const bool is_disabled = is_disabled_now(timers.name, HandlerRole::uncalled);
+    rows.set_timer(table, key, header().now + (is_disabled ? kDisabledTimerDelay : lockstep::detail::kTimerRetryDelay));
+    return {};
+  }
+
+  if (command.name != kTickWithoutGrowth || !has_precise_limits() || !alarms().is_active(etcdserverpb::NOSPACE)) return {};
+  const base::Result<std::size_t> added = store().tables().added_bytes([this](TableId one) { return one < schema_.own_table_count(); });
+  if (!added) return base::fail(added.error());
+  const std::size_t removed = key.size() + sizeof(lockstep::Time);
+  if (*added <= removed) return {};
+  store().tables().roll_back();
+  drop_effects();
+  rows.set_timer(table, key, header().now + kDisabledTimerDelay);
+  return {};
+}
+
 // Each timer is atomic by itself. One whose handler fails is gone all the same, or it would hold up all later ones.
 base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
   for (std::uint64_t fired = 0; fired < command.number && !alarms().is_active(etcdserverpb::CORRUPT); ++fired) {
@@ -203,17 +249,8 @@ base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
       const std::optional<std::uint64_t> expired = Sessions(schema_, rows, {}, header().now).on_timer(due->key);
       if (expired && listener_ != nullptr) listener_->on_session_changed(*expired);
     } else if (table && *table < schema_.own_table_count() && schema_.definition().tables[*table].on_timer) {
-      const lockstep::detail::TableDefinition& timers = schema_.definition().tables[*table];
       step_ = fired;
-      const RunningHandler which{
-          .kind = timers.has_tasks ? "task" : "timer", .name = due->table, .key = due->key, .key_text = timers.key_text};
-      const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, timers.has_tasks ? "a task's" : "a timer's", which,
-                                                         [&](lockstep::Write& at) { timers.on_timer(at, due->key); });
-      if (!outcome) return base::fail(outcome.error());
-      if (std::holds_alternative<lockstep::Wait>(*outcome)) {
-        const bool is_disabled = is_disabled_now(due->table);
-        rows.set_timer(*table, due->key, header().now + (is_disabled ? kDisabledTimerDelay : lockstep::detail::kTimerRetryDelay));
-      }
+      if (base::Status ran = fire_timer(rows, command, *table, due->key); !ran) return ran;
     }
     commit(ChangeHistory::kNoMethod);
     // The estimate rises at once, and halves with each cheaper timer.

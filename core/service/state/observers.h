@@ -22,6 +22,9 @@ struct RunningHandler {
   std::string (*key_text)(std::string_view bytes) = nullptr;  // null: it has no key
   bool may_block = false;                                     // it runs on a thread of its own
   std::optional<CrashRecord> record = {};                     // to write if the process dies here
+  HandlerRole role = HandlerRole::uncalled;
+  std::string_view request = {};  // of a method
+  bool sees_caller = true;
 };
 
 class HandlerWatch {
@@ -30,6 +33,8 @@ class HandlerWatch {
   // Any thread may call these, in pairs that do not nest. `handler` lives until leave().
   virtual void enter(const RunningHandler& handler) = 0;
   virtual void leave() = 0;
+  // The member stops, and does not wait for the handlers that may block.
+  virtual void on_stopping() {}
 };
 
 // Its lifetime is one run of a handler.

@@ -59,27 +59,31 @@ bool Tables::load(const sqlite::RowView& row) {
   RowIds one;
   one.add_older(row.id);
   RowIds::Bytes bytes;
-  tables_[table].loaded.add(parts->key, one.encode(bytes));
+  loaded_key_.clear();
+  base::append_varint(loaded_key_, table);
+  loaded_.add(loaded_key_.append(parts->key), one.encode(bytes));
   note_size(row.id, row.value.size() + row.omitted_bytes);
   return true;
 }
 
 bool Tables::finish_loading() {
+  std::vector<base::KeyMap::Builder> builders;
+  builders.reserve(tables_.size());
+  for (Table& table : tables_) builders.emplace_back(table.keys);
+
   bool is_valid = true;
-  for (Table& table : tables_) {
-    base::KeyMap::Builder keys(table.keys);
-    table.loaded.drain([&](std::string_view key, std::span<const std::string_view> oldest_first) {
-      is_valid = is_valid && oldest_first.size() <= kRowsPerKeyMax;
-      if (!is_valid) return;
-      RowIds rows;
-      for (auto one = oldest_first.rbegin(); one != oldest_first.rend(); ++one) rows.add_older(RowIds::decode(*one).newest());
-      for (const std::uint64_t superseded : rows.all().subspan(1)) table.garbage.insert(superseded);
-      RowIds::Bytes bytes;
-      keys.add(key, rows.encode(bytes));
-    });
-    keys.finish();
-    row_count_ += table.keys.size();
-  }
+  loaded_.drain([&](std::string_view key, std::span<const std::string_view> oldest_first) {
+    is_valid = is_valid && oldest_first.size() <= kRowsPerKeyMax;
+    if (!is_valid) return;
+    const TableId table = *base::take_varint(key);
+    RowIds rows;
+    for (auto one = oldest_first.rbegin(); one != oldest_first.rend(); ++one) rows.add_older(RowIds::decode(*one).newest());
+    for (const std::uint64_t superseded : rows.all().subspan(1)) tables_[table].garbage.insert(superseded);
+    RowIds::Bytes bytes;
+    builders[table].add(key, rows.encode(bytes));
+    ++row_count_;
+  });
+  for (base::KeyMap::Builder& builder : builders) builder.finish();
   return is_valid;
 }
 
@@ -103,7 +107,12 @@ std::optional<std::uint64_t> Tables::newest_row(TableId table, std::string_view 
 base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::string_view key) {
   const std::optional<std::uint64_t> newest = newest_row(table, key);
   if (!newest) return std::nullopt;
-  const std::uint64_t id = *newest;
+  const base::Result<std::string_view> value = value_in(*newest, table, key);
+  if (!value) return base::fail(value.error());
+  return *value;
+}
+
+base::Result<std::string_view> Tables::value_in(std::uint64_t id, TableId table, std::string_view key) {
   if (id >= next_row_) return decode_row(changes_[id - next_row_].row)->value;
   const base::Result<std::optional<std::string_view>> row = backend_.read(sqlite::Bucket::key, id);
   if (!row) return base::fail(row.error());
@@ -174,6 +183,27 @@ std::int64_t Tables::growth(TableId end) const {
     if (change.table < end) rows += !change.is_put() ? -1 : change.before.is_empty() ? 1 : 0;
   }
   return rows;
+}
+
+base::Result<std::size_t> Tables::added_bytes(const std::function<bool(TableId)>& counts) {
+  std::size_t added = 0;
+  for (const Change& change : changes_) {
+    if (change.is_put() && counts(change.table)) added += key_of(change).size() + bulk_of(change.row).size();
+  }
+  for (const Change& change : changes_) {
+    if (added == 0) break;
+    if (change.before.is_empty() || !counts(change.table)) continue;
+    const base::Result<std::string_view> replaced = value_in(change.before.newest(), change.table, key_of(change));
+    if (!replaced) return base::fail(replaced.error());
+    added -= std::min(added, key_of(change).size() + replaced->size());
+  }
+  return added;
+}
+
+std::uint64_t Tables::key_memory_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const Table& table : tables_) bytes += table.keys.memory_bytes();
+  return bytes;
 }
 
 std::string_view Tables::key_of(const Change& change) { return decode_row(change.row)->key; }

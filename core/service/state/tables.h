@@ -10,6 +10,7 @@
 
 #include <absl/container/btree_map.h>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -59,6 +60,7 @@ class Tables {
   const std::string& name(TableId table) const { return tables_[table].name; }
   std::optional<TableId> find(std::string_view name) const;
   std::uint64_t row_count() const { return row_count_; }
+  std::uint64_t key_memory_bytes() const;
 
   // Reads see the open transaction. A view is valid until the next call.
   std::size_t size(TableId table) const { return tables_[table].keys.size(); }
@@ -77,6 +79,9 @@ class Tables {
   bool erase(TableId table, std::string_view key);
   // The rows that the open transaction adds to the tables below `end`, minus those that it erases.
   std::int64_t growth(TableId end) const;
+  // Likewise in bytes of keys and values, for the tables that `counts`; 0 if they do not grow. It reads replaced rows, but only until they
+  // outweigh the new ones. An error is the disk's.
+  base::Result<std::size_t> added_bytes(const std::function<bool(TableId)>& counts);
   void roll_back();
   // Calls `visit(table, key, value, hash)` for each change, and passes the new rows to the store. Call it within an entry.
   template <typename Visit>
@@ -95,8 +100,7 @@ class Tables {
  private:
   struct Table {
     std::string name;
-    base::KeyMap keys{};       // to encoded RowIds, of which the superseded ones may be deleted by now
-    base::KeySorter loaded{};  // while the store opens
+    base::KeyMap keys{};  // to encoded RowIds, of which the superseded ones may be deleted by now
     // Each table limits its own, or the many small rows of one would allow as many large garbage rows in another.
     RowSet garbage{};
     std::uint64_t swept_to = 0;
@@ -113,6 +117,7 @@ class Tables {
   static std::string_view key_of(const Change& change);
   // nullopt if the key does not exist.
   std::optional<std::uint64_t> newest_row(TableId table, std::string_view key) const;
+  base::Result<std::string_view> value_in(std::uint64_t id, TableId table, std::string_view key);
   RowIds undeleted_rows(TableId table, std::string_view encoded) const;
   RowIds rows_after_put(const RowIds& before) const;
   void commit();
@@ -124,6 +129,8 @@ class Tables {
   const std::uint64_t recent_row_count_;
   std::size_t rows_per_key_max_ = 2;
   std::vector<Table> tables_;
+  base::KeySorter loaded_;  // while the store opens; each key begins with its table's ID as a varint
+  std::string loaded_key_;
   std::uint64_t row_count_ = 0;  // of all tables
   std::uint64_t next_row_ = 1;
   std::vector<Change> changes_;                             // the one at position i has the row ID next_row_ + i

@@ -73,7 +73,7 @@ bool Transaction::contains(TableId table, std::string_view key) {
   return tables_.contains(table, key);
 }
 
-std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) {
+std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) noexcept {
   if (reads_ != nullptr) reads_->add_row(table, key);
   budget_.pay(io::Work::operation);
   const base::Result<std::optional<std::string_view>> value = tables_.get(table, key);
@@ -88,7 +88,7 @@ std::optional<std::string_view> Transaction::seek(TableId table, std::string_vie
   return sought_key_;
 }
 
-void Transaction::put(TableId table, std::string_view key, std::string_view value) {
+void Transaction::put(TableId table, std::string_view key, std::string_view value) noexcept {
   if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
   if (table < schema_.own_table_count() && key.size() + value.size() > kRowBytesMax) {
     refuse(lockstep::Code::resource_exhausted, table, "cannot hold a row of more than 64 MiB");
@@ -98,7 +98,7 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
   tables_.put(table, key, value);
 }
 
-bool Transaction::erase(TableId table, std::string_view key) {
+bool Transaction::erase(TableId table, std::string_view key) noexcept {
   if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
   if (reads_ != nullptr) reads_->add_row(table, key);  // the result says whether the row existed
   budget_.pay(io::Work::row_added);

@@ -36,12 +36,13 @@ class Transaction final : public lockstep::detail::Rows {
   // Of the calls below, outside run().
   const base::Status& status() const { return status_; }
 
+  // Those with `noexcept` could leave the index or a cache half changed, so a lack of memory in them ends the process.
   std::size_t size(TableId table) override;
   bool contains(TableId table, std::string_view key) override;
-  std::optional<std::string_view> get(TableId table, std::string_view key) override;
+  std::optional<std::string_view> get(TableId table, std::string_view key) noexcept override;
   std::optional<std::string_view> seek(TableId table, std::string_view key, lockstep::detail::Seek where) override;
-  void put(TableId table, std::string_view key, std::string_view value) override;
-  bool erase(TableId table, std::string_view key) override;
+  void put(TableId table, std::string_view key, std::string_view value) noexcept override;
+  bool erase(TableId table, std::string_view key) noexcept override;
   bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override;
   void on_undecodable(TableId table) override;
   void interrupt(lockstep::detail::Outcome outcome) override;

@@ -79,6 +79,7 @@ bool Client::wants_to_roam(std::uint32_t number) {
 }
 
 void Client::dial() {
+  dialled_at_ = world_.clock.now();
   rpc::ChannelListener& listener = *this;
   const io::Address& server = options_.servers[server_];
   const CallHabits habits{options_.library, options_.calm_from, options_.speaks_gzip};
@@ -155,7 +156,9 @@ void Client::on_status(const rpc::Status& status) {
   }
   // Who has one server asks again only when that has told him to, or does not run yet.
   const bool is_turned_away = status.code == rpc::StatusCode::resource_exhausted || status.message.ends_with("connection refused");
-  if (options_.roams_until ? is_no_answer(status) : is_turned_away) insist();
+  // After the server's power loss, an idle connection seems open until its next request is reset.
+  const bool was_half_open = dialled_at_ < base::Instant(options_.calm_from) && status.message.ends_with("connection reset by peer");
+  if (options_.roams_until ? is_no_answer(status) : is_turned_away || was_half_open) insist();
   if (will_go_on_) return;
   will_go_on_ = true;
   world_.loop.at_end_of_turn(*this);

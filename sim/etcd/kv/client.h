@@ -82,6 +82,7 @@ class Client final : private io::Timer, private rpc::ClientCall, private rpc::Ch
   std::uint32_t roamed_ = UINT32_MAX;  // the request before which it last went elsewhere for no reason
   std::unique_ptr<RequestLine> channel_;
   base::Instant dial_again_at_;
+  base::Instant dialled_at_;
   bool is_asking_ = false;
   bool has_answer_ = false;
   bool will_go_on_ = false;

@@ -1,0 +1,79 @@
+#include "apps/daemon/handlers/crash_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <vector>
+
+#include "core/service/schema.h"
+#include "io/real/data_directory.h"
+#include "io/real/errors.h"
+#include "io/real/log_fatal.h"
+
+namespace shell::inline lockstep_internal {
+
+using service::RunningNote;
+
+static_assert(service::kCrashesDirectory == "crashes");
+
+CrashFiles::CrashFiles(const std::string& data_directory, const lockstep::detail::Definition& definition)
+    : directory_(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {
+  ::mkdirat(directory_.get(), "crashes", io::real::kDirectoryMode);
+  auto file = io::real::MappedFile::open(directory_.get(), service::kRunningNotePath, sizeof(RunningNote::Memory));
+  if (!file) {
+    const io::LogField error{"error", std::string_view(file.error().detail)};
+    io::real::log_from_any_thread(io::Level::warn, "if this process is killed in a handler, its successor will not know", {&error, 1});
+    return;
+  }
+  file_ = std::move(*file);
+  note_.emplace(*reinterpret_cast<RunningNote::Memory*>(file_->bytes().data()));
+
+  for (const service::CrashRecord& record : note_->records()) write_record(record);
+  for (const RunningNote::Slot& death : note_->last_death()) {
+    const std::string handler = service::handler_name(definition, death.place.handler);
+    const std::string entry = to_text(death.place.entry);
+    std::vector<io::LogField> fields = {{"handler", std::string_view(handler)}, {"deaths-there", static_cast<std::int64_t>(death.deaths)}};
+    if (death.place.is_of_entry()) fields.push_back({"log-index", std::string_view(entry)});
+    io::real::log_from_any_thread(io::Level::warn, "the previous process was killed while a handler was running", fields);
+  }
+}
+
+bool CrashFiles::write_record(const service::CrashRecord& record) const {
+  ::mkdirat(directory_.get(), "crashes", io::real::kDirectoryMode);
+  const io::real::Descriptor file(::openat(directory_.get(), path_of(record).data(), O_WRONLY | O_CREAT | O_CLOEXEC, io::real::kFileMode));
+  return file.is_open();
+}
+
+void CrashFiles::acquit_all() {
+  if (file_ != nullptr) std::fill(file_->bytes().begin(), file_->bytes().end(), std::byte{0});
+}
+
+void CrashFiles::remove_record(const service::CrashRecord& record) const {
+  const io::real::Descriptor crashes(::openat(directory_.get(), "crashes", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (crashes.is_open() && ::unlinkat(directory_.get(), path_of(record).data(), 0) == 0 && ::fsync(crashes.get()) == 0) return;
+  if (errno == ENOENT) return;  // another delivery of the same request has removed it
+  io::real::log_fatal("a handler has survived a signal, but its crash record cannot be removed", io::real::reason_text(errno));
+  ::_exit(1);
+}
+
+RunningNote::Slot* CrashFiles::enter(const service::CrashRecord& place, bool is_delivery) {
+  std::unique_lock lock(deliveries_mutex_, std::defer_lock);
+  if (is_delivery) lock.lock();
+  return note_ ? note_->enter(place, is_delivery) : nullptr;
+}
+
+void CrashFiles::leave(RunningNote::Slot& slot, bool is_delivery) {
+  std::unique_lock lock(deliveries_mutex_, std::defer_lock);
+  if (is_delivery) lock.lock();
+  RunningNote::leave(slot);
+}
+
+void CrashFiles::acquit_deliveries() {
+  const std::lock_guard lock(deliveries_mutex_);
+  if (note_) note_->acquit_deliveries();
+}
+
+}  // namespace shell

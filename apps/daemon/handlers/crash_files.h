@@ -1,0 +1,42 @@
+// apps/daemon/handlers/crash_files.h: the directory `crashes`, as a process that may be dying writes it.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "core/service/crash/running_note.h"
+#include "io/real/descriptor.h"
+#include "io/real/mapped_file.h"
+#include "lockstep/definition.h"
+
+namespace shell::inline lockstep_internal {
+
+class CrashFiles {
+ public:
+  // Logs where the previous process has died, and writes the records that its note calls for. Requires: this process has the data
+  // directory's lock.
+  CrashFiles(const std::string& data_directory, const lockstep::detail::Definition& definition);
+
+  // A signal handler may call these two. If a write returns false, the next process runs the handler again.
+  bool write_record(const service::CrashRecord& record) const;
+  // The cause of this process's death is known, and is none of the other handlers.
+  void acquit_all();
+
+  // The removal is durable when this returns. If that is impossible, the process ends.
+  void remove_record(const service::CrashRecord& record) const;
+
+  // As service::RunningNote, for any thread.
+  service::RunningNote::Slot* enter(const service::CrashRecord& place, bool is_delivery);
+  void leave(service::RunningNote::Slot& slot, bool is_delivery);
+  void acquit_deliveries();
+
+ private:
+  io::real::Descriptor directory_;
+  std::unique_ptr<io::real::MappedFile> file_;  // null: the disk is full, or cannot map files
+  std::optional<service::RunningNote> note_;    // in that file
+  std::mutex deliveries_mutex_;
+};
+
+}  // namespace shell

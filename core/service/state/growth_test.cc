@@ -1,0 +1,90 @@
+#include "core/service/state/growth.h"
+
+#include <doctest/doctest.h>
+
+#include "core/node/level_list.h"
+#include "core/service/testing/test_script.h"
+
+namespace service::testing {
+namespace {
+
+// The step `custom` starts a task, which erases all rows, or adds rows for ever.
+struct ScriptWithTask : Script {
+  explicit ScriptWithTask(bool its_grows) : grows(its_grows) {
+    custom = [this](Script& /*script*/, lockstep::Write& /*at*/) {
+      tasks.start("task");
+      return "";
+    };
+  }
+  lockstep::Step step(lockstep::Write& at, const std::string& /*key*/) {
+    if (grows) rows.put(std::to_string(at.index), std::string(2000, 'x'));
+    else if (const auto row = rows.with_prefix("").first()) rows.erase(row->first);
+    else return lockstep::Step::done;
+    return lockstep::Step::again;
+  }
+
+  const bool grows;
+  lockstep::Tasks<std::string> tasks{this, "tasks", &ScriptWithTask::step};
+};
+
+struct SmallCluster : ScriptCluster {
+  explicit SmallCluster(bool task_grows) : ScriptCluster(1) {
+    members[0]->options.config.quota_backend_bytes = 200'000;
+    members[0]->make_service = [task_grows] { return std::make_unique<ScriptWithTask>(task_grows); };
+  }
+  bool refuses(const std::string& steps) { return write(0, steps).starts_with("RESOURCE_EXHAUSTED"); }
+  void fill() {
+    for (int i = 0; !refuses("put " + std::to_string(i) + " " + std::string(3000, 'x')); ++i) REQUIRE(i < 200);
+  }
+};
+
+TEST_CASE("a full store refuses a row that grows, but runs the task that deletes rows") {
+  SmallCluster cluster(false);
+  cluster.start();
+  cluster.fill();
+  CHECK(cluster.refuses("put 0 " + std::string(3001, 'x')));
+  CHECK(cluster.refuses("erase 0 put new " + std::string(9000, 'x')));
+  CHECK(cluster.refuses("custom put new " + std::string(kTaskStartBytesMax, 'x')));
+  CHECK_FALSE(cluster.refuses("put 0 " + std::string(3000, 'y')));
+  CHECK_FALSE(cluster.refuses("erase 0 put two 1 put rows 2"));
+  CHECK_FALSE(cluster.refuses("custom put marker 1"));
+  cluster.sim.run_for(10s);
+  CHECK(cluster.read(0).empty());
+}
+
+TEST_CASE("below feature level 16 a full store counts rows") {
+  SmallCluster cluster(false);
+  cluster[0].options.config.understood_level = node::Level::superseded_rows;
+  cluster.start();
+  cluster.fill();
+  CHECK_FALSE(cluster.refuses("put 0 " + std::string(3001, 'x')));
+  CHECK(cluster.refuses("custom"));
+}
+
+TEST_CASE("a task that grows without end raises the alarm, and then waits") {
+  SmallCluster cluster(true);
+  cluster.start();
+  CHECK_FALSE(cluster.refuses("custom"));
+  cluster.wait_until([&] { return cluster[0].has_logged("the NOSPACE alarm is active"); });
+  cluster.sim.run_for(2s);
+  const std::size_t bytes = cluster.read(0).size();
+  cluster.sim.run_for(30s);
+  CHECK(bytes > 100'000);
+  CHECK(cluster.read(0).size() == bytes);
+  CHECK(cluster.has_metric(0, "lockstep_service_table_rows{table=\"tasks\"} 1"));
+}
+
+TEST_CASE("keys that need most of the memory limit raise the alarm") {
+  SmallCluster cluster(false);
+  cluster[0].options.config.quota_backend_bytes = -1;
+  cluster[0].options.config.memory_limit_bytes = 12U << 20U;
+  cluster.start();
+  int count = 0;
+  while (!cluster.refuses("put " + std::to_string(count) + std::string(200'000, 'k') + " 1")) REQUIRE(++count < 50);
+  CHECK(count > 30);
+  CHECK(cluster[0].has_logged("the keys need most of the memory limit"));
+  CHECK_FALSE(cluster.refuses("erase 0" + std::string(200'000, 'k')));
+}
+
+}  // namespace
+}  // namespace service::testing
