@@ -56,7 +56,7 @@ void Archiver::tick() {
 
   const base::WallTime now = world_.clock.wall_now();
   writer_.submit([now](Writer& writer) { return writer.seal_if_due(now); });
-  writer_.submit(&Writer::check_presence, [this] { continue_upkeep(); });
+  writer_.submit([](Writer& writer) { return writer.check_presence(); }, [this] { continue_upkeep(); });
   if (world_.clock.now() - upkeep_begun_at_ < kUpkeepInterval) return;
   upkeep_begun_at_ = world_.clock.now();
   writer_.submit([now](Writer& writer) { return writer.begin_upkeep(now); });
@@ -66,10 +66,11 @@ void Archiver::tick() {
 void Archiver::continue_upkeep() {
   note_damage();
   if (stopped_ != nullptr || !position().has_upkeep || std::exchange(is_upkeep_queued_, true)) return;
-  writer_.submit(&Writer::continue_upkeep, [this] {
-    is_upkeep_queued_ = false;
-    continue_upkeep();
-  });
+  writer_.submit([](Writer& writer) { return writer.continue_upkeep(); },
+                 [this] {
+                   is_upkeep_queued_ = false;
+                   continue_upkeep();
+                 });
 }
 
 void Archiver::note_damage() {

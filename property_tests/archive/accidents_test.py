@@ -79,8 +79,9 @@ class AccidentsTest(ArchiveCase):
         self.assertEqual(found[-1]['request'], 'revision 3 delete "a"')
 
     @slow  # type: ignore[misc]
-    def test_a_member_whose_majority_has_gone_back_does_not_stay_mute(self) -> None:
-        cluster = self.start(3)
+    def test_a_member_whose_majority_has_gone_back_exits_with_advice(self) -> None:
+        # The pauses must cause no election, or both sides could have the same terms.
+        cluster = self.start(3, '--self-repair=off', '--election-timeout=4000')
         for name in ('m0', 'm1'):
             cluster.pause(name)
             shutil.copytree(self.folder / name, self.folder / f'{name}.copy')
@@ -97,10 +98,8 @@ class AccidentsTest(ArchiveCase):
         for number in range(15):
             retry_etcdctl(cluster.client_url('m0'), 'put', 'b', str(number))
         cluster.start('m2')
-        # After further elections, the leader's comparison of state hashes may find the difference instead.
-        wait_until(lambda: cluster.dead() or cluster.count_logged('the store is fenced'), 'an outcome')
-        self.assertRegex(cluster.processes['m2'].output(), 'has committed other entries.*--force-new-cluster|the store is fenced')
-
+        self.assertEqual(cluster.processes['m2'].wait(60), 1)
+        self.assertRegex(cluster.last_words('m2'), 'has committed other entries.*--force-new-cluster')
 
 
 if __name__ == '__main__':

@@ -202,11 +202,13 @@ class OrdersTest(unittest.TestCase):
     def test_a_blank_secret_is_refused_and_a_short_one_is_reported(self) -> None:
         check = [ORDERSD, '--check', f'--data-dir={self.folder / "data"}', *self.flags]
         self.assertIn('has only white space', run(*check, '--payment-key= ').stderr)
-        for secret, code, text in ((b'\n', 1, 'has only white space'), (b'short\n', 0, 'shorter than 32 bytes')):
-            (self.folder / 'key').write_bytes(secret)
-            done = run(*check)
-            self.assertEqual(done.returncode, code)
-            self.assertIn(text, done.stderr)
+        (self.folder / 'key').write_bytes(b'\n')
+        done = run(*check)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn('has only white space', done.stderr)
+        (self.folder / 'key').write_bytes(b'short\n')
+        cluster = self.start(1)
+        wait_until(lambda: cluster.count_logged('shorter than 32 bytes'), 'the warning')
 
     def test_unusual_tokens(self) -> None:
         cluster = self.start(1, '--admin-names=ann')

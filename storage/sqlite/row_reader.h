@@ -35,12 +35,13 @@ class RowReader final : public Rows {
   base::Status verify() override;
 
  private:
-  RowReader(Store& store, Connection connection) : connection_(std::move(connection)), values_(store, ReadsIn::job) {}
+  RowReader(Store& store, Connection connection) : store_(store), connection_(std::move(connection)), values_(store, ReadsIn::job) {}
   base::Status begin_transaction();
   base::Status prepare(Bucket bucket, const std::string& sql, bool has_values);
   base::Result<bool> step();
   base::Status finish_pass();
 
+  Store& store_;
   // Declared before its statement, which must be destroyed first.
   Connection connection_;
   std::optional<Statement> rows_;  // at the current row of bucket_; nullopt at the end

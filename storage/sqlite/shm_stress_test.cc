@@ -215,7 +215,9 @@ TEST_CASE("one thread writes and checkpoints while two others read, and every re
       const Call call(store, "batch", i);
       Batch batch;
       const std::string value = std::string(6'000, 'x') + std::to_string(i);
+      batch.rows_delta.remove(writer->meta().rows);
       for (const Bucket bucket : {Bucket::auth, Bucket::members}) {
+        batch.rows_delta.add(hash(RowView{bucket, 1, 0, 0, value}));
         batch.changes.push_back({ChangeKind::put, Row{bucket, 1, 0, 0, value}});
       }
       batch.applied = {base::Term(1), base::LogIndex(i)};

@@ -76,6 +76,7 @@ void Machine::on_store_replaced() {
   history_.restart(applied());
   if (listener_ != nullptr) listener_->on_all_changed();
   node::Machine::on_store_replaced();
+  state_marks().note(applied(), state_hash());
   if (crash_gate_.is_snapshot_confirmed()) copied_at_ = {};
 }
 
@@ -202,7 +203,10 @@ base::Status Machine::apply_for_node(std::string_view command, std::string* resp
 }
 
 base::Result<replica::Effect> Machine::apply(const replica::Command& command, std::string* response) {
-  if (!std::exchange(has_history_, true)) history_.restart(applied());
+  if (!std::exchange(has_history_, true)) {
+    history_.restart(applied());
+    state_marks().note(applied(), state_hash());  // members that this entry blocks have no later hash to compare
+  }
   begin_command(command);
   unwanted_answer_.clear();
   std::string& answer = response != nullptr ? *response : unwanted_answer_;

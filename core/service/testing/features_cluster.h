@@ -37,7 +37,7 @@ struct TestStream final : rpc::ClientCall {
   TestStream(const io::World& world, const io::Address& address, rpc::ChannelOptions options) : channel(world, address, options, nullptr) {}
   ~TestStream() { channel.cancel(*this); }
   void on_metadata(std::string_view name, std::string_view value) override {
-    if (name.starts_with("lockstep-")) metadata = value;
+    if (name.starts_with("lockstep-") && name != rpc::kErrorOriginName) metadata = value;
   }
   void on_message(std::string_view bytes) override {
     REQUIRE(rows.emplace_back().ParseFromString(std::string(bytes)));
