@@ -34,7 +34,7 @@ class NamingTest(CrashTest):
                 self.assertGreater(int(line['log-index']), 0)
                 self.assertIn(function, line.get('stacktrace', ''))  # no unwinder gets past a call through a null pointer
                 self.assertIn(cause, line['error'])
-                self.assertEqual(len(cluster.records('m0')), 0 if key == 'thread' else 1)
+                self.assertEqual(len(cluster.records('m0')), 1)
 
     @slow  # type: ignore[misc]
     def test_a_handler_that_runs_for_seconds_is_named_and_is_no_crash_without_a_limit(self) -> None:

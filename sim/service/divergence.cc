@@ -14,6 +14,7 @@
 #include "sim/addresses.h"
 #include "sim/alarms.h"
 #include "sim/node/client/caller.h"
+#include "sim/plan/swarm.h"
 #include "sim/service/crash_oracle.h"
 
 namespace sim::service::inline lockstep_internal {

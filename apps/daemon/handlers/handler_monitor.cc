@@ -1,10 +1,15 @@
 #include "apps/daemon/handlers/handler_monitor.h"
 
+#include <fcntl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <charconv>
 #include <chrono>
 #include <cstdlib>
+#include <cstring>
 #include <ctime>
 
 #include "core/base/assert.h"
@@ -30,6 +35,21 @@ thread_local service::RunningNote::Slot* noted_slot = nullptr;
 
 void crash_if_in_handler() {
   if (running_handler != nullptr) flight::FatalSignals::crash("exit() was called");
+}
+
+// Whether `waiter` is in pthread_join() for the calling thread, which is a futex wait on this thread's ID. A signal handler may call it.
+bool is_joined_by(pid_t waiter) {
+  std::array<char, 64> path{};
+  std::array<char, 200> call{};
+  char* const name = std::to_chars(::stpcpy(path.data(), "/proc/self/task/"), path.data() + 32, waiter).ptr;
+  ::stpcpy(name, "/syscall");
+  const io::real::Descriptor file(::open(path.data(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open() || ::read(file.get(), call.data(), call.size() - 1) <= 0) return false;
+
+  std::array<std::uint64_t, 4> numbers{};  // the system call, and its address, operation and value
+  char* next = call.data();
+  for (std::uint64_t& number : numbers) number = std::strtoull(next, &next, 0);
+  return numbers[0] == SYS_futex && numbers[3] == static_cast<std::uint64_t>(::gettid());
 }
 
 // Returns false after the timeout. A signal handler may call it.
@@ -124,12 +144,13 @@ void HandlerMonitor::on_possible_crash() {
 }
 
 // A thread outside handlers has crashed. If the loop now stays in one handler, then that handler is probably waiting for this thread.
-// It may also be slow and innocent, so it is only named, and the death counts as a kill.
+// It may also be slow and innocent, so it gets a record only if it joins this thread. Otherwise the death counts as a kill.
 void HandlerMonitor::blame_waiting_handler() {
   constexpr base::Duration kWaitingTime = std::chrono::milliseconds(500);
   const std::uint64_t run = runs_;
   if (run % 2 == 0 || !watchdog_.joinable() || ::pthread_equal(::pthread_self(), loop_thread_) != 0) return;
   if (poll_until(kWaitingTime, [&] { return runs_ != run; })) return;
+  joins_crashed_thread_ = is_joined_by(loop_thread_id_);
   interrupt(run, HandlerReport::Event::crashed);
   poll_until(kReportTimeout, [&] { return is_loop_halted_ || runs_ != run; });
 }
@@ -140,7 +161,8 @@ void HandlerMonitor::on_watchdog_signal(int /*number*/) {
   const service::RunningHandler* const handler = running_handler;
   if (monitor == nullptr || handler == nullptr || monitor->interrupted_run_.exchange(0) != monitor->runs_) return;
   const HandlerReport::Event event = monitor->interruption_;
-  if (event == HandlerReport::Event::timed_out) monitor->write_final_record(*handler);
+  const bool has_crashed = event == HandlerReport::Event::crashed && monitor->joins_crashed_thread_;
+  if (has_crashed || event == HandlerReport::Event::timed_out) monitor->write_final_record(*handler);
   monitor->report_.fill(event, event == HandlerReport::Event::crashed ? "a thread that it may be waiting for has crashed" : "", *handler,
                         __builtin_return_address(0));
   monitor->publish_report();

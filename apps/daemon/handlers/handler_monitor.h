@@ -9,6 +9,7 @@
 
 #include <pthread.h>
 #include <semaphore.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <csignal>
@@ -61,6 +62,7 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   const Output output_;
   const std::string advice_;
   const pthread_t loop_thread_ = ::pthread_self();
+  const pid_t loop_thread_id_ = ::gettid();
   std::optional<CrashFiles> files_;
   std::atomic<std::uint64_t> runs_ = 0;  // counts each enter() and leave() of the loop's thread, so it is odd within a handler
 
@@ -68,6 +70,7 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   std::atomic<std::uint64_t> interrupted_run_ = 0;
   std::atomic<HandlerReport::Event> interruption_ = HandlerReport::Event::is_slow;
 
+  std::atomic<bool> joins_crashed_thread_ = false;
   std::atomic<bool> is_loop_halted_ = false;  // it has reported its handler, and waits for the end of the process
 
   HandlerReport report_;
