@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -80,9 +81,14 @@ void ArchiveOracle::check(const ArchiveCopy& copy) {
 
 void ArchiveOracle::upload(const std::map<std::string, std::string>& files, std::map<std::string, std::string>& bucket) {
   ++counts_["archive_uploads"];
+  const auto history_of = [](const std::string& name) { return std::stoull(name.substr(name.find('-') + 1)); };
+  std::set<std::uint64_t> earlier;
+  for (const auto& file : bucket) earlier.insert(history_of(file.first));
+
   for (const auto& [name, bytes] : files) {
-    if (name.ends_with(".part") || bucket.emplace(name, bytes).second) continue;
-    findings_.safety(kName, "two directories have a file of the same name, and a bucket keeps only one (" + name + ")");
+    if (name.ends_with(".part")) continue;
+    bucket.emplace(name, bytes);
+    if (earlier.contains(history_of(name))) findings_.safety(kName, "the histories of two directories mix in a bucket (" + name + ")");
   }
 }
 
