@@ -287,7 +287,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   std::string response_;                // and the answer to that
   base::StoreMark durable_;           // of the store, as it says
   Timeline timeline_;
-  int contradiction_count_ = 0;      // appends of committed entries that Raft has ignored in a row
+  int contradiction_count_ = 0;      // appends that have contradicted committed entries since the commit index last rose
   ApplyGate* apply_gate_ = nullptr;  // the machine's
   Amendments amendments_;            // empty without a gate
   base::LogIndex first_new_;         // ApplyGate::Request::first_new

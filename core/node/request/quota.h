@@ -7,7 +7,7 @@
 // The quota is compared with the pages in use, not with the file size, so a compaction alone frees space. Applied changes that are not yet
 // written to pages count with their size in bytes.
 //
-// All keys are in memory, on every member. So the store also counts as full when they need three quarters of --memory-limit.
+// All keys are in memory, on every member. So a service's store also counts as full when they need three quarters of --memory-limit.
 #pragma once
 
 #include <cstdint>
