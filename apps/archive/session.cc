@@ -55,7 +55,7 @@ base::Result<std::optional<base::WallTime>> time_flag(const runs::Flags& flags, 
   const std::optional<base::WallTime> time = parse_time(flags.text(name));
   if (!time)
     return runs::bad_value({std::string(name), flags.text(name)},
-                           "a time with its zone, such as 2026-03-01T12:00:00Z or 2026-03-01T13:00:00+01:00");
+                           "a time with its zone from 1970 to 2200, such as 2026-03-01T12:00:00Z or 2026-03-01T13:00:00+01:00");
   return time;
 }
 

@@ -92,6 +92,12 @@ void Archiver::on_timer() {
     });
   }
   if (!base_error_.empty()) return on_member_error(std::exchange(base_error_, {}), false);
+  // One member's clock may be the wrong one. If all of them differ, the archiver stays where it is.
+  if (is_disputed() && is_linearizable_ && download_ == nullptr && disputing_count_ + 1 < options_.members.size()) {
+    ++disputing_count_;
+    disconnect();
+    member_ = (member_ + 1) % options_.members.size();
+  }
   if (channel_ == nullptr) {
     channel_ = std::make_unique<rpc::Channel>(world_, member(), rpc::ChannelOptions{.connect_timeout = options_.timeout}, nullptr);
     if (options_.user.empty()) credentials_.emplace();
@@ -149,10 +155,10 @@ void Archiver::on_status(const rpc::Status& status) {
 // --- responses --------------------------------------------------------------------------------------
 
 // The hash of the last entry also shows a cluster whose disks were all rolled back, which keeps its lineage.
-bool Archiver::continues_history(const Response& response) const {
+bool Archiver::has_last_entry(const Response& response) const {
   const Position& at = position();
   const bool has_same_entry = at.last_hash == 0 || response.previous_hash() == 0 || response.previous_hash() == at.last_hash;
-  return !at.has_ended && is_same_source(response.source(), at.source) && response.applied().index() >= at.last.value() && has_same_entry;
+  return response.applied().index() >= at.last.value() && has_same_entry;
 }
 
 void Archiver::on_response(Response& response) {
@@ -166,7 +172,7 @@ void Archiver::on_response(Response& response) {
   was_served_ = true;
   if (is_linearizable_) failure_count_ = 0;
   if (first_ != position().last.next()) return continue_after({});  // a base has moved the position meanwhile
-  if (!continues_history(response)) {
+  if (position().has_ended || !is_same_source(theirs, ours) || !has_last_entry(response)) {
     if (!std::exchange(is_linearizable_, true)) return continue_after({});
     cancel_base();
     awaited_.reset();
@@ -174,7 +180,9 @@ void Archiver::on_response(Response& response) {
     const io::Level level = position().history == 0 ? io::Level::info : io::Level::warn;
     world_.observer.log(level, "beginning a new history in the archive", {{"source", source_text(theirs)}});
     const auto id = static_cast<std::uint32_t>(1 + io::below(world_.random.draw("archive ID", {counts_.disk_errors}), kArchiveIdMax));
-    return writer_.submit([theirs, id](Writer& writer) { return writer.begin_history(theirs, id); }, [this] { continue_after({}); });
+    LogSource next = theirs;
+    next.set_went_back(is_same_source(theirs, ours) && (ours.went_back() || !has_last_entry(response)));
+    return writer_.submit([next, id](Writer& writer) { return writer.begin_history(next, id); }, [this] { continue_after({}); });
   }
   if (position().last == base::LogIndex() || response.first_retained() > first_.value()) return on_entries_dropped(response);
   // A member that is stuck before the dropped entries has dropped none, but will never serve them.
@@ -214,7 +222,8 @@ void Archiver::append(Response& response) {
   const base::WallTime sent_at{batch.received_at() - (world_.clock.now() - sent_at_).count()};
   const std::int64_t member_time = response.wall_time() > 0 ? response.wall_time() : batch.received_at();
   clock_offset_ = base::Duration(member_time - std::clamp(member_time, sent_at.nanoseconds, batch.received_at()));
-  batch.set_is_disputed(std::chrono::abs(clock_offset_) > kTimeTolerance);
+  batch.set_is_disputed(is_disputed());
+  if (!batch.is_disputed()) disputing_count_ = 0;
   if (batch.is_disputed()) {
     warn("the clocks of the archiver and of a member differ, so `archive restore --time` will refuse this period; synchronize them",
          to_text(member()) + " differs by " + base::duration_text(std::chrono::abs(clock_offset_)));

@@ -95,7 +95,8 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   void on_login(const rpc::Status& status);
   void poll();
   void on_response(Response& response);
-  bool continues_history(const Response& response) const;
+  bool has_last_entry(const Response& response) const;
+  bool is_disputed() const { return std::chrono::abs(clock_offset_) > kTimeTolerance; }
   void on_entries_dropped(const Response& response);
   void skip_to(base::LogIndex index);
   void append(Response& response);
@@ -115,6 +116,7 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   io::Completion* stopped_ = nullptr;  // from stop() on
   Counts counts_;
   base::Duration clock_offset_{};
+  std::size_t disputing_count_ = 0;  // the members that the archiver has left for their clocks, in a row
   base::Instant upkeep_begun_at_ = world_.clock.now();
   bool is_upkeep_queued_ = false;
   std::string logged_damage_;

@@ -49,6 +49,13 @@ std::string doubt_about_newest(io::Disk& archive, const std::vector<History>& hi
   for (auto other = histories.begin(); &*other != &newest; ++other) {
     const bool ends_its_archive = archive_of(other->number) != archive_of(std::next(other)->number);
     if (ends_its_archive && !is_continued_by(*other, newest)) return "the directory has several archives, and none continues the others";
+
+    // An archiver of 0.4.0 does not record it, but the indexes may show it.
+    const bool has_later_entries = !newest.bases.empty() && find_end(*other) > newest.bases.front().name.index;
+    const bool went_back = newest.source.went_back() || (archive_of(newest.number) == 0 && has_later_entries);
+    if (went_back && is_same_source(other->source, newest.source)) {
+      return "the cluster has gone back to an earlier state, so history " + newest.name + " lacks writes that an earlier one has";
+    }
   }
   return doubt_about(archive, histories, newest);
 }

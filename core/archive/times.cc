@@ -16,7 +16,7 @@ namespace {
 struct TimeSearch {
   void add(const Batch& batch) {
     if (batch.is_disputed() && !trusts_archiver) {
-      has_disputed = true;
+      has_disputed = has_disputed || !after;
       return;
     }
     const AppliedState& applied = batch.applied();
@@ -29,6 +29,7 @@ struct TimeSearch {
 
     if (is_news && latest <= time) {
       before = applied;
+      has_disputed = false;
     } else if (is_news && !after) {
       *after.emplace().mutable_applied() = applied;
       after->set_received_at(batch.received_at());
@@ -46,7 +47,7 @@ struct TimeSearch {
   base::WallTime complete_until = {};  // until when no later entry was committed
   std::optional<Batch> after = {};     // the first report of a later state, without its entries
   bool has_gone_back = false;          // the archiver's clock, past the time
-  bool has_disputed = false;
+  bool has_disputed = false;           // a report between `before` and `after`
 };
 
 base::Status read_reports(io::Disk& archive, TimeSearch& search) {
@@ -101,7 +102,8 @@ base::Result<TimeSearch> search_histories(io::Disk& archive, std::span<const His
   }
 
   for (const TimeSearch& other : searches) {
-    found.has_disputed = found.has_disputed || other.has_disputed;
+    const bool may_cover_time = found.history == nullptr || (!found.after && other.history > found.history);
+    found.has_disputed = found.has_disputed || (may_cover_time && other.has_disputed);
     if (found.history == nullptr || other.history == found.history || !other.is_past()) continue;
     if (archive_of(other.history->number) == archive_of(found.history->number)) {
       found.has_gone_back = found.has_gone_back || other.history->number < found.history->number || other.before.index() > 0;

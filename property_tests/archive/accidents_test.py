@@ -31,6 +31,24 @@ class AccidentsTest(ArchiveCase):
         self.assertRegex(self.restore('--latest', '--history=1'), '(?s)also has --history 2.*revision 2.*from history 1')
         self.assertIn(', revision 2.', self.restore('--time', quiet_time))
 
+    @slow  # type: ignore[misc]
+    def test_a_history_that_began_with_an_older_disk_is_not_taken_for_the_latest(self) -> None:
+        cluster = self.start(1)
+        archiver = self.follow(cluster.endpoints)
+        cluster.kill('m0')
+        shutil.copytree(self.folder / 'm0', self.folder / 'copy')
+        cluster.start_all()
+        for _ in range(5):
+            retry_etcdctl(cluster.endpoints, 'put', 'a', 'precious')
+        archiver.catch_up()
+        cluster.kill('m0')
+        shutil.rmtree(self.folder / 'm0')
+        (self.folder / 'copy').rename(self.folder / 'm0')
+        cluster.start_all()
+        wait_until(lambda: archiver.metric('history') >= 2, 'a new history')
+        archiver.finish()
+        self.assertRegex(self.restore('--latest', code=1), 'gone back to an earlier state.*--history')
+
     def test_a_bucket_keeps_the_archives_of_two_clusters_apart(self) -> None:
         states = {}
         for name in ('accident', 'restored'):
