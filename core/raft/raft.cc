@@ -104,6 +104,7 @@ bool Raft::is_possible(base::MemberId from, const Message& message) const {
   if (term == term_ && leader_ != base::MemberId::none && leader_ != from) return false;  // one leader per term (§5.2)
   // What is committed is in the log of every later leader (§5.4.3).
   if (snapshot != nullptr) return snapshot->last.index <= committed_ || snapshot->last.term >= log_.term_at(committed_);
+  if (append != nullptr && append->previous.index == committed_ && !log_.contains(append->previous)) return false;
   return append == nullptr || std::none_of(append->entries.begin(), append->entries.end(), [this](const base::Entry& entry) {
            return entry.id.index >= log_.last_dropped().index && entry.id.index <= committed_ && !log_.contains(entry.id);
          });

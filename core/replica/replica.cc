@@ -328,9 +328,6 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
   const auto* const append = std::get_if<raft::Append>(&message);
   const bool is_of_quorum = append != nullptr && append->committed > append->previous.index;
   const base::LogIndex committed = raft_->committed();
-  // Raft rejects such an append, and the leader then repeats it for ever.
-  const bool lacks_committed =
-      is_of_quorum && append->term >= raft_->term() && append->previous.index == committed && !raft_->log().contains(append->previous);
   is_asked_to_lead_ = std::holds_alternative<raft::TimeoutNow>(message);
   step(raft::Received{from, std::move(message)});
   is_asked_to_lead_ = false;
@@ -338,7 +335,7 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
     report_invalid(world_, from, "ignored a raft message that contradicts this member's log or leader; has its sender lost data?");
   }
   if (raft_->committed() > committed) contradiction_count_ = 0;
-  if (lacks_committed || (is_of_quorum && output_.message_ignored)) ++contradiction_count_;
+  if (is_of_quorum && output_.message_ignored) ++contradiction_count_;
   if (contradiction_count_ == kContradictionsMax) return stop(contradicted_by(from));
   wake();
 }
