@@ -31,6 +31,8 @@ void Machine::set_identity(base::ClusterId cluster, base::MemberId member) {
 
 void Machine::open(const base::StoreMark& mark, base::LogIndex first_kept, replica::StateMachineListener& listener, io::Completion& done) {
   listener_ = &listener;
+  // A snapshot replaces the log, unless a majority has confirmed its sender. So its index is not later than this.
+  if (mark.generation > base::StoreGeneration(1)) copied_at_ = first_kept.previous();
   stores_.open(mark, first_kept, done);
 }
 

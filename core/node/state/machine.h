@@ -75,7 +75,8 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   // Of the entries that were applied since the store was opened.
   const StateHashes& state_marks() const { return marks_; }
   StateHashes& state_marks() { return marks_; }
-  // The index of the snapshot that this process has installed last, unless a majority had confirmed its sender's state. Otherwise 0.
+  // The index of the snapshot that the store comes from, unless a majority had confirmed its sender's state. Otherwise 0. After a restart
+  // it is an upper limit.
   base::LogIndex copied_at() const { return copied_at_; }
   // For work that needs none of the member's state. close() waits for it.
   OffLoop& off_loop() { return stores_.off_loop(); }
