@@ -150,7 +150,7 @@ std::size_t KeySorter::memory_bytes() const {
   return bytes;
 }
 
-void KeySorter::sort_batch(const Take& take) {
+void KeySorter::end_batch() {
   std::vector<RadixSort::Item> items;
   items.reserve(std::exchange(count_, 0));
   for (const char* record = batch_.data(); record != batch_.data() + batch_.size();) {
@@ -159,11 +159,9 @@ void KeySorter::sort_batch(const Take& take) {
     const std::string_view value = value_after(key);
     record = value.data() + value.size();
   }
-  if (!items.empty()) RadixSort().run(items, take);
+  if (!items.empty()) RadixSort().run(items, std::bind_front(&SortedRun::append, &runs_.emplace_back()));
   batch_.clear();
 }
-
-void KeySorter::end_batch() { sort_batch(std::bind_front(&SortedRun::append, &runs_.emplace_back())); }
 
 void KeySorter::drain(const Take& take) {
   end_batch();

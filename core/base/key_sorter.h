@@ -33,7 +33,6 @@ class KeySorter {
   std::size_t memory_bytes() const;
 
  private:
-  void sort_batch(const Take& take);
   void end_batch();
 
   std::size_t batch_bytes_;

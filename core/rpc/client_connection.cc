@@ -391,7 +391,7 @@ void ClientConnection::on_frame(const nghttp2_frame& frame) {
   // The answer is whole; if the request is not, nobody wants the rest.
   if (!call->is_half_closed || !call->queue.empty()) reset_stream(call->stream_id, NGHTTP2_NO_ERROR);
   const bool is_cut = !call->reader.at_boundary();
-  end(*call, is_cut ? Status{StatusCode::internal, "unexpected EOF"} : call->final_status());
+  end(*call, is_cut && call->has_status() ? Status{StatusCode::internal, "unexpected EOF"} : call->final_status());
 }
 
 void ClientConnection::on_data(std::int32_t stream_id, std::string_view bytes) {

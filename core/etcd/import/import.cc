@@ -233,19 +233,17 @@ void Import::wait(const std::vector<base::MemberId>& missing) {
   log_wait_at_ = now + kImportRoundTimeout;
   logged_wait_ = members;
   if (missing.empty()) return world_.observer.log(io::Level::info, "waiting for the member with the most up-to-date etcd log to import it");
-  if (std::any_of(missing.begin(), missing.end(), [this](base::MemberId id) { return heard_.contains(id); })) {
-    world_.observer.log(
-        io::Level::warn, "a member has other data than etcd's, and cannot take part in the import",
-        {{"members", std::string_view(members)},
-         {"advice",
-          "if you are restoring a backup, use the same tool on every member: stop all, delete their data directories, and run `lockstep snapshot restore` or `etcdutl snapshot restore` on each"}});
-  }
+
+  const bool has_other_data = std::any_of(missing.begin(), missing.end(), [this](base::MemberId id) { return heard_.contains(id); });
+  constexpr std::string_view kOtherDataAdvice =
+      "start that member on etcd's data directory; if you are restoring a backup, use the same tool on every member: stop all, delete "
+      "their data directories, and run `lockstep snapshot restore` or `etcdutl snapshot restore` on each";
   // A member that does not respond may have finished its import. etcd cannot start there then, so no advice here may assume that it can.
+  constexpr std::string_view kAdvice =
+      "stop etcd there and start lockstepd, or read its log if it runs; if a member is lost for good, see \"A member is lost\" in "
+      "docs/operating/migrating.md";
   world_.observer.log(io::Level::warn, "waiting until all voting members run lockstepd; this member has not changed etcd's files",
-                      {{"members", std::string_view(members)},
-                       {"advice",
-                        "stop etcd there and start lockstepd, or read its log if it runs; if a member is lost for good, see \"A member is "
-                        "lost\" in docs/operating/migrating.md"}});
+                      {{"members", std::string_view(members)}, {"advice", has_other_data ? kOtherDataAdvice : kAdvice}});
 }
 
 void Import::handle(rpc::UnaryCall& call, std::string_view request) {

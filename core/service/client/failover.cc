@@ -44,6 +44,7 @@ bool is_retryable(const rpc::Status& status, bool is_marked) {
       {StatusCode::unavailable, "stream terminated by RST_STREAM"},
       {StatusCode::cancelled, "stream terminated by RST_STREAM"},
       {StatusCode::internal, "stream terminated by RST_STREAM"},
+      {StatusCode::internal, "server closed the stream without sending trailers"},
       {StatusCode::resource_exhausted, "stream terminated by RST_STREAM"},
   };
   const auto matches = [&status](const Known& known) { return known.code == status.code && status.message.starts_with(known.prefix); };
