@@ -100,7 +100,9 @@ void FatalSignals::on_signal(int number, siginfo_t* info, void* context) {
   }
 
   if (io::real::has_signal_handler(signal.before) && !is_from_outside && !is_ignored_child()) {
-    for (const FatalSignals* one = innermost_signals; one != nullptr; one = one->outer_) one->listener_.on_possible_crash();
+    for (const FatalSignals* one = innermost_signals; one != nullptr; one = one->outer_) {
+      one->listener_.on_possible_crash(signal.name, __builtin_return_address(0));
+    }
   }
   const std::string_view assertion = base::failed_assertion();
   if (pass_to_earlier_handler(signal, info, context) && assertion.empty()) {

@@ -20,7 +20,8 @@ class CrashListener {
   // process ends by the signal. If this call does not return, the process ends a few seconds later.
   virtual void on_crash(std::string_view text, bool is_from_outside) = 0;
   // Likewise, before an earlier handler gets a signal of this process. That handler may resume the thread, or end the process itself.
-  virtual void on_possible_crash() {}
+  // `frame` is as FatalSignals::signal_frame().
+  virtual void on_possible_crash(std::string_view /*signal*/, const void* /*frame*/) {}
 
  protected:
   ~CrashListener() = default;

@@ -94,7 +94,7 @@ std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload) {
 
 std::string encode_result(std::string_view outbox, const OutboxResult& result) {
   ASSERT(!result.row.empty());
-  std::string bytes = encode({CommandKind::outbox_result, 0, 0, outbox});
+  std::string bytes = encode({CommandKind::outbox_result, 0, result.may_grow ? 0U : 1U, outbox});
   base::append_varint(bytes, result.row.size());
   bytes.append(result.row).append(result.response);
   return bytes;
@@ -104,7 +104,7 @@ std::optional<OutboxResult> decode_result(const Command& command) {
   std::string_view payload = command.payload;
   const std::optional<std::uint64_t> size = base::take_varint(payload);
   if (!size || *size > payload.size()) return std::nullopt;
-  return OutboxResult{std::string(payload.substr(0, *size)), payload.substr(*size)};
+  return OutboxResult{std::string(payload.substr(0, *size)), payload.substr(*size), command.number == 0};
 }
 
 std::string encode_crash_command(const CrashCommand& command) {

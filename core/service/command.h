@@ -29,7 +29,7 @@ enum class CommandKind : std::uint8_t {
   enable = 73,       // forgets the crashes of the handler `name`
 };
 
-// The `name` of a tick whose handlers may not make the tables grow during a NOSPACE alarm, from feature level 16 on (state/growth.h).
+// The `name` of a tick whose handlers may not make the tables grow, from feature level 16 on (state/growth.h).
 inline constexpr std::string_view kTickWithoutGrowth = "full";
 
 // The leader's clocks when it appended the entry.
@@ -68,6 +68,7 @@ std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload);
 struct OutboxResult {
   std::string row;  // the key of the request's row
   std::string_view response;
+  bool may_grow = true;  // false: from feature level 16 on, it has no effect if its handler makes the tables grow
 };
 std::string encode_result(std::string_view outbox, const OutboxResult& result);
 // The result points into the command. nullopt: malformed.

@@ -71,7 +71,8 @@ rpc::Status status_of(node::ErrorId id) {
   };
   constexpr Wording kWordings[] = {
       {ErrorId::no_space, StatusCode::resource_exhausted,
-       "the disk is nearly full or the quota is reached, so writes may not add rows; make space, then run `lockstep alarm disarm`"},
+       "the disk is nearly full or the quota is reached, or the keys fill the memory, so writes may not add data; make space, then run "
+       "`lockstep alarm disarm`"},
       {ErrorId::request_too_large, StatusCode::invalid_argument, "the request is larger than the server's --max-request-bytes"},
       {ErrorId::request_too_many_requests, StatusCode::unavailable, "this member is overloaded; try again later"},
       {ErrorId::corrupt, StatusCode::data_loss, "the alarm CORRUPT is active; the leader's log names the member that differs"},

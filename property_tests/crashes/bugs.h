@@ -45,6 +45,11 @@ inline void allocate_for_ever() {
     blocks.emplace_back(2U << 20U, 'x');
 }
 
+inline void kill_soon() {
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  std::raise(SIGKILL);
+}
+
 inline void crash_in_child() {
   const pid_t child = ::fork();
   if (child == 0) std::abort();
@@ -84,9 +89,12 @@ __attribute__((no_sanitize("undefined"))) inline std::string misbehave(const std
   if (key == "recursion") recurse(0);
   if (key == "memory") throw std::bad_alloc();
   if (key == "trap") std::raise(SIGTRAP);
+  if (key == "abort") std::raise(SIGABRT);
   if (key == "exit") std::exit(0);  // NOLINT(concurrency-mt-unsafe)
   if (key == "thread") std::thread(write_to_null).join();
   if (key == "greed") allocate_for_ever();
+  if (key == "doomed") kill_soon();
+  if (key == "patient") std::this_thread::sleep_for(std::chrono::seconds(1));
   if (key == "hang") wait_for_ever();
   if (key == "fork") crash_in_child();
   if (key == "sandbox") *static_cast<volatile char*>(guard_page) = 1;

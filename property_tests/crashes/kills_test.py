@@ -78,6 +78,16 @@ class KillsTest(CrashTest):
         self.assert_equal_state(cluster, a='')
 
     @slow  # type: ignore[misc]
+    def test_of_deliveries_that_run_together_only_the_one_that_kills_is_held_back(self) -> None:
+        cluster = self.cluster(1, bugs={'m0': 'doomed patient'})
+        for key in ('patient', 'patient', 'doomed'):
+            cluster.call('m0', 'Send', {'key': key})
+        wait_until(lambda: cluster.count_logged('refusing a request'), 'the refusal')
+        cluster.call_until_answered('Send', {'key': 'later'})
+        wait_until(lambda: cluster.metric('m0', 'lockstep_service_table_rows{table="sends"}') == 1, 'the other deliveries')
+        self.assertEqual(cluster.crashes()['handlers'], [{'handler': 'sends', 'crashes': 2, 'disabled': False, 'refused_requests': 1}])
+
+    @slow  # type: ignore[misc]
     def test_random_kills_under_load_block_no_member(self) -> None:
         # These members spend most of their time in handlers.
         cluster = self.cluster(3, *FAST_ELECTIONS, bugs=dict.fromkeys(['m0', 'm1', 'm2'], 'slow'))

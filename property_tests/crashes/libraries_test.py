@@ -9,7 +9,7 @@ import sys
 import unittest
 
 from supervised import CrashTest
-from rig import wait_until
+from rig import run, wait_until
 
 
 class LibrariesTest(CrashTest):
@@ -24,8 +24,23 @@ class LibrariesTest(CrashTest):
         first = cluster.processes['m0']
         cluster.call('m0', 'Put', {'key': 'null', 'value': 'lost'})
         self.assertEqual(first.wait(), 7)
+        self.assertRegex(first.output(), 'has received a fatal signal.*SIGSEGV.*Faulty::put')
         self.assert_equal_state(cluster, null='')
-        self.assertEqual(len(cluster.ends), 1)
+        self.assertEqual((len(cluster.ends), cluster.count_logged('was killed')), (1, 0))
+
+    def test_pid_1_does_not_survive_a_signal_that_its_handler_raises(self) -> None:
+        unshare = ['unshare', '--map-root-user', '--pid', '--kill-child', '--mount-proc']
+        if run(*unshare, 'true').returncode != 0:
+            self.skipTest('this machine allows no PID namespace')
+        cluster = self.cluster(1, bugs={'m0': 'abort'})
+        cluster.take_down('m0')
+        cluster.variables = unshare
+        cluster.bring_up('m0')
+        cluster.wait_until_all_serve()
+        first, cluster.variables = cluster.processes['m0'], []
+        cluster.call('m0', 'Put', {'key': 'abort', 'value': 'lost'})
+        self.assertEqual(first.wait(), 128 + signal.SIGABRT)
+        self.assert_equal_state(cluster, abort='')
 
     def test_an_earlier_thread_does_not_break_the_orderly_stop(self) -> None:
         cluster = self.cluster(1, bugs={'m0': 'pool'})

@@ -38,7 +38,7 @@ class SupervisedCluster(ServiceCluster):  # type: ignore[misc]
         super().__init__(FAULTY, directory, size, flags=flags)
         self.bugs = dict.fromkeys(self.names, ALL_BUGS)
         self.memory_limit = 4 << 30
-        self.variables: list[str] = []
+        self.variables: list[str] = []  # for `env`, so a wrapping command may follow them
         self.down: set[str] = set()
         self.ends: list[float] = []
         self.lock = threading.Lock()

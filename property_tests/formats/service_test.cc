@@ -8,6 +8,7 @@
 
 #include "core/service/command.h"
 #include "core/service/crash/record.h"
+#include "core/service/crash/running_note.h"
 #include "core/service/fingerprint.h"
 #include "core/service/state/header.h"
 #include "lockstep/encoding.h"
@@ -96,6 +97,27 @@ TEST_CASE("the commands about crashes, and the name of a crash record, are those
   CHECK(skip->builds == std::set<std::uint64_t>{5, 1000});
   CHECK_FALSE(service::decode_crash_command(golden["skip"].substr(0, golden["skip"].size() - 1)));
   CHECK(service::parse_crash_record(golden["record"].substr(service::kCrashesDirectory.size() + 1)).value().entry == entry);
+}
+
+TEST_CASE("the marks of a full store, the crash of one request and the running note are those of feature level 16") {
+  using service::CommandKind;
+  using Note = service::RunningNote;
+  Pieces pieces("docs/formats/service.md, feature level 16");
+  pieces.add("tick", service::encode({CommandKind::tick, 0, 4, service::kTickWithoutGrowth}));
+  pieces.add("outbox_result", service::encode_result("charges", {"row", "response", false}));
+  const std::uint64_t request = service::request_hash("ann", "request");
+  const auto role = static_cast<std::uint64_t>(service::HandlerRole::method);
+  pieces.add("count_crash", service::encode_crash_command({CommandKind::count_crash, {}, "Get", role, false, 77, {5}, request}));
+  const Note::Slot slot{{base::LogIndex(1), 2, 3, base::LogIndex(4), 5, 6}, 7, 1};
+  pieces.add("slot", std::string(reinterpret_cast<const char*>(&slot), sizeof slot));
+  check_golden("service-level-16.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-16.txt"));
+  CHECK_FALSE(service::decode_result(service::decode(golden["outbox_result"]).value()).value().may_grow);
+  CHECK(service::decode_crash_command(golden["count_crash"]).value().request == request);
+  CHECK(offsetof(Note::Memory, storing) == 8 * sizeof slot);
+  CHECK(offsetof(Note::Memory, deliveries) == 13 * sizeof slot);
+  CHECK(sizeof(Note::Memory) == 256 * sizeof slot);
 }
 
 }  // namespace formats

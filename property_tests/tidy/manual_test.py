@@ -55,6 +55,13 @@ class Manual(unittest.TestCase):
         count = len(list(ROOT.glob('sim/bugs/*.patch')))
         self.assertTrue(f'{count} planted bugs' in one_line(read(ROOT / 'docs/scoreboard.md')), f'sim/bugs has {count} planted bugs')
 
+    def test_an_upload_makes_no_request_for_each_old_file(self) -> None:
+        uploads = re.findall(r'rclone \w+ /var/lib/lockstep-archive .*', read(ROOT / 'docs/operating/archive.md'))
+        self.assertEqual(['--size-only' in upload for upload in uploads], [True, True])
+
+    def test_no_two_pods_of_a_campaign_write_the_same_shard(self) -> None:
+        self.assertIn('\n  podReplacementPolicy: Failed', read(ROOT / 'apps/examples/campaigns/job.yaml'))
+
     def test_links_lead_to_a_file_and_a_heading(self) -> None:
         broken = []
         for page in (ROOT / source.path for source in read_tree(str(ROOT)) if source.path.endswith('.md')):

@@ -65,7 +65,8 @@ bool HandlerBugs::hits(const Bug& bug, std::uint32_t member, std::uint32_t build
 bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk) {
   if (!handler.record) return false;
   Note& note = notes_.at(member);
-  note.running = note.open->enter(*handler.record, handler.may_block);
+  using Activity = ::service::RunningNote::Activity;
+  note.running = note.open->enter(*handler.record, handler.may_block ? Activity::delivery : Activity::handler);
 
   const std::pair step(handler.entry, handler.record->step);
   const bool has_faults = now_() < plan_.faults_until;

@@ -67,6 +67,10 @@ class Reference {
   Execution trial(const std::string& table, const std::string& key) {
     return *run(*service_, tables_, Step{Step::Kind::timer, nullptr, table, key});
   }
+  // Likewise for an outbox's result.
+  Execution trial(const std::string& outbox, const std::string& row, const std::string& response) {
+    return *run(*service_, tables_, Step{Step::Kind::result, nullptr, outbox, row, response});
+  }
   // Runs a write or a read, with all checks.
   Execution perform(const Call& call) { return perform(Step{Step::Kind::call, &call}); }
   // The answers that a member may give now. There are two if the previous release reads differently.

@@ -218,6 +218,10 @@ void Replay::take_result(const ::service::Command& command) {
   effect_.what = "an outbox's result";
   effect_.result = {outbox, result->row, std::string(result->response)};
   if (is_skipped(0, Role::uncalled, 0)) return change_without_handler({{outbox, result->row, std::nullopt}});
+  if (!result->may_grow && has_precise_limits()) {
+    const std::int64_t own_bytes = std::ssize(result->row) + std::ssize(*find_row(reference_.tables(), outbox, result->row));
+    if (reference_.trial(outbox, result->row, effect_.result->response).added_bytes > own_bytes) return;
+  }
   note(reference_.take_result(outbox, result->row, effect_.result->response).changes);
 }
 
@@ -250,7 +254,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
 }
 
 void Replay::tick(const ::service::Command& command) {
-  const bool may_grow = command.name.empty() || !has_precise_limits() || !has_alarm(etcdserverpb::NOSPACE);
+  const bool may_grow = command.name.empty() || !has_precise_limits();
   while (effect_.fired.size() < command.number && !timers_.empty() && !has_alarm(etcdserverpb::CORRUPT)) {
     const auto is_earlier = [](const auto& one, const auto& other) { return one.second.deadline < other.second.deadline; };
     const Timer timer = std::min_element(timers_.begin(), timers_.end(), is_earlier)->second;

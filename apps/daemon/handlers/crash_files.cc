@@ -31,14 +31,17 @@ CrashFiles::CrashFiles(const std::string& data_directory, const lockstep::detail
   file_ = std::move(*file);
   note_.emplace(*reinterpret_cast<RunningNote::Memory*>(file_->bytes().data()));
 
-  for (const service::CrashRecord& record : note_->records()) write_record(record);
   for (const RunningNote::Slot& death : note_->last_death()) {
+    // A library's crash reporter has ended that process, which has logged its signal.
+    if (::faccessat(directory_.get(), path_of(death.place).data(), F_OK, 0) == 0) continue;
+
     const std::string handler = service::handler_name(definition, death.place.handler);
     const std::string entry = to_text(death.place.entry);
     std::vector<io::LogField> fields = {{"handler", std::string_view(handler)}, {"deaths-there", static_cast<std::int64_t>(death.deaths)}};
     if (death.place.is_of_entry()) fields.push_back({"log-index", std::string_view(entry)});
     io::real::log_from_any_thread(io::Level::warn, "the previous process was killed while a handler was running", fields);
   }
+  for (const service::CrashRecord& record : note_->records()) write_record(record);
 }
 
 bool CrashFiles::write_record(const service::CrashRecord& record) const {
@@ -62,7 +65,7 @@ void CrashFiles::remove_record(const service::CrashRecord& record) const {
 RunningNote::Slot* CrashFiles::enter(const service::CrashRecord& place, bool is_delivery) {
   std::unique_lock lock(deliveries_mutex_, std::defer_lock);
   if (is_delivery) lock.lock();
-  return note_ ? note_->enter(place, is_delivery) : nullptr;
+  return note_ ? note_->enter(place, is_delivery ? RunningNote::Activity::delivery : RunningNote::Activity::handler) : nullptr;
 }
 
 void CrashFiles::leave(RunningNote::Slot& slot, bool is_delivery) {
@@ -71,9 +74,19 @@ void CrashFiles::leave(RunningNote::Slot& slot, bool is_delivery) {
   RunningNote::leave(slot);
 }
 
-void CrashFiles::acquit_deliveries() {
+void CrashFiles::set_storing(const std::optional<service::CrashRecord>& place) {
+  if (storing_ != nullptr) RunningNote::leave(*storing_);
+  storing_ = note_ && place ? note_->enter(*place, RunningNote::Activity::storing) : nullptr;
+}
+
+bool CrashFiles::is_suspect(const service::CrashRecord& delivery) {
   const std::lock_guard lock(deliveries_mutex_);
-  if (note_) note_->acquit_deliveries();
+  return note_ && note_->is_suspect(delivery);
+}
+
+void CrashFiles::acquit_unfinished() {
+  const std::lock_guard lock(deliveries_mutex_);
+  if (note_) note_->acquit_unfinished();
 }
 
 }  // namespace shell

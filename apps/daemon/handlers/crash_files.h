@@ -30,12 +30,16 @@ class CrashFiles {
   // As service::RunningNote, for any thread.
   service::RunningNote::Slot* enter(const service::CrashRecord& place, bool is_delivery);
   void leave(service::RunningNote::Slot& slot, bool is_delivery);
-  void acquit_deliveries();
+  // These are for the loop.
+  void set_storing(const std::optional<service::CrashRecord>& place);
+  bool is_suspect(const service::CrashRecord& delivery);
+  void acquit_unfinished();
 
  private:
   io::real::Descriptor directory_;
   std::unique_ptr<io::real::MappedFile> file_;  // null: the disk is full, or cannot map files
   std::optional<service::RunningNote> note_;    // in that file
+  service::RunningNote::Slot* storing_ = nullptr;
   std::mutex deliveries_mutex_;
 };
 

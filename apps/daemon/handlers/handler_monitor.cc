@@ -118,8 +118,12 @@ void HandlerMonitor::leave() {
   if (noted_slot != nullptr) files_->leave(*std::exchange(noted_slot, nullptr), handler != nullptr && handler->may_block);
 }
 
+void HandlerMonitor::set_storing(const std::optional<service::CrashRecord>& place) {
+  if (files_) files_->set_storing(place);
+}
+
 void HandlerMonitor::on_stopping() {
-  if (files_) files_->acquit_deliveries();
+  if (files_) files_->acquit_unfinished();
 }
 
 // --- in signal handlers -------------------------------------------------------------------------------
@@ -136,11 +140,16 @@ void HandlerMonitor::on_crash(std::string_view text, bool is_from_outside) {
   publish_report();
 }
 
-// A crash reporter may end the process from its signal handler, so the record cannot wait.
-void HandlerMonitor::on_possible_crash() {
+// A crash reporter may end the process from its signal handler, so neither the record nor the report can wait.
+void HandlerMonitor::on_possible_crash(std::string_view signal, const void* frame) {
   const service::RunningHandler* const handler = running_handler;
   if (handler == nullptr || !handler->record || !files_ || written_record != nullptr) return;
   if (files_->write_record(*handler->record)) written_record = &*handler->record;
+
+  if (is_report_pending_ || is_reporting_signal_.exchange(true)) return;
+  report_.fill(HandlerReport::Event::has_signal, signal, *handler, frame);
+  publish_report();
+  is_reporting_signal_ = false;
 }
 
 // A thread outside handlers has crashed. If the loop now stays in one handler, then that handler is probably waiting for this thread.

@@ -45,11 +45,13 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
 
   void enter(const service::RunningHandler& handler) override;
   void leave() override;
+  void set_storing(const std::optional<service::CrashRecord>& place) override;
+  bool is_suspect(const service::CrashRecord& delivery) override { return files_ && files_->is_suspect(delivery); }
   void on_stopping() override;
 
  private:
   void on_crash(std::string_view text, bool is_from_outside) override;
-  void on_possible_crash() override;
+  void on_possible_crash(std::string_view signal, const void* frame) override;
   void blame_waiting_handler();
   static void on_watchdog_signal(int number);
   void write_final_record(const service::RunningHandler& handler);
@@ -74,7 +76,8 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   std::atomic<bool> is_loop_halted_ = false;  // it has reported its handler, and waits for the end of the process
 
   HandlerReport report_;
-  std::atomic<bool> is_report_pending_ = false;  // the watchdog may be reading `report_`
+  std::atomic<bool> is_reporting_signal_ = false;  // several threads may get one that they survive
+  std::atomic<bool> is_report_pending_ = false;    // the watchdog may be reading `report_`
   sem_t report_filled_{};
   sem_t report_written_{};
   std::atomic<bool> is_stopping_ = false;

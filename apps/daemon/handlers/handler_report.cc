@@ -16,6 +16,7 @@ std::string_view predicate_of(HandlerReport::Event event) {
     case HandlerReport::Event::crashed: return "has crashed";
     case HandlerReport::Event::timed_out: return "has run for longer than --handler-timeout";
     case HandlerReport::Event::aborted: return "was running when another process aborted this one";
+    case HandlerReport::Event::has_signal: return "has received a fatal signal, which a library's signal handler gets first";
     case HandlerReport::Event::is_slow: break;
   }
   return "has been running for five seconds, and blocks everything else";
@@ -54,7 +55,7 @@ void HandlerReport::log() const {
   for (const auto& [name, text] : texts) {
     if (!text.empty()) fields.push_back({name, std::string_view(text)});
   }
-  const io::Level level = event_ == Event::is_slow ? io::Level::error : io::Level::fatal;
+  const io::Level level = event_ == Event::is_slow || event_ == Event::has_signal ? io::Level::error : io::Level::fatal;
   io::real::log_from_any_thread(level, "a handler " + std::string(predicate_of(event_)), fields);
 }
 

@@ -18,9 +18,10 @@ class HandlerReport {
  public:
   enum class Event : std::uint8_t {
     crashed,
-    timed_out,  // it has run for longer than the limit, and the process ends
-    aborted,    // another process has sent a fatal signal
-    is_slow,    // it goes on running
+    timed_out,   // it has run for longer than the limit, and the process ends
+    aborted,     // another process has sent a fatal signal
+    has_signal,  // a library's signal handler decides whether it goes on
+    is_slow,     // it goes on running
   };
 
   // `cause` is the signal or the failed assertion, if any.

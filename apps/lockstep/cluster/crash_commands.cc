@@ -96,6 +96,12 @@ base::Result<int> run_crashes_list(const runs::Flags& flags) {
 
 // --- skip and retry -----------------------------------------------------------------------------------
 
+// A member's errors begin with the name that the tool prints too.
+std::string without_program(const std::string& message) {
+  constexpr std::string_view kProgram = "lockstep: ";
+  return message.substr(message.starts_with(kProgram) ? kProgram.size() : 0);
+}
+
 // Each of these returns the sentence to print.
 using EntryAction = base::Result<std::string> (*)(AdminClient& client, const BlockedEntryRequest& request);
 
@@ -116,7 +122,8 @@ base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequ
     CrashesResponse response;
     rpc::Status status = call_crashes(client, "Skip", request, response);
     is_accepted = is_accepted || status.code == rpc::StatusCode::ok || status.code == rpc::StatusCode::deadline_exceeded;
-    if (status.code == rpc::StatusCode::failed_precondition && !is_accepted) outcome = base::fail(base::Code::invalid, status.message);
+    if (status.code == rpc::StatusCode::failed_precondition && !is_accepted)
+      outcome = base::fail(base::Code::invalid, without_program(status.message));
     return status;
   };
   do {
@@ -184,7 +191,7 @@ base::Result<std::string> trust_member(const std::string& word, AdminClient& cli
     if (status.code == rpc::StatusCode::ok) members.push_back(own.member);
     return status;
   });
-  if (!members.empty()) return joined(members) + " will install a snapshot of " + word + " once that leads; see `lockstep crashes list`.";
+  if (!members.empty()) return joined(members) + " will install a snapshot of " + word + " once that leads; then run `lockstep doctor`.";
   return base::fail(base::Code::invalid,
                     failures.empty() ? word + " has applied no entry that blocks an endpoint" : joined(failures, "; "));
 }

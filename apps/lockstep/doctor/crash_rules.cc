@@ -31,7 +31,8 @@ void judge_blocked(const ClusterFacts& facts, Findings& findings) {
   if (entry == 0) return;
   finding.what = "A handler has crashed in log entry " + integer_text(entry) + ", so " + joined(finding.members) + " cannot serve clients";
   finding.todo = "The log of " + unit_of(facts) +
-                 " has the stack trace. Start the members that are down, or run a build that does not crash in this entry. As the last "
+                 " has the stack trace, unless the process was killed; in that case give it more memory, and run `lockstep crashes retry`. "
+                 "Otherwise start the members that are down, or run a build that does not crash in this entry. As the last "
                  "resort, `lockstep crashes skip` fails the entry, which may lose an acknowledged write";
   finding.commands = {command(facts, "crashes list")};
   findings.push_back(std::move(finding));

@@ -308,7 +308,7 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
       {"an alarm without a quota", [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"memberID:1 alarm:NOSPACE"}; },
        "no-space", "no quota is set"},
       {"a full disk", [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_disk_free_bytes 1000\n"); }, "disk-full",
-       "rejects writes that add rows"},
+       "rejects writes that add data"},
       {"a rolling upgrade", [](ClusterFacts& facts) { answer_of(facts, 1).service->version = "2"; }, "versions-differ",
        "version 1: m1, m3; version 2: m2"},
       {"the metrics of one are unreadable", [](ClusterFacts& facts) { facts.answers[0].service = answer_of(facts, 0).service.emplace(); },

@@ -75,7 +75,17 @@ std::vector<std::string> reclaim_commands(const ClusterFacts& facts, const Probe
 }
 
 // The requests that a full member rejects.
-std::string rejected_writes(const ProbeResult& answer) { return answer.service ? "writes that add rows" : "puts"; }
+std::string rejected_writes(const ProbeResult& answer) { return answer.service ? "writes that add data" : "puts"; }
+
+// The highest of all members.
+double share_of_key_memory(const ClusterFacts& facts) {
+  double share = 0;
+  for (const MemberFacts& member : facts.members) {
+    const double limit = member.answer ? member.answer->metrics.sum("lockstep_key_memory_max_bytes") : 0;
+    if (limit > 0) share = std::max(share, member.answer->metrics.sum("lockstep_key_memory_bytes") / limit);
+  }
+  return share;
+}
 
 void judge_no_space(const ClusterFacts& facts, Findings& findings) {
   const ProbeResult* const answer = fullest(facts);
@@ -86,12 +96,8 @@ void judge_no_space(const ClusterFacts& facts, Findings& findings) {
     if (alarm.kind == "NOSPACE" && member != nullptr) finding.members.push_back(name_of(member->listed));
   }
   finding.seen = use_text(*answer);
-  const auto lacks_key_memory = [](const MemberFacts& member) {
-    const std::optional<double> limit = member.answer ? member.answer->metrics.value("lockstep_key_memory_max_bytes") : std::nullopt;
-    return limit && member.answer->metrics.sum("lockstep_key_memory_bytes") >= *limit;
-  };
-  if (std::any_of(facts.members.begin(), facts.members.end(), lacks_key_memory)) {
-    finding.seen = "the keys need three quarters of --memory-limit";
+  if (share_of_key_memory(facts) >= 1) {
+    finding.seen = "the keys have reached their share of --memory-limit";
     finding.todo = "Erase rows, or restart all members with more memory. Then disarm the alarm";
   } else if (share_of_quota(*answer) < kQuotaNearly) {
     finding.todo = "The store is below its quota again. Disarm the alarm";
@@ -156,6 +162,12 @@ void judge_alarms(const ClusterFacts& facts, Findings& findings) {
     if (alarm.kind == "CORRUPT") judge_corrupt(facts, alarm, findings);
   }
   if (has_no_space) return judge_no_space(facts, findings);
+  if (const double share = share_of_key_memory(facts); share >= kQuotaNearly) {
+    findings.push_back({.cause = Cause::quota_nearly_full,
+                        .what = format("The keys use %.0f %% of their share of the memory", 100 * share),
+                        .seen = "lockstep_key_memory_bytes, compared with lockstep_key_memory_max_bytes",
+                        .todo = "Erase rows, or restart all members with more memory and a larger --memory-limit"});
+  }
   const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr || share_of_quota(*answer) < kQuotaNearly) return;
   Finding finding{Cause::quota_nearly_full, format("The store uses %.0f %% of its quota", 100 * share_of_quota(*answer))};

@@ -53,6 +53,13 @@ void Quota::decide() {
     }
     world.observer.log(io::Level::info, "enabled backend quota", {in_force});
   }
+
+  const bool was_limited = context_.machine.members().level() >= Level::precise_limits && has_key_reserve();
+  limits_keys_ = context_.machine.key_memory_bytes() < key_memory_max() || was_limited || is_alarm_active();
+  if (!limits_keys_) {
+    world.observer.log(io::Level::warn,
+                       "the keys already need more than their share of the memory, so they are not limited; raise --memory-limit");
+  }
 }
 
 void Quota::on_group() {
@@ -61,15 +68,19 @@ void Quota::on_group() {
 
 std::uint64_t Quota::key_memory_max() const {
   constexpr std::uint64_t kKeyMemoryMin = 8U << 20U;  // a smaller limit is meant for clients alone
+  constexpr std::uint64_t kOwnMemory = 160U << 20U;   // of a member under load, without its keys
   const std::uint64_t limit = context_.config.memory_limit_bytes;
-  // A default quota, such as etcd's, limits the keys already. Deleting etcd's keys also does not free their memory at once.
-  const bool has_default_quota = context_.tuning.quota_bytes_default >= 0;
-  return limit == 0 || has_default_quota ? INT64_MAX : std::max(limit / 4 * 3, kKeyMemoryMin);
+  if (limit == 0 || !context_.tuning.limits_key_memory) return INT64_MAX;
+  const std::uint64_t other_memory = std::clamp(kOwnMemory, limit / 4, limit / 4 * 3);
+  return std::max(limit - other_memory, kKeyMemoryMin);
 }
 
+bool Quota::has_key_reserve() const { return context_.machine.key_memory_bytes() < key_memory_max() + key_memory_max() / 8; }
+
 bool Quota::has_reserve() const {
-  if (context_.machine.key_memory_bytes() >= key_memory_max() + key_memory_max() / 8) return false;
-  return bytes_ < 0 || store_size_in_use(context_.machine.backend()) - leeway_of(bytes_) < bytes_;
+  if (limits_keys_ && !has_key_reserve()) return false;
+  const sqlite::Backend& backend = context_.machine.backend();
+  return bytes_ < 0 || store_size_in_use(backend) + static_cast<std::int64_t>(backend.unmaterialised_bytes()) - leeway_of(bytes_) < bytes_;
 }
 
 // The delay lets the store write its batch.
@@ -137,7 +148,8 @@ void Quota::on_applied(std::string /*response*/) {
   if (!has_key_memory()) {
     const std::string help = std::string(context_.tuning.how_to_free_space) + ", or raise --memory-limit; then lockstep alarm disarm";
     context_.world.observer.log(
-        io::Level::warn, "the keys need most of the memory limit: the NOSPACE alarm is active and the cluster rejects new data",
+        io::Level::warn,
+        "the keys have reached their share of the memory limit: the NOSPACE alarm is active and the cluster rejects new data",
         {{"key-memory-bytes", static_cast<std::int64_t>(context_.machine.key_memory_bytes())}, {"what-helps", help}});
     return settle();
   }

@@ -7,7 +7,7 @@
 // The quota is compared with the pages in use, not with the file size, so a compaction alone frees space. Applied changes that are not yet
 // written to pages count with their size in bytes.
 //
-// All keys are in memory, on every member. So a service's store also counts as full when they need three quarters of --memory-limit.
+// All keys are in memory, on every member. So a service's store also counts as full when they need their share of --memory-limit.
 #pragma once
 
 #include <cstdint>
@@ -64,7 +64,8 @@ class Quota final : private replica::Proposal, private Expiring, private LeaderW
   void on_timer() override;
   void decide();
   bool begin_alarm();
-  bool has_key_memory() const { return context_.machine.key_memory_bytes() < key_memory_max(); }
+  bool has_key_memory() const { return !limits_keys_ || context_.machine.key_memory_bytes() < key_memory_max(); }
+  bool has_key_reserve() const;
   bool is_alarm_active() const;
   bool propose_alarm();  // false: the replica refused it
   void settle();
@@ -72,6 +73,7 @@ class Quota final : private replica::Proposal, private Expiring, private LeaderW
   Context& context_;
   std::int64_t bytes_ = 0;
   base::StoreGeneration generation_;  // of the store for which the quota was chosen
+  bool limits_keys_ = true;           // false: they exceeded their limit before it applied
   bool is_proposed_ = false;          // the alarm is in flight
   std::int64_t checked_size_ = 0;     // the bytes in use at the last check
   base::IntrusiveList<QuotaWait> waiting_;

@@ -74,10 +74,8 @@ CrashJudgement judge_crash(const CrashFacts& facts) {
   }
   if (obstacle.empty()) return {Kind::skip, false, {}, {}};
   if (operator_skips) return {Kind::skip, true, {}, {}};
-  return {Kind::needs_operator,
-          false,
-          {},
-          obstacle + "; start the members that are down, run a build that does not crash in it, or see `lockstep crashes skip --help`"};
+  obstacle += facts.record.was_killed() ? "; remove that cause and run `lockstep crashes retry`" : "; start the members that are down";
+  return {Kind::needs_operator, false, {}, obstacle + ", run a build that does not crash in it, or see `lockstep crashes skip --help`"};
 }
 
 }  // namespace service

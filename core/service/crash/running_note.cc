@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "core/base/assert.h"
 
@@ -10,9 +11,6 @@ namespace service::inline lockstep_internal {
 namespace {
 
 using NoteSlot = RunningNote::Slot;
-
-// Blaming several deliveries disables their outbox, although most of them are only waiting. So that is a last resort.
-constexpr std::uint64_t kDeathsToBlameSeveral = 10;
 
 bool is_same_place(const CrashRecord& one, const CrashRecord& other) {
   const auto place = [](const CrashRecord& at) { return std::tie(at.entry, at.request_id, at.step, at.build, at.handler); };
@@ -32,11 +30,29 @@ std::size_t gather_suspects(std::span<NoteSlot> slots) {
 }  // namespace
 
 RunningNote::RunningNote(Memory& memory) : memory_(memory) {
-  count_death(memory_.loop);
-  // A delivery may wait for a long time, so a handler on the loop is the more likely cause.
-  if (last_death_.empty()) count_death(memory_.deliveries);
-  loop_suspects_ = gather_suspects(memory_.loop);
-  delivery_suspects_ = gather_suspects(memory_.deliveries);
+  for (const Activity activity : {Activity::handler, Activity::storing, Activity::delivery}) {
+    if (last_death_.empty()) count_death(slots_of(activity));
+    if (activity == Activity::handler) count_series();
+    suspect_counts_[static_cast<std::size_t>(activity)] = gather_suspects(slots_of(activity));
+  }
+}
+
+std::span<NoteSlot> RunningNote::slots_of(Activity activity) const {
+  switch (activity) {
+    case Activity::handler: break;
+    case Activity::storing: return memory_.storing;
+    case Activity::delivery: return memory_.deliveries;
+  }
+  return memory_.loop;
+}
+
+void RunningNote::count_series() {
+  const Slot before = std::exchange(memory_.series, {});
+  if (last_death_.size() != 1 || last_death_.front().place.is_of_entry()) return;
+
+  const CrashRecord& place = last_death_.front().place;
+  const bool continues = place.handler == before.place.handler && place.build == before.place.build;
+  memory_.series = {place, continues ? std::min(before.deaths + 1, kDeathsToBlameSeveral) : 1};
 }
 
 void RunningNote::count_death(std::span<Slot> slots) {
@@ -52,18 +68,20 @@ void RunningNote::count_death(std::span<Slot> slots) {
 
 std::vector<CrashRecord> RunningNote::records() const {
   std::vector<CrashRecord> records;
+  // The leader starts suspects one at a time, so they run together only if one of them hangs.
+  const auto suspect_count = std::count_if(last_death_.begin(), last_death_.end(), [](const Slot& slot) { return slot.deaths > 1; });
+  const std::uint64_t deaths_to_blame = suspect_count > 1 ? kDeathsToBlameSeveral : kDeathsToBlame;
   for (const Slot& slot : last_death_) {
-    if (slot.deaths < kDeathsToBlame) continue;
-    if (last_death_.size() > 1 && slot.deaths < kDeathsToBlameSeveral) continue;
+    if (slot.deaths < deaths_to_blame && memory_.series.deaths < kDeathsToBlameSeveral) continue;
     records.emplace_back(slot.place).never_completed_from = CrashRecord::kNoPromise;
   }
   return records;
 }
 
-RunningNote::Slot* RunningNote::enter(const CrashRecord& place, bool is_delivery) {
-  ASSERT(!is_delivery || !place.is_of_entry());
-  const std::span<Slot> slots = is_delivery ? std::span<Slot>(memory_.deliveries) : memory_.loop;
-  const std::size_t suspects = is_delivery ? delivery_suspects_ : loop_suspects_;
+RunningNote::Slot* RunningNote::enter(const CrashRecord& place, Activity activity) {
+  ASSERT(activity != Activity::delivery || !place.is_of_entry());
+  const std::span<Slot> slots = slots_of(activity);
+  const std::size_t suspects = suspect_counts_[static_cast<std::size_t>(activity)];
   for (std::size_t i = 0; i < slots.size(); ++i) {
     Slot& slot = slots[i];
     if (slot.is_running != 0 || (i < suspects && !is_same_place(slot.place, place))) continue;
@@ -71,7 +89,7 @@ RunningNote::Slot* RunningNote::enter(const CrashRecord& place, bool is_delivery
     slot.is_running = 1;
     return &slot;
   }
-  ASSERT(is_delivery);  // the loop runs one handler at a time
+  ASSERT(activity == Activity::delivery);  // the others have one place at a time
   return nullptr;
 }
 
@@ -80,7 +98,13 @@ void RunningNote::leave(Slot& slot) {
   slot.is_running = 0;
 }
 
-void RunningNote::acquit_deliveries() {
+bool RunningNote::is_suspect(const CrashRecord& delivery) const {
+  return std::any_of(memory_.deliveries.begin(), memory_.deliveries.end(),
+                     [&delivery](const Slot& slot) { return slot.deaths > 0 && is_same_place(slot.place, delivery); });
+}
+
+void RunningNote::acquit_unfinished() {
+  for (Slot& slot : memory_.storing) leave(slot);
   for (Slot& slot : memory_.deliveries) leave(slot);
 }
 

@@ -8,7 +8,7 @@
 //           suspect -> running              The same place runs again, and keeps its count until it returns.
 //
 // Invariant: a slot counts only deaths at one place, between which that place has never returned. So kills that have nothing to do with a
-// handler do not add up.
+// handler do not add up. Clients can vary their requests, so the note also counts consecutive deaths in one handler outside the log.
 //
 // A kill does not prove that the handler has caused it, and a power loss can bring back an old note. So the records that come from a note
 // promise nothing about the past, and only an operator can skip their entries.
@@ -29,9 +29,17 @@ inline constexpr const char* kRunningNotePath = "crashes/running-1";
 
 // After this many deaths at one place, each counts as a crash there.
 inline constexpr std::uint64_t kDeathsToBlame = 3;
+// Likewise if the deaths do not point to one request. Crashes in several requests disable their handler, so that is a last resort.
+inline constexpr std::uint64_t kDeathsToBlameSeveral = 10;
 
 class RunningNote {
  public:
+  // A death counts only for the first of these that was going on, because the later ones mostly wait.
+  enum class Activity : std::uint8_t {
+    handler,  // on the loop
+    storing,  // a handler has returned, and its many rows are not yet in the store's files
+    delivery,
+  };
   struct Slot {
     CrashRecord place;
     std::uint64_t deaths = 0;
@@ -40,7 +48,9 @@ class RunningNote {
   // All zeros are an empty note.
   struct Memory {
     std::array<Slot, 8> loop;
-    std::array<Slot, 248> deliveries;
+    std::array<Slot, 4> storing;
+    Slot series;  // the last of the consecutive deaths in one handler, and their number
+    std::array<Slot, 243> deliveries;
   };
 
   // Counts the death of the previous process. `memory` outlives this.
@@ -52,18 +62,21 @@ class RunningNote {
   std::vector<CrashRecord> records() const;
 
   // Calls for deliveries must not overlap each other, but may overlap those of the loop. Returns null if no slot is free.
-  Slot* enter(const CrashRecord& place, bool is_delivery);
+  Slot* enter(const CrashRecord& place, Activity activity);
   static void leave(Slot& slot);
-  // The process is about to end for a known reason, so the deliveries that still run are not to blame.
-  void acquit_deliveries();
+  // An earlier process has died during this delivery, which has not returned since.
+  bool is_suspect(const CrashRecord& delivery) const;
+  // The member stops for a known reason, so the deliveries and the storing that go on are not to blame.
+  void acquit_unfinished();
 
  private:
+  std::span<Slot> slots_of(Activity activity) const;
   void count_death(std::span<Slot> slots);
+  void count_series();
 
   Memory& memory_;
   std::vector<Slot> last_death_;
-  std::size_t loop_suspects_ = 0;  // the slots after these have no deaths
-  std::size_t delivery_suspects_ = 0;
+  std::array<std::size_t, 3> suspect_counts_{};  // by activity; the slots after these have no deaths
 };
 
 static_assert(sizeof(RunningNote::Slot) == 64);  // so no slot spans two sectors

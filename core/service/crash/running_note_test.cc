@@ -5,13 +5,15 @@
 namespace service {
 namespace {
 
+using Activity = RunningNote::Activity;
+
 CrashRecord place_in_entry(std::uint64_t index) { return {base::LogIndex(index), 77, 0, base::LogIndex(index), 1, 2}; }
 
 // Each call is one process, which is killed at that place. Returns the records that its successor writes.
-std::vector<CrashRecord> kill_at(RunningNote::Memory& memory, const CrashRecord& place, bool is_delivery = false) {
+std::vector<CrashRecord> kill_at(RunningNote::Memory& memory, const CrashRecord& place, Activity activity = Activity::handler) {
   RunningNote note(memory);
-  RunningNote::leave(*note.enter(place_in_entry(1), false));
-  note.enter(place, is_delivery);
+  RunningNote::leave(*note.enter(place_in_entry(1), Activity::handler));
+  note.enter(place, activity);
   return RunningNote(memory).records();
 }
 
@@ -42,11 +44,11 @@ TEST_CASE("a delivery is not blamed for an orderly stop, or while a handler runs
   for (std::uint64_t process = 1; process < 10; ++process) {
     RunningNote note(memory);
     CHECK(note.records().empty());
-    note.enter(delivery, true);
-    if (process % 2 == 0) note.acquit_deliveries();
-    else note.enter(place_in_entry(process), false);
+    note.enter(delivery, Activity::delivery);
+    if (process % 2 == 0) note.acquit_unfinished();
+    else note.enter(place_in_entry(process), Activity::handler);
   }
-  for (const std::size_t count : {0U, 0U, 1U}) CHECK(kill_at(memory, delivery, true).size() == count);
+  for (const std::size_t count : {0U, 0U, 1U}) CHECK(kill_at(memory, delivery, Activity::delivery).size() == count);
 }
 
 TEST_CASE("deliveries that run together are blamed only after many deaths") {
@@ -54,7 +56,34 @@ TEST_CASE("deliveries that run together are blamed only after many deaths") {
   for (int deaths = 0; deaths <= 10; ++deaths) {
     RunningNote note(memory);
     CHECK(note.records().size() == (deaths < 10 ? 0 : 2));
-    for (const std::uint64_t request : {7U, 9U}) note.enter({{}, request, static_cast<std::uint64_t>(HandlerRole::delivery)}, true);
+    for (const std::uint64_t request : {7U, 9U})
+      note.enter({{}, request, static_cast<std::uint64_t>(HandlerRole::delivery)}, Activity::delivery);
+  }
+}
+
+TEST_CASE("a delivery is blamed although others begin beside it") {
+  const auto delivery = [](std::uint64_t request) { return CrashRecord{{}, request, static_cast<std::uint64_t>(HandlerRole::delivery)}; };
+  RunningNote::Memory memory{};
+  for (std::uint64_t deaths = 0; deaths < 3; ++deaths) {
+    RunningNote note(memory);
+    CHECK(note.is_suspect(delivery(7)) == (deaths > 0));
+    note.enter(delivery(7), Activity::delivery);
+    note.enter(delivery(100 + deaths), Activity::delivery);
+  }
+  CHECK(RunningNote(memory).records() == std::vector{delivery(7)});
+}
+
+TEST_CASE("deaths while rows are stored add up, although their handler returns each time") {
+  RunningNote::Memory memory{};
+  for (const std::size_t count : {0U, 0U, 1U}) CHECK(kill_at(memory, place_in_entry(1), Activity::storing).size() == count);
+}
+
+TEST_CASE("deaths in different requests of one read handler add up only if no other death lies between them") {
+  RunningNote::Memory memory{};
+  for (std::uint64_t process = 0; process < 22; ++process) {
+    RunningNote note(memory);
+    CHECK(note.records().size() == (process < 20 ? 0 : 1));
+    if (process != 9) note.enter({{}, process + 1, static_cast<std::uint64_t>(HandlerRole::method)}, Activity::handler);
   }
 }
 

@@ -7,6 +7,8 @@
 #include "core/base/log_text.h"
 #include "core/base/utf8.h"
 #include "core/node/level_list.h"
+#include "core/node/request/quota.h"
+#include "core/service/protocol.h"
 #include "io/random.h"
 #include "io/slice.h"
 #include "io/work_list.h"
@@ -144,13 +146,24 @@ base::Status OutboxSender::start(Request request) {
     retries_.insert({now() + kHeldRequestDelay, std::move(request)});
     return {};
   }
+
+  RunningHandler which{.kind = "delivery", .name = name(), .may_block = true};
+  which.record = context_.machine.crash_gate().record_outside_log(name(), HandlerRole::delivery, request_hash({}, request.row));
+  HandlerWatch* const note = context_.machine.handler_watch().get();
+  const bool is_suspect = context_.world.random.replay_hook().verdict(note != nullptr && note->is_suspect(*which.record));
+  if (is_suspect && now() < context_.suspect_runs_until) {
+    retries_.insert({now() + context_.config.heartbeat_interval, std::move(request)});
+    return {};
+  }
+
   context_.loop.budget().pay(io::Work::piece_parsed, kPiecesPerThread);
   context_.loop.budget().pay(io::Work::kilobyte, row->request.size() / 1024);
   Attempt& attempt = attempts_.emplace_back(*this, std::move(request));
   attempt.key = row->key;
   attempt.until = now() + outbox_.options.timeout;
-  RunningHandler which{.kind = "delivery", .name = name(), .may_block = true};
-  which.record = context_.machine.crash_gate().record_outside_log(name(), HandlerRole::delivery, request_hash({}, attempt.request.row));
+  attempt.is_suspect = is_suspect;
+  if (is_suspect) context_.suspect_runs_until = attempt.until;
+
   // The thread may outlive this member, so it shares the ownership of the service, which holds the function.
   auto deliver = [service = context_.machine.schema().service(), &outbox = outbox_, bytes = std::move(row->request),
                   delivery = lockstep::Delivery{attempt.key, attempt.request.attempt}, watch = context_.machine.handler_watch(), which] {
@@ -167,12 +180,13 @@ base::Status OutboxSender::start(Request request) {
 void OutboxSender::on_returned(Attempt& attempt, std::string_view result) {
   ASSERT(attempt.stage == Stage::calling || attempt.stage == Stage::overdue);
   attempt.call.reset();
+  if (attempt.is_suspect && attempt.until == context_.suspect_runs_until) context_.suspect_runs_until = {};
   const std::string_view text = result.substr(1);
   const bool is_delivered = result.front() == kDelivered;
   const bool fits = text.size() <= context_.config.max_request_bytes;
   if (is_delivered && fits && term_) {
     if (attempt.stage == Stage::calling) ++response_count_;  // a timeout has counted as a failure
-    attempt.command = encode_result(name(), {attempt.request.row, text});
+    attempt.response = text;
     return propose(attempt);
   }
   if (attempt.stage == Stage::overdue) return remove(attempt);
@@ -201,7 +215,16 @@ void OutboxSender::propose(Attempt& attempt) {
   attempt.stage = Stage::proposed;
   const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ||
                          context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
-  if (is_paused || !context_.replica.propose(attempt.command, {}, 0, attempt)) defer(attempt);
+  const bool may_grow = context_.quota->has_reserve();
+  if (is_paused || (attempt.lacks_space && !may_grow)) return defer(attempt);
+  if (!context_.replica.propose(encode_result(name(), {attempt.request.row, attempt.response, may_grow}), {}, 0, attempt)) defer(attempt);
+}
+
+void OutboxSender::on_applied(Attempt& attempt, std::string_view answer) {
+  if (answer.front() == 0) return remove(attempt);
+  attempt.lacks_space = answer == answer_of(status_of(node::ErrorId::no_space));
+  if (attempt.lacks_space) warn("an outbox's result waits, because the store is full", {{"outbox", name()}, {"key", attempt.key}});
+  defer(attempt);
 }
 
 void OutboxSender::defer(Attempt& attempt) {

@@ -10,7 +10,7 @@
 // Invariant: while this member leads, each row up to `newest_` has an attempt that holds a slot, or is in `retries_`.
 //
 // No request takes the outbox from the others. Retries leave some slots and half of the overdue threads to first attempts, and one request
-// has only a few overdue threads.
+// has only a few overdue threads. Requests during which an earlier process has died run one at a time, so the next death names its cause.
 #pragma once
 
 #include <cstdint>
@@ -53,7 +53,7 @@ class OutboxSender final : private io::Timer {
   struct Attempt final : io::ExternalCallListener, replica::Proposal {
     Attempt(OutboxSender& its_sender, Request its_request) : sender(its_sender), request(std::move(its_request)) {}
     void on_returned(std::string result) override { sender.on_returned(*this, result); }
-    void on_applied(std::string answer) override { answer.front() == 0 ? sender.remove(*this) : sender.defer(*this); }
+    void on_applied(std::string answer) override { sender.on_applied(*this, answer); }
     void on_refused(const base::Error& /*error*/) override { sender.defer(*this); }
 
     OutboxSender& sender;
@@ -62,7 +62,9 @@ class OutboxSender final : private io::Timer {
     Stage stage = Stage::calling;
     base::Instant until;  // the end of the stages calling, resting and deferred
     std::unique_ptr<io::ExternalCall> call;
-    std::string command;  // with the result
+    std::string response;
+    bool is_suspect = false;   // an earlier process has died during this request
+    bool lacks_space = false;  // its result would make a full store grow
   };
 
   void on_timer() override;
@@ -79,6 +81,7 @@ class OutboxSender final : private io::Timer {
   void on_returned(Attempt& attempt, std::string_view result);
   void fail(Attempt& attempt, Stage next, std::string_view why);
   void propose(Attempt& attempt);
+  void on_applied(Attempt& attempt, std::string_view answer);
   void defer(Attempt& attempt);
   void remove(Attempt& attempt);
   void wake_at(base::Instant at);

@@ -22,7 +22,7 @@ struct OutsideSystem {
     if (request.value() == "throw" && delivery.attempt == 1) static_cast<void>(std::stoi("x"));
     if (request.value() == "huge") return std::string(2U << 20U, 'x');
     if (is_down || request.value() == "rejected") return lockstep::Error{lockstep::Code::unavailable, "it is down"};
-    return std::string("done");
+    return request.value() == "large" ? std::string(20'000, 'x') : std::string("done");
   }
   // Returns the request's key.
   std::string send(std::size_t member, const Row& request) {
@@ -140,6 +140,30 @@ TEST_CASE("a new request does not wait behind many that keep failing") {
   outside.send(0, row("b"));
   outside.cluster.sim.run_for(1s);
   CHECK_EQ(outside.cluster.get(0, "b"), "done");
+}
+
+TEST_CASE("results that would make a full store grow wait until it has space") {
+  OutsideSystem outside(1, {.in_flight_max = 2});
+  FeaturesCluster& cluster = outside.cluster;
+  cluster[0].options.config.quota_backend_bytes = 200'000;
+  cluster.start();
+  outside.is_down = true;
+  for (int i = 0; i < 40; ++i) outside.send(0, row(std::to_string(i), "large"));
+  const auto result_count = [&cluster] {
+    int count = 0;
+    for (int i = 0; i < 40; ++i) count += cluster.get(0, std::to_string(i)).size() == 20'000 ? 1 : 0;
+    return count;
+  };
+  outside.is_down = false;
+  cluster.sim.run_for(60s);
+  CHECK(cluster[0].has_logged("the NOSPACE alarm is active"));
+  CHECK_LE(result_count(), 13);
+
+  cluster[0].options.config.quota_backend_bytes = -1;
+  cluster[0].crash();
+  cluster.start();
+  cluster.sim.run_for(60s);
+  CHECK_EQ(result_count(), 40);
 }
 
 }  // namespace

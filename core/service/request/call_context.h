@@ -33,6 +33,7 @@ struct CallContext : node::Context {
   Callers& callers;
   const std::size_t unread_bytes_max;             // a stream with this much unread output gets no further message
   node::SliceQueue slices{loop, io::kTurnShare};  // runs read handlers and trials
+  base::Instant suspect_runs_until = {};          // the timeout of a running delivery during which an earlier process has died
   Waiters waiters{loop};
   HeldCalls held{*this, waiters};
 };

@@ -69,6 +69,7 @@ class ServiceApplication final : public node::Application {
 node::Tuning Options::default_tuning() {
   node::Tuning tuning;
   tuning.quota_bytes_default = -1;
+  tuning.limits_key_memory = true;
   tuning.overload_text = "lockstep: this member is overloaded";
   tuning.marks_errors = true;
   tuning.how_to_free_space = "erase rows";

@@ -9,6 +9,7 @@
 //   task_and_rows       allowed              refused by the member that has the call
 //   rows, of a call     refused              refused
 //   rows, of a timer    allowed              postponed, because the leader marks its ticks
+//   rows, of a result   allowed              likewise
 //
 // The result of an entry depends only on the alarm, the mark and the sizes of rows, which are the same on all members.
 #pragma once

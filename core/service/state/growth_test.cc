@@ -70,6 +70,7 @@ TEST_CASE("a task that grows without end raises the alarm, and then waits") {
   const std::size_t bytes = cluster.read(0).size();
   cluster.sim.run_for(30s);
   CHECK(bytes > 100'000);
+  CHECK(bytes < 250'000);
   CHECK(cluster.read(0).size() == bytes);
   CHECK(cluster.has_metric(0, "lockstep_service_table_rows{table=\"tasks\"} 1"));
 }
@@ -82,8 +83,49 @@ TEST_CASE("keys that need most of the memory limit raise the alarm") {
   int count = 0;
   while (!cluster.refuses("put " + std::to_string(count) + std::string(200'000, 'k') + " 1")) REQUIRE(++count < 50);
   CHECK(count > 30);
-  CHECK(cluster[0].has_logged("the keys need most of the memory limit"));
+  CHECK(cluster[0].has_logged("their share of the memory limit"));
   CHECK_FALSE(cluster.refuses("erase 0" + std::string(200'000, 'k')));
+}
+
+TEST_CASE("keys that exceeded their limit before an upgrade do not stop the writes") {
+  SmallCluster cluster(false);
+  cluster[0].options.config.quota_backend_bytes = -1;
+  cluster[0].options.config.memory_limit_bytes = 12U << 20U;
+  cluster[0].options.tuning.limits_key_memory = false;
+  cluster.start();
+  for (int i = 0; i < 50; ++i) REQUIRE_FALSE(cluster.refuses("put " + std::to_string(i) + std::string(200'000, 'k') + " 1"));
+  cluster.sim.run_for(10s);
+  cluster[0].options.tuning.limits_key_memory = true;
+  cluster[0].crash();
+  cluster.start();
+  CHECK_FALSE(cluster.refuses("put more 1"));
+  CHECK(cluster[0].has_logged("so they are not limited"));
+}
+
+TEST_CASE("the watch knows a large write until the store has its rows") {
+  struct Watch final : HandlerWatch {
+    void enter(const RunningHandler& /*handler*/) override {}
+    void leave() override {}
+    void set_storing(const std::optional<CrashRecord>& place) override { calls.push_back(place.has_value()); }
+    std::vector<bool> calls;
+  };
+  const auto watch = std::make_shared<Watch>();
+  ScriptCluster cluster(1);
+  cluster[0].options.handler_watch = watch;
+  cluster[0].make_service = [] {
+    auto script = std::make_unique<Script>();
+    script->custom = [](Script& own, lockstep::Write& /*at*/) {
+      own.rows.put("large", std::string(9U << 20U, 'x'));
+      return "";
+    };
+    return script;
+  };
+  cluster.start();
+  cluster.write(0, "put small 1");
+  CHECK(watch->calls.empty());
+  cluster.write(0, "custom");
+  cluster.sim.run_for(10s);
+  CHECK(watch->calls == std::vector{true, false});
 }
 
 }  // namespace

@@ -227,6 +227,7 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
     return base::fail(executed.error());
   }
   const replica::Effect effect = finish_command(answer.front() == 0 || answer.front() == kWaitAnswer);
+  if (storing_bytes_ > 0 && !CommitWait::is_linked() && !wait_for_commit(*this)) on_committed();
   if (listener_ != nullptr) listener_->on_applied();
   return effect;
 }

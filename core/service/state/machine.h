@@ -47,7 +47,7 @@ class MachineListener {
   ~MachineListener() = default;
 };
 
-class Machine final : public node::Machine {
+class Machine final : public node::Machine, private node::CommitWait {
  public:
   // `schema` outlives it.
   Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
@@ -135,10 +135,14 @@ class Machine final : public node::Machine {
   // Runs a handler under the watch, unless the cluster has skipped this step. A disabled handler has the outcome `if_disabled`.
   lockstep::detail::Outcome run_watched(RunningHandler which, const std::function<lockstep::detail::Outcome()>& handler,
                                         lockstep::detail::Outcome (*if_disabled)());
+  void watch_large_write(const CrashRecord& place);
+  void on_committed() override;
   bool is_disabled_now(std::string_view handler, HandlerRole role) const;
   bool has_precise_limits() const;
   // Of the open transaction. An error is the disk's.
   base::Result<Growth> growth();
+  // Drops the open transaction if it adds more than `allowed_bytes`, and returns whether it has.
+  base::Result<bool> drop_if_growing(std::size_t allowed_bytes);
   Crash crash_now(std::uint64_t role, std::uint64_t request) const;
   base::Status check_skip_was_seen(std::string_view command) const;
   void add_skips(Transaction& rows);
@@ -166,6 +170,7 @@ class Machine final : public node::Machine {
   std::optional<base::Instant> warned_at_;
   std::shared_ptr<HandlerWatch> watch_;
   ChangeObserver on_change_;
+  std::size_t storing_bytes_ = 0;  // of the large write that the watch knows; 0: none
   CrashGate crash_gate_;
   const replica::Command* applying_command_ = nullptr;  // null: handlers run outside the log
   std::uint64_t step_ = 0;                              // the position of the running handler in that command

@@ -55,7 +55,25 @@ lockstep::detail::Outcome Machine::run_watched(RunningHandler which, const std::
   which.entry = which.record->entry;
   const WatchedHandler watched(watch_.get(), which);
   // An exception that ends the process must do so while the watch knows the handler.
-  return lockstep::detail::catch_exceptions(handler, is_in_log ? nullptr : &lacked_memory_);
+  lockstep::detail::Outcome outcome = lockstep::detail::catch_exceptions(handler, is_in_log ? nullptr : &lacked_memory_);
+  if (is_in_log) watch_large_write(*which.record);
+  return outcome;
+}
+
+// Storing many rows needs more memory than their handler did, so the process may be killed only then. Of several writes the largest counts.
+void Machine::watch_large_write(const CrashRecord& place) {
+  constexpr std::size_t kLargeWriteBytes = 8U << 20U;
+  const std::size_t bytes = tables().changed_bytes();
+  if (watch_ == nullptr || bytes <= std::max(kLargeWriteBytes, storing_bytes_)) return;
+
+  storing_bytes_ = bytes;
+  CommitWait::unlink();  // apply() waits for this entry's batch instead
+  watch_->set_storing(place);
+}
+
+void Machine::on_committed() {
+  storing_bytes_ = 0;
+  watch_->set_storing(std::nullopt);
 }
 
 // A member that did not take part in an operator's decision may have run the entry. Its state then differs from the cluster's.

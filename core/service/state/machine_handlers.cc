@@ -225,15 +225,22 @@ base::Status Machine::fire_timer(Transaction& rows, const Command& command, Tabl
     return {};
   }
 
-  if (command.name != kTickWithoutGrowth || !has_precise_limits() || !alarms().is_active(etcdserverpb::NOSPACE)) return {};
+  if (command.name != kTickWithoutGrowth || !has_precise_limits()) return {};
+
+  const base::Result<bool> is_dropped = drop_if_growing(key.size() + sizeof(lockstep::Time));
+  if (!is_dropped) return base::fail(is_dropped.error());
+  if (*is_dropped) rows.set_timer(table, key, header().now + kDisabledTimerDelay);
+  return {};
+}
+
+base::Result<bool> Machine::drop_if_growing(std::size_t allowed_bytes) {
   const base::Result<std::size_t> added = store().tables().added_bytes([this](TableId one) { return one < schema_.own_table_count(); });
   if (!added) return base::fail(added.error());
-  const std::size_t removed = key.size() + sizeof(lockstep::Time);
-  if (*added <= removed) return {};
+  if (*added <= allowed_bytes) return false;
+
   store().tables().roll_back();
   drop_effects();
-  rows.set_timer(table, key, header().now + kDisabledTimerDelay);
-  return {};
+  return true;
 }
 
 // Each timer is atomic by itself. One whose handler fails is gone all the same, or it would hold up all later ones.
@@ -302,6 +309,11 @@ base::Status Machine::take_result(Transaction& rows, const Command& command, std
   if (!outcome) return base::fail(outcome.error());
   if (std::holds_alternative<lockstep::Wait>(*outcome)) answer = kWaitAnswer;  // the leader proposes the result again
   else if (outcome->index() != 0) rows.erase(outbox.table, result.row);
+  if (result.may_grow || !has_precise_limits()) return {};
+
+  const base::Result<bool> is_dropped = drop_if_growing(0);
+  if (!is_dropped) return base::fail(is_dropped.error());
+  if (*is_dropped) answer = answer_of(status_of(node::ErrorId::no_space));
   return {};
 }
 

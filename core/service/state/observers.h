@@ -33,6 +33,10 @@ class HandlerWatch {
   // Any thread may call these, in pairs that do not nest. `handler` lives until leave().
   virtual void enter(const RunningHandler& handler) = 0;
   virtual void leave() = 0;
+  // The loop calls the others. The many rows of this place are on their way to the store's files; nullopt: they have arrived.
+  virtual void set_storing(const std::optional<CrashRecord>& /*place*/) {}
+  // As RunningNote::is_suspect().
+  virtual bool is_suspect(const CrashRecord& /*delivery*/) { return false; }
   // The member stops, and does not wait for the handlers that may block.
   virtual void on_stopping() {}
 };

@@ -200,6 +200,12 @@ base::Result<std::size_t> Tables::added_bytes(const std::function<bool(TableId)>
   return added;
 }
 
+std::size_t Tables::changed_bytes() const {
+  std::size_t bytes = 0;
+  for (const Change& change : changes_) bytes += sizeof change + change.row.size();
+  return bytes;
+}
+
 std::uint64_t Tables::key_memory_bytes() const {
   std::uint64_t bytes = 0;
   for (const Table& table : tables_) bytes += table.keys.memory_bytes();

@@ -82,6 +82,8 @@ class Tables {
   // Likewise in bytes of keys and values, for the tables that `counts`; 0 if they do not grow. It reads replaced rows, but only until they
   // outweigh the new ones. An error is the disk's.
   base::Result<std::size_t> added_bytes(const std::function<bool(TableId)>& counts);
+  // An estimate of the memory that the open transaction holds.
+  std::size_t changed_bytes() const;
   void roll_back();
   // Calls `visit(table, key, value, hash)` for each change, and passes the new rows to the store. Call it within an entry.
   template <typename Visit>
