@@ -75,8 +75,8 @@ SWITCHED = {
     # Deaths that leave no record are not counted, so a member restarts for ever.
     'features-kills-not-noted': ('core/service/crash/running_note.cc', 'slot.is_running = 1;', 'slot.is_running = BUG ? 0 : 1;'),
     # One kill in a handler blocks the member.
-    'features-one-kill-blocks': ('core/service/crash/running_note.cc', 'if (slot.deaths < kDeathsToBlame)',
-                                 'if (!BUG && slot.deaths < kDeathsToBlame)'),
+    'features-one-kill-blocks': ('core/service/crash/running_note.cc', 'slot.deaths < deaths_to_blame',
+                                 '!BUG && slot.deaths < deaths_to_blame'),
     # A skip drops all timers of its tick.
     'skips-whole-tick': ('core/service/state/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
     # Crashes outside the log are not counted, so a read kills members for ever.

@@ -239,7 +239,8 @@ class SameRulesTest(unittest.TestCase):
 
     def test_the_retryable_errors(self) -> None:
         rows = [(StatusCode[code.upper()], text) for code, text in re.findall(r'(?m)^ +\{StatusCode::(\w+), "(.*?)"\},', self.source)]
-        of_transport = ('connection error: ', 'the connection is closed', 'the connection cannot accept new calls', 'not sent: ',
+        of_transport = ('server closed the stream without sending trailers',
+                        'connection error: ', 'the connection is closed', 'the connection cannot accept new calls', 'not sent: ',
                         'the server sent GOAWAY', 'unexpected HTTP status code', 'stream terminated by RST_STREAM')  # grpcio has its own
         self.assertEqual(tuple(row for row in rows if row[1] not in of_transport), _connection.RETRYABLE)
         for text in (_caller.SESSION_EXPIRED, _caller.FOREIGN_POSITION):

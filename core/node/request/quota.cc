@@ -116,7 +116,6 @@ bool Quota::raise_alarm(QuotaWait& wait) {
   return true;
 }
 
-// Returns whether the alarm is in flight.
 bool Quota::begin_alarm() {
   if (is_alarm_active()) return false;
   if (!is_proposed_) {

@@ -9,6 +9,7 @@
 #include "core/node/level_list.h"
 #include "core/node/request/quota.h"
 #include "core/service/protocol.h"
+#include "core/service/state/sessions.h"
 #include "io/random.h"
 #include "io/slice.h"
 #include "io/work_list.h"
@@ -216,6 +217,7 @@ void OutboxSender::propose(Attempt& attempt) {
   const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ||
                          context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
   const bool may_grow = context_.quota->has_reserve();
+  if (attempt.lacks_space && !may_grow) context_.quota->begin_alarm();  // an operator may have disarmed it without making space
   if (is_paused || (attempt.lacks_space && !may_grow)) return defer(attempt);
   if (!context_.replica.propose(encode_result(name(), {attempt.request.row, attempt.response, may_grow}), {}, 0, attempt)) defer(attempt);
 }

@@ -66,7 +66,7 @@ TEST_CASE("a task that grows without end raises the alarm, and then waits") {
   cluster.start();
   CHECK_FALSE(cluster.refuses("custom"));
   cluster.wait_until([&] { return cluster[0].has_logged("the NOSPACE alarm is active"); });
-  cluster.sim.run_for(2s);
+  cluster.sim.run_for(30s);  // it uses up the reserve
   const std::size_t bytes = cluster.read(0).size();
   cluster.sim.run_for(30s);
   CHECK(bytes > 100'000);
