@@ -12,6 +12,8 @@ features_client_exe = executable('features_client', 'features_client.cc', depend
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
 test('orders', python, args: [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('features_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12'])
+test('features_silent_voter', features_sim_exe, suite: 'sim',
+  args: ['replay', files('../../traces/service/seed-9025262731491-silent-voter-knows-a-promotion.trace.json')])
 test('features_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])
 

@@ -83,6 +83,8 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   const std::optional<StateDifference> difference =
       recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known, learners, copies));
   context_.world.observer.log(io::Level::debug, "compared state hashes", {{"members", static_cast<std::int64_t>(states.size())}});
+  if (!difference && known.contains(self)) hand_over(states);
+  applied_before_ = context_.machine.applied();
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
     return;
@@ -98,6 +100,21 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   // A member that has settled an undecided difference may have a copy of either side, and may have restarted since.
   if (known.contains(base::MemberId::none) || !repair(*difference, reports)) alarm_.raise(difference->member);
   if (!context_.is_stopping) context_.application->on_state_difference(difference->member, last_equal_index(states, known));
+}
+
+// Members that a crashed handler blocks may be waiting for this leader's snapshot, so a majority must have caught up without it.
+void StateCheck::hand_over(const MemberStates& states) {
+  const raft::Configuration& configuration = context_.replica.configuration();
+  std::vector<base::MemberId> sound;
+  for (const auto& [member, hashes] : states) {
+    const bool has_caught_up = applied_before_ != base::LogIndex() && hashes.lower_bound(applied_before_) != hashes.end();
+    if (has_caught_up && configuration.is_voter(member) && !has_corrupt_alarm(context_.machine, member)) sound.push_back(member);
+  }
+  if (2 * sound.size() <= configuration.voter_count()) return;
+
+  context_.world.observer.log(io::Level::warn, "this member has a CORRUPT alarm; transferring leadership",
+                              {{"transferee-member-id", to_text(sound.front())}});
+  context_.replica.transfer_leadership(sound.front());
 }
 
 // A divergence comes from a bug or from bad memory, and the majority may be the one that is wrong. So only an isolated case is repaired.
@@ -136,6 +153,7 @@ void StateCheck::on_damage_reported(bool is_confirmed) {
 
 void StateCheck::break_off() {
   undecided_count_ = 0;
+  applied_before_ = {};
   notice_.stop();
   if (std::exchange(fencing_, base::MemberId::none) != base::MemberId::none) repaired_ = {};
 }

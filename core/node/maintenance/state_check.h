@@ -5,6 +5,7 @@
 // not confirm it, the leader raises the CORRUPT alarm for it; without a majority, for ID 0.
 //
 // A missing response is not a difference, because the member may be down or run an earlier version. Members with an alarm are skipped.
+// A leader that has one hands over, because repairs wait for a sound leader.
 #pragma once
 
 #include <string>
@@ -31,11 +32,13 @@ class StateCheck final : public LeaderCheck, private DamageNoticeListener {
   void break_off() override;
   void on_damage_reported(bool is_confirmed) override;
   using Reports = std::map<base::MemberId, lockstep::records::StateMarks>;
+  void hand_over(const MemberStates& states);
   bool repair(const StateDifference& difference, const Reports& reports);
 
-  int undecided_count_ = 0;  // consecutive checks that found a difference but no majority
-  base::MemberId fencing_;   // the member that is being asked to fence its store
-  base::MemberId repaired_;  // the last one that was asked
+  base::LogIndex applied_before_;  // at the previous check
+  int undecided_count_ = 0;        // consecutive checks that found a difference but no majority
+  base::MemberId fencing_;         // the member that is being asked to fence its store
+  base::MemberId repaired_;        // the last one that was asked
   base::Instant repaired_at_;
   DamageNotice notice_{context_.world, *this};
 };

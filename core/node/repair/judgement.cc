@@ -143,9 +143,12 @@ std::string refusal_for(const Census& census) {
   }
   std::size_t promotable = 0;
   std::size_t perhaps_promoted = 0;  // the member list may be older than their promotion
+  const auto is_silent = [](const auto& voter) { return voter.second.condition == Condition::silent; };
+  const bool has_silent_voter = std::any_of(census.voters.begin(), census.voters.end(), is_silent);  // it may have a later list
   for (const auto& [member, health] : census.successors) {
     if (health.condition != Condition::damaged) ++promotable;
-    if (health.condition == Condition::silent || (health.condition == Condition::sound && health.is_listed_as_voter)) ++perhaps_promoted;
+    const bool may_be_listed = health.is_listed_as_voter || has_silent_voter;
+    if (health.condition == Condition::silent || (health.condition == Condition::sound && may_be_listed)) ++perhaps_promoted;
   }
   // Confirmed repairs and promotions add sound voters. But new IDs and promotions need a cluster that can still commit entries.
   const std::size_t voters = census.voters.size();

@@ -117,6 +117,7 @@ TEST_CASE("a repair waits only for what can still happen, and says what that is"
       {"a successor cannot be promoted without it", Lost::wal, {leader_of_successor, successor}, ""},
       {"another member knows of the promotion", Lost::wal, {leader_of_successor, knows_promotion}, "member 4 is not promoted yet"},
       {"a silent successor may be a voter by now", Lost::wal, {leader_of_successor}, "member 4 does not respond"},
+      {"a silent voter may know of the promotion", Lost::wal, {successor}, "member 2 does not respond"},
       {"the successor is damaged too", Lost::store, {leader_of_successor, damage_report_of(4)}, ""},
   };
   for (const Case& c : cases) {
