@@ -201,10 +201,13 @@ void CrashRecovery::find_unconfirmed(const CrashFacts& facts) {
   }
 }
 
-// The voters take turns, because one that responds may be unable to lead: its disk may hang.
+// The voters take turns, because one that responds may be unable to lead: its disk may hang. A leader appends nothing while it hands over,
+// so it pauses after each attempt. Otherwise neither a fixed build nor the operator could get a `retry` into the log.
 void CrashRecovery::hand_over(const std::vector<base::MemberId>& voters) {
-  const auto attempt = static_cast<std::size_t>(context_.world.clock.now().since_start() / (2 * context_.config.election_timeout));
-  context_.replica.transfer_leadership(voters[attempt % voters.size()]);
+  const base::Instant now = context_.world.clock.now();
+  if (now < hands_over_at_) return;
+  hands_over_at_ = now + 3 * context_.config.election_timeout;
+  context_.replica.transfer_leadership(voters[handover_count_++ % voters.size()]);
 }
 
 void CrashRecovery::append_skip(const CrashFacts& facts, bool is_by_operator) {

@@ -97,6 +97,8 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
   base::MemberId unconfirmed_;
   StatePoll own_poll_{context_};
   StatePoll poll_for_others_{context_};
+  base::Instant hands_over_at_;  // at the earliest
+  std::size_t handover_count_ = 0;
   std::string logged_;
   base::Instant logs_again_at_;
 
