@@ -21,6 +21,8 @@ class Bootstrap final : public PeerSightings, private rpc::UnaryHandler, private
   // `world` outlives it.
   explicit Bootstrap(const io::World& world) : world_(world), seen_(world) {}
 
+  void report_to(replica::DiskWatch& watch) { seen_.report_to(watch); }
+
   // The server must not call it once it is destroyed.
   void add_to(rpc::Server& server) { server.add_unary(kBootstrapPath, *this); }
 

@@ -49,6 +49,7 @@ void Member::start(replica::Options options, BootstrapOptions bootstrap) {
   if (transport_ != nullptr) bootstrap_.start(options, std::move(bootstrap), *this);
   replica::ReplicaListener& events = *this;
   replica_ = std::make_unique<replica::Replica>(world_, std::move(options), machine_, transport_.get(), events);
+  bootstrap_.report_to(replica_->disk_watch());
   if (transport_ == nullptr) on_checked({});
 }
 

@@ -1,5 +1,6 @@
 #include "core/peer/seen_peers.h"
 
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -9,93 +10,69 @@
 namespace peer::inline lockstep_internal {
 
 namespace {
-constexpr base::Duration kWriteRetryInterval = std::chrono::seconds(1);
+struct StoredPeers {
+  bool has_wal = false;
+  std::set<std::string> names;
+  base::Status status;
+};
+
+base::Status read_seen_peers(io::Disk& raw_disk, const wal::Options& wal, StoredPeers& stored) {
+  const base::Result<bool> has_wal = wal::exists(raw_disk, wal);
+  if (!has_wal) return base::fail(has_wal.error());
+  stored.has_wal = *has_wal;
+  io::RetryingDisk disk(raw_disk);
+  const base::Result<bool> exists = disk.exists(SeenPeers::kDirectory);
+  if (!exists) return base::fail(exists.error());
+  if (!*exists) return {};
+  const base::Result<std::vector<std::string>> names = disk.list(SeenPeers::kDirectory);
+  if (!names) return base::fail(names.error());
+  if (*has_wal) {
+    stored.names.insert(names->begin(), names->end());
+    return {};
+  }
+  for (const std::string& name : *names) {
+    if (base::Status removed = disk.remove(std::string(SeenPeers::kDirectory) + "/" + name); !removed) return removed;
+  }
+  return disk.sync_directory(SeenPeers::kDirectory);
+}
+
+base::Status write_seen_peer(io::Disk& disk, base::MemberId member) {
+  if (base::Status created = disk.create_directory(SeenPeers::kDirectory); !created) return created;
+  if (const auto file = disk.open_page_file(SeenPeers::path_of(member), io::Open::create); !file) return base::fail(file.error());
+  if (base::Status synced = disk.sync_directory(SeenPeers::kDirectory); !synced) return synced;
+  return disk.sync_directory("");
+}
+
 }  // namespace
 
 std::string SeenPeers::path_of(base::MemberId member) { return std::string(kDirectory) + "/" + base::to_text(member); }
 
-SeenPeers::~SeenPeers() { world_.clock.disarm(*this); }
-
 void SeenPeers::open(const wal::Options& wal, io::Completion& done) {
-  ASSERT(queue_ == nullptr);
-  queue_ = world_.workers.open_queue("seen-peers");
-  done_ = &done;
-  work_.wal = wal;
-  submit();
+  ASSERT(!is_open_);
+  const auto stored = std::make_shared<StoredPeers>();
+  const auto read = [wal, stored](io::Disk& disk) {
+    stored->status = read_seen_peers(disk, wal, *stored);
+    return base::Status();  // an error ends the start
+  };
+  const auto on_read = [this, stored, &done] {
+    is_open_ = true;
+    has_wal_ = stored->has_wal;
+    names_ = std::move(stored->names);
+    done.complete(stored->status);
+  };
+  jobs_.submit({read, on_read});
 }
 
 void SeenPeers::add(base::MemberId member) {
   ASSERT(is_open_);
   if (!met_.insert(member).second) return;
   names_.insert(base::to_text(member));
-  unwritten_.insert(member);
-  if (!is_busy_) submit();
+  jobs_.submit({[member](io::Disk& disk) { return write_seen_peer(disk, member); }});
 }
 
 bool SeenPeers::close(io::Completion& done) {
-  world_.clock.disarm(*this);
-  if (is_busy_) done_ = &done;
-  return !is_busy_;
-}
-
-void SeenPeers::submit() {
-  world_.clock.disarm(*this);
-  is_busy_ = true;
-  work_.to_write = unwritten_;
-  queue_->submit(*this);
-}
-
-void SeenPeers::on_timer() { submit(); }
-
-void SeenPeers::run() { work_.status = work_.to_write.empty() ? read() : write(); }
-
-base::Status SeenPeers::read() {
-  const base::Result<bool> has_wal = wal::exists(world_.disk, work_.wal);
-  if (!has_wal) return base::fail(has_wal.error());
-  work_.has_wal = *has_wal;
-  io::RetryingDisk disk(world_.disk);
-  const base::Result<bool> exists = disk.exists(kDirectory);
-  if (!exists) return base::fail(exists.error());
-  if (!*exists) return {};
-  const base::Result<std::vector<std::string>> names = disk.list(kDirectory);
-  if (!names) return base::fail(names.error());
-  if (*has_wal) {
-    work_.names.insert(names->begin(), names->end());
-    return {};
-  }
-  for (const std::string& name : *names) {
-    if (base::Status removed = disk.remove(std::string(kDirectory) + "/" + name); !removed) return removed;
-  }
-  return disk.sync_directory(kDirectory);
-}
-
-base::Status SeenPeers::write() {
-  if (base::Status created = world_.disk.create_directory(kDirectory); !created) return created;
-  for (const base::MemberId member : work_.to_write) {
-    if (const auto file = world_.disk.open_page_file(path_of(member), io::Open::create); !file) return base::fail(file.error());
-  }
-  if (base::Status synced = world_.disk.sync_directory(kDirectory); !synced) return synced;
-  return world_.disk.sync_directory("");
-}
-
-void SeenPeers::finished() {
-  is_busy_ = false;
-  if (!std::exchange(is_open_, true)) {
-    has_wal_ = work_.has_wal;
-    names_ = std::move(work_.names);
-    return std::exchange(done_, nullptr)->complete(work_.status);
-  }
-  if (done_ != nullptr) return std::exchange(done_, nullptr)->complete({});
-  const bool had_failed = std::exchange(has_failed_, !work_.status);
-  if (has_failed_) {
-    if (!had_failed) {
-      world_.observer.log(io::Level::warn, "failed to record a peer in the data directory; retrying",
-                          {{"error", std::string_view(work_.status.error().detail)}});
-    }
-    return world_.clock.arm(*this, world_.clock.now() + kWriteRetryInterval);
-  }
-  for (const base::MemberId member : work_.to_write) unwritten_.erase(member);
-  if (!unwritten_.empty()) submit();
+  jobs_.stop();
+  return !jobs_.wait(done);
 }
 
 }  // namespace peer

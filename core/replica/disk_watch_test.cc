@@ -49,4 +49,15 @@ TEST_CASE("nobody is asked twice at once: a stuck disk is so again after as long
   CHECK_EQ(ticks_until_stuck(watch, 0, true, applied(0)), 3 * kElectionTicks);
 }
 
+TEST_CASE("another job on the disk counts as stalled after three election timeouts") {
+  DiskWatch watch(kElectionTicks);
+  DiskWatch::Jobs jobs;
+  watch.add(jobs);
+  jobs.busy_ticks = 0;
+  for (std::uint32_t tick = 1; tick < 3 * kElectionTicks; ++tick) CHECK(watch.tick(0, false, {}));
+  CHECK_FALSE(watch.tick(0, false, {}));
+  jobs.busy_ticks.reset();
+  CHECK(watch.tick(0, false, {}));
+}
+
 }  // namespace replica

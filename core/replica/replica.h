@@ -138,6 +138,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   // Requires: started and not stopped. Of no effect unless this member leads and `to` is another voter; given up after an election
   // timeout. on_leader() tells of success. Proposals wait meanwhile.
   void transfer_leadership(base::MemberId to);
+  DiskWatch& disk_watch() { return disk_watch_; }
   // Another group, if this member leads; it is led into by way of a joint one, if voters change. An error is a refusal, certainly without
   // effect: not_leader, or overloaded while an earlier change, a hand-over or this leader's first commit is under way. What came of it
   // StateMachine::apply_configuration() tells. Requires: started and not stopped; `target` is not joint, and has a voter.

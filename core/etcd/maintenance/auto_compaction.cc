@@ -48,8 +48,7 @@ void AutoCompactor::on_leader(base::MemberId leader) { is_leading_ = leader == c
 
 void AutoCompactor::stop() {
   context_.world.clock.disarm(*this);
-  node::Expiring::unlink();
-  if (std::exchange(proposed_, 0) != 0) context_.replica.abandon(*this);
+  reconciler_.cancel();
 }
 
 void AutoCompactor::look() {
@@ -82,28 +81,21 @@ void AutoCompactor::compact(std::int64_t revision) {
   log(io::Level::info, "starting", {});
   etcdserverpb::CompactionRequest request;
   request.set_revision(revision);
-  const base::Status proposed = context_.replica.propose(encode_command(CommandKind::compact, request), {}, 0, *this);
-  if (!proposed) return finish(proposed.error().detail);
-  context_.timeouts.begin(*this);
+  const base::Status proposed = reconciler_.propose_in_term(encode_command(CommandKind::compact, request));
+  if (!proposed) finish(proposed.error().detail);
 }
 
 // If the revision was already compacted, that counts as success.
-void AutoCompactor::on_applied(std::string response) {
+void AutoCompactor::on_ended(const node::Reconciler::Result& result) {
+  if (!result) return finish(result.error().detail.empty() ? "refused" : result.error().detail);
+  const std::string& response = *result;
   std::string compacted;
   node::append_error(compacted, ErrorId::compacted);
   const bool is_done = response.front() == static_cast<char>(rpc::StatusCode::ok) || response == compacted;
   finish(is_done ? std::string_view() : std::string_view(response).substr(1));
 }
 
-void AutoCompactor::on_refused(const base::Error& error) { finish(error.detail.empty() ? "refused" : error.detail); }
-
-void AutoCompactor::on_expired() {
-  context_.replica.abandon(*this);
-  finish(wire_error(ErrorId::timeout).text);
-}
-
 void AutoCompactor::finish(std::string_view failure) {
-  node::Expiring::unlink();
   if (failure.empty()) {
     log(io::Level::info, "completed", {});
     last_revision_ = proposed_;

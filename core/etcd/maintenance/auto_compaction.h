@@ -13,13 +13,14 @@
 
 #include "core/etcd/request/service_context.h"
 #include "core/node/request/background_task.h"
+#include "core/node/request/reconciler.h"
 #include "core/node/request/request_timeouts.h"
 #include "core/replica/replica.h"
 #include "io/clock.h"
 
 namespace etcd::inline lockstep_internal {
 
-class AutoCompactor final : public node::BackgroundTask, private io::Timer, private replica::Proposal, private node::Expiring {
+class AutoCompactor final : public node::BackgroundTask, private io::Timer {
  public:
   explicit AutoCompactor(ServiceContext& context);
   AutoCompactor(const AutoCompactor&) = delete;
@@ -32,9 +33,7 @@ class AutoCompactor final : public node::BackgroundTask, private io::Timer, priv
 
  private:
   void on_timer() override;
-  void on_applied(std::string response) override;
-  void on_refused(const base::Error& error) override;
-  void on_expired() override;
+  void on_ended(const node::Reconciler::Result& result);
 
   void look();
   // The revision to compact to, if a compaction is due.
@@ -54,6 +53,7 @@ class AutoCompactor final : public node::BackgroundTask, private io::Timer, priv
   std::int64_t last_revision_ = 0;    // the last one that this member compacted to
   std::int64_t proposed_ = 0;         // the revision in flight, or 0
   base::Instant proposed_at_;
+  node::Reconciler reconciler_{context_, [this](const node::Reconciler::Result& result) { on_ended(result); }};
 };
 
 }  // namespace etcd

@@ -11,7 +11,13 @@ constexpr base::Duration kAnswerTimeout = std::chrono::seconds(2);
 }  // namespace
 
 Agreement::Agreement(Context& context, std::string_view path, base::Duration interval)
-    : world_(context.world), path_(path), interval_(interval), replica_(context.replica) {}
+    : world_(context.world),
+      path_(path),
+      interval_(interval),
+      replica_(context.replica),
+      reconciler_(context, [this](const Reconciler::Result& result) {
+        if (result) on_agreed();
+      }) {}
 
 Agreement::~Agreement() { pause(); }
 
@@ -45,7 +51,7 @@ void Agreement::stop() {
 void Agreement::pause() {
   world_.clock.disarm(*this);
   for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->stop();
-  if (std::exchange(is_proposed_, false)) replica_.abandon(*this);
+  reconciler_.cancel();
 }
 
 void Agreement::on_timer() {
@@ -67,16 +73,7 @@ void Agreement::decide() {
   world_.observer.log(io::Level::debug, "polled the other members", {{"path", std::string_view(path_)}});
   world_.clock.arm(*this, world_.clock.now() + interval_);
   const std::optional<std::string> command = next(answers_);
-  if (!command) return;
-  if (std::exchange(is_proposed_, false)) replica_.abandon(*this);  // the proposal was lost
-  is_proposed_ = replica_.propose(*command, {}, 0, *this).has_value();
+  if (command) static_cast<void>(reconciler_.propose_in_term(*command));  // the next poll repeats a lost one
 }
-
-void Agreement::on_applied(std::string /*response*/) {
-  is_proposed_ = false;
-  on_agreed();
-}
-
-void Agreement::on_refused(const base::Error& /*error*/) { is_proposed_ = false; }
 
 }  // namespace node

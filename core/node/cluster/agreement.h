@@ -13,13 +13,14 @@
 #include "core/node/group.h"
 #include "core/node/request/background_task.h"
 #include "core/node/request/context.h"
+#include "core/node/request/reconciler.h"
 #include "core/peer/peer_question.h"
 #include "core/replica/replica.h"
 #include "io/world.h"
 
 namespace node::inline lockstep_internal {
 
-class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQuestionListener, private replica::Proposal {
+class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQuestionListener {
  public:
   ~Agreement() override;
 
@@ -42,8 +43,6 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
  private:
   void on_timer() override;
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
-  void on_applied(std::string response) override;
-  void on_refused(const base::Error& error) override;
   void pause();
   void decide();
 
@@ -54,7 +53,7 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
   std::vector<std::unique_ptr<peer::PeerQuestion>> questions_;  // one per member that has an address
   bool is_stopped_ = false;
   bool is_leading_ = false;
-  bool is_proposed_ = false;
+  Reconciler reconciler_;
   // State of the current round.
   std::size_t open_count_ = 0;
   std::vector<std::optional<std::string>> answers_;

@@ -32,7 +32,7 @@ void Founding::stop() {
 void Founding::cancel() {
   context_.world.clock.disarm(*this);
   round_.stop();
-  context_.replica.abandon(*this);
+  reconciler_.cancel();
 }
 
 void Founding::poll_later() { context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval / 10); }
@@ -67,14 +67,12 @@ void Founding::on_round_over(std::vector<PeerResponse> responses) {
   if (lowest <= level_.current()) return finish();
   // A proposal that waits for another leader would be based on what a former leader has seen.
   if (context_.replica.status().role != raft::Role::leader) return poll_later();
-  if (!context_.replica.propose(level_.raise_command(lowest), {}, 0, *this)) poll_later();
+  if (!reconciler_.propose_in_term(level_.raise_command(lowest))) poll_later();
 }
 
-void Founding::on_applied(std::string /*response*/) {
+void Founding::on_raised() {
   level_.log_raised();
   finish();
 }
-
-void Founding::on_refused(const base::Error& /*error*/) { poll_later(); }
 
 }  // namespace node

@@ -12,6 +12,7 @@
 #include "core/node/cluster/level_monitor.h"
 #include "core/node/forwarding/peer_round.h"
 #include "core/node/request/context.h"
+#include "core/node/request/reconciler.h"
 #include "core/peer/member.h"
 
 namespace node::inline lockstep_internal {
@@ -25,7 +26,7 @@ class FoundingListener {
   ~FoundingListener() = default;
 };
 
-class Founding final : private io::Timer, private PeerRoundListener, private replica::Proposal {
+class Founding final : private io::Timer, private PeerRoundListener {
  public:
   Founding(Context& context, const peer::Member& member, AgreedLevel level, FoundingListener& listener)
       : context_(context), member_(member), level_(std::move(level)), listener_(listener), round_(context.world, *this) {}
@@ -41,8 +42,7 @@ class Founding final : private io::Timer, private PeerRoundListener, private rep
  private:
   void on_timer() override;
   void on_round_over(std::vector<PeerResponse> responses) override;
-  void on_applied(std::string response) override;
-  void on_refused(const base::Error& error) override;
+  void on_raised();
   void cancel();
   void poll_later();
   void finish();
@@ -52,6 +52,7 @@ class Founding final : private io::Timer, private PeerRoundListener, private rep
   const AgreedLevel level_;
   FoundingListener& listener_;
   PeerRound round_;
+  Reconciler reconciler_{context_, [this](const Reconciler::Result& result) { result ? on_raised() : poll_later(); }};
   std::uint32_t round_count_ = 0;
   base::Instant first_round_at_;  // valid once a round has begun
   bool is_over_ = false;

@@ -16,7 +16,6 @@ namespace {
 
 using LineageStage = LineageRecord::Stage;
 
-constexpr int kStalledRecordTimeouts = 3;  // election timeouts
 constexpr const char* kCorruptClaim = "the caller's lineage was corrupted in transit";
 
 base::Error superseded_by(const std::string& caller) {
@@ -82,11 +81,15 @@ base::Status Lineage::load(const LineageRecord& record) {
   return {};
 }
 
-void Lineage::start(peer::Member& member) {
+void Lineage::start(peer::Member& member, Leadership& leadership) {
   ASSERT(member_ == nullptr);
   member_ = &member;
   if (!is_on()) return;
   is_running_ = true;
+  writer_->jobs().report_to(member.replica().disk_watch());
+  reconciler_.emplace(world_.clock, config_, member.replica(), leadership, [this](const Reconciler::Result& result) {
+    if (result) world_.clock.arm(*this, world_.clock.now());
+  });
   // The members that it leaves behind may still run. They must not take it for one of them, even before its new lineage is committed.
   if (config_.force_new_cluster) forced_id_ = draw_descendant(world_.random, id());
   poll_.emplace(member.world(), member.replica(), [this](const base::Error& why) { listener_.on_foreign_history(why); });
@@ -115,16 +118,17 @@ LineageRecord Lineage::first_record() const {
 void Lineage::prepare_publication() {
   if (!is_on()) return listener_.on_publication_allowed();
   is_publication_due_ = true;
-  waiting_since_ = world_.clock.now();
+  // The members of a new cluster wait for their leader's publication, and that waits for its record.
+  writer_->jobs().set_awaited(true);
   on_timer();
 }
 
 void Lineage::stop() {
-  if (writer_) writer_->stop();
+  if (writer_) writer_->jobs().stop();
   if (!std::exchange(is_running_, false)) return;
   poll_->stop();
   world_.clock.disarm(*this);
-  member_->replica().abandon(*this);
+  reconciler_->cancel();
 }
 
 // --- drawing and recording the lineage ------------------------------------------------------------------
@@ -133,25 +137,8 @@ void Lineage::on_timer() {
   // A member that waits to publish itself has a leader, and notices the lineage without a long delay.
   const base::Duration interval = is_publication_due_ ? config_.heartbeat_interval / 10 : config_.election_timeout;
   world_.clock.arm(*this, world_.clock.now() + interval);
-  if (is_publication_due_) transfer_leadership_if_stalled();
-  else poll_if_leaderless();
+  if (!is_publication_due_) poll_if_leaderless();
   advance();
-}
-
-// The members of a new cluster wait for their leader's publication, and that waits for its record. Nothing is written to the WAL meanwhile,
-// so the replica cannot notice that the leader's disk has stalled.
-void Lineage::transfer_leadership_if_stalled() {
-  const base::Instant now = world_.clock.now();
-  if (writer_->durable() == writer_->wanted()) waiting_since_ = now;
-  if (now - waiting_since_ < kStalledRecordTimeouts * config_.election_timeout) return;
-  replica::Replica& replica = member_->replica();
-  if (replica.status().role != raft::Role::leader) return;
-  const base::MemberId successor = replica.successor();
-  if (successor == base::MemberId::none) return;
-  waiting_since_ = now;
-  world_.observer.log(io::Level::warn, "disk has stalled while recording the lineage; transferring leadership",
-                      {{"transferee-member-id", to_text(successor)}});
-  replica.transfer_leadership(successor);
 }
 
 bool Lineage::is_drawing_due() const {
@@ -163,12 +150,10 @@ bool Lineage::is_drawing_due() const {
 void Lineage::advance() {
   if (!stranger_.empty()) {
     // Without the record, a supervisor would restart this member and let it accept more writes.
-    if (!writer_->is_writing()) listener_.on_foreign_history(superseded_by(stranger_));
+    if (!writer_->jobs().is_running()) listener_.on_foreign_history(superseded_by(stranger_));
     return;
   }
   if (is_drawing_due()) return draw_if_leader();
-  // If another leader's lineage was committed instead, this member's proposal would stay pending for ever.
-  member_->replica().abandon(*this);
 
   LineageRecord record = writer_->wanted();
   if (members() != nullptr && members()->lineage().id() != 0 && members()->lineage().id() != record.id) {
@@ -185,6 +170,7 @@ void Lineage::advance() {
   if (!is_publication_due_ || may_return_as_new) return;
   ASSERT(!is_new());
   is_publication_due_ = false;
+  writer_->jobs().set_awaited(false);
   listener_.on_publication_allowed();
 }
 
@@ -192,21 +178,16 @@ void Lineage::draw_if_leader() {
   replica::Replica& replica = member_->replica();
   const replica::Status status = replica.status();
   // Until a leader has applied an entry of its own term, its state may lack a lineage that is committed.
-  if (status.role != raft::Role::leader || status.applied_term != status.term || proposed_in_ == status.term) return;
-  if (proposed_in_ != base::Term()) world_.observer.reached(base::Mark::lineage_proposed_again);
+  if (status.role != raft::Role::leader || status.applied_term != status.term || reconciler_->is_pending()) return;
+  if (has_proposed_) world_.observer.reached(base::Mark::lineage_proposed_again);
   lockstep::FeatureLevel request;
   request.set_level(to_number(members()->level()));
   lockstep::Lineage& lineage = *request.mutable_lineage();
   lineage.set_id(forced_id_ != 0 ? forced_id_ : draw_lineage(world_.random));
   lineage.set_previous(members()->lineage().id());
   if (forced_id_ == 0) lineage.set_origin(own_claim(base::MemberId::none).origin);
-  replica.abandon(*this);
-  if (replica.propose(encode_command(kRaiseLevelCommand, request), {}, 0, *this)) proposed_in_ = status.term;
+  has_proposed_ = reconciler_->propose_in_term(encode_command(kRaiseLevelCommand, request)).has_value();
 }
-
-void Lineage::on_applied(std::string /*response*/) { world_.clock.arm(*this, world_.clock.now()); }
-
-void Lineage::on_refused(const base::Error& /*error*/) { proposed_in_ = base::Term(); }
 
 // --- peers --------------------------------------------------------------------------------------------
 

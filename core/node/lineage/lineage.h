@@ -28,6 +28,7 @@
 #include "core/node/lineage/claim.h"
 #include "core/node/lineage/record_writer.h"
 #include "core/node/lineage/voter_poll.h"
+#include "core/node/request/reconciler.h"
 #include "core/node/state/machine.h"
 #include "core/peer/lineage_guard.h"
 #include "core/peer/member.h"
@@ -45,7 +46,7 @@ class LineageListener {
   ~LineageListener() = default;
 };
 
-class Lineage final : public peer::LineageGuard, private io::Timer, private replica::Proposal {
+class Lineage final : public peer::LineageGuard, private io::Timer {
  public:
   // All references outlive it.
   Lineage(const io::World& world, const Config& config, const Machine& machine, LineageListener& listener)
@@ -59,14 +60,14 @@ class Lineage final : public peer::LineageGuard, private io::Timer, private repl
   // Fails if the member is superseded.
   base::Status load(const LineageRecord& record);
   // Requires: the member's replica has started, and its transport has not.
-  void start(peer::Member& member);
+  void start(peer::Member& member, Leadership& leadership);
   // LineageListener::on_publication_allowed() follows. Requires: the feature level of a new cluster is set (cluster/founding.h).
   void prepare_publication();
 
   // May be called twice, and at any stage.
   void stop();
   // Returns false if no job is running. Otherwise `done` completes afterwards. Requires: stop() was called.
-  bool wait(io::Completion& done) { return writer_ && writer_->wait(done); }
+  bool wait(io::Completion& done) { return writer_ && writer_->jobs().wait(done); }
 
   // peer::LineageGuard
   std::string claim(base::MemberId callee) const override;
@@ -78,8 +79,6 @@ class Lineage final : public peer::LineageGuard, private io::Timer, private repl
 
  private:
   void on_timer() override;
-  void on_applied(std::string response) override;
-  void on_refused(const base::Error& error) override;
 
   bool is_on() const;
   // Null while the member has no state to read: before it has started, and while its store is fenced.
@@ -94,21 +93,20 @@ class Lineage final : public peer::LineageGuard, private io::Timer, private repl
   void advance();
   void draw_if_leader();
   void poll_if_leaderless();
-  void transfer_leadership_if_stalled();
   void note_caller(const peer::Hello& hello, const rpc::CallContext& call);
 
   const io::World& world_;
   const Config& config_;
   const Machine& machine_;
   LineageListener& listener_;
-  peer::Member* member_ = nullptr;       // from start() on
-  std::optional<LineageWriter> writer_;  // from load() on
-  std::optional<VoterPoll> poll_;        // from start() on
-  std::uint64_t forced_id_ = 0;          // with --force-new-cluster, the lineage that this member claims and commits
-  base::Term proposed_in_;               // the term of the last proposal, unless that was refused
-  bool is_running_ = false;              // from start() until stop()
+  peer::Member* member_ = nullptr;        // from start() on
+  std::optional<LineageWriter> writer_;   // from load() on
+  std::optional<VoterPoll> poll_;         // from start() on
+  std::optional<Reconciler> reconciler_;  // from start() on
+  std::uint64_t forced_id_ = 0;           // with --force-new-cluster, the lineage that this member claims and commits
+  bool has_proposed_ = false;
+  bool is_running_ = false;  // from start() until stop()
   bool is_publication_due_ = false;
-  base::Instant waiting_since_;  // for the record, while the publication is due
   bool was_leaderless_ = false;
   std::set<base::MemberId> strangers_;  // callers that know this member, although its cluster never had them
   std::string stranger_;                // the one that superseded this member, for the operator

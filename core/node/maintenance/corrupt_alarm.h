@@ -1,5 +1,4 @@
 // core/node/maintenance/corrupt_alarm.h: raises the CORRUPT alarm, for one member at a time.
-//   idle -> proposed -> idle: applied, refused, or timed out
 //
 // A lost proposal is not retried, because the check that found the difference will find it again.
 #pragma once
@@ -9,18 +8,18 @@
 
 #include "core/base/ids.h"
 #include "core/node/request/context.h"
+#include "core/node/request/reconciler.h"
 
 namespace node::inline lockstep_internal {
 
 // Whether the alarm is active for `member`. MemberId::none stands for the whole cluster.
 bool has_corrupt_alarm(const Machine& machine, base::MemberId member);
 
-class CorruptAlarm final : private replica::Proposal, private Expiring {
+class CorruptAlarm {
  public:
   explicit CorruptAlarm(Context& context) : context_(context) {}
   CorruptAlarm(const CorruptAlarm&) = delete;
   CorruptAlarm& operator=(const CorruptAlarm&) = delete;
-  ~CorruptAlarm() { stop(); }
 
   // Raises the alarm for `member`, or with MemberId::none for the cluster if the faulty member is unknown. Does nothing if the alarm is
   // already active, or if the feature level is too low for alarms.
@@ -28,15 +27,12 @@ class CorruptAlarm final : private replica::Proposal, private Expiring {
   void stop();  // no effect when idle
 
  private:
-  void on_applied(std::string response) override;
-  void on_refused(const base::Error& error) override;
-  void on_expired() override;
+  void on_raised();
   void propose_next();
-  void abandon();  // no effect when idle
 
   Context& context_;
   std::set<base::MemberId> wanted_;
-  bool is_proposed_ = false;  // the first queued alarm is in flight
+  Reconciler reconciler_{context_, [this](const Reconciler::Result& result) { result ? on_raised() : stop(); }};  // of the first
 };
 
 }  // namespace node

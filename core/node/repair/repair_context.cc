@@ -18,70 +18,55 @@ constexpr base::Duration kQuarantineCheckInterval = std::chrono::milliseconds(10
 }  // namespace
 
 void RepairContext::submit(Work work, std::function<void()> done) {
-  if (is_stopped_) return;
-  tasks_.push_back({std::move(work), std::move(done)});
-  if (tasks_.size() == 1) on_timer();
+  const auto has_deleted = std::make_shared<bool>();
+  auto attempt = [has_deleted, own_work = std::move(work)](io::Disk& raw_disk) {
+    io::RetryingDisk disk(raw_disk);
+    base::Status status = own_work(disk);
+    // This task is retried before any later one runs, so it cannot leave that to on_timer().
+    if (!status && status.error().code == base::Code::no_space) *has_deleted = delete_quarantine(disk);
+    return status;
+  };
+  const auto on_error = [this, has_deleted](const base::Error& error) {
+    log_deletion(*has_deleted);
+    if (error.code == base::Code::no_space) return true;
+    stop();
+    host.on_repair_failed(error);
+    return false;
+  };
+  jobs_.submit({std::move(attempt), std::move(done), on_error});
+}
+
+void RepairContext::log_deletion(bool& has_deleted) const {
+  if (std::exchange(has_deleted, false)) world.observer.log(io::Level::warn, "deleted the quarantine, because the disk is nearly full");
 }
 
 void RepairContext::watch_quarantine() {
-  if (is_stopped_ || std::exchange(is_watching_, true)) return;
-  world.clock.arm(quarantine_timer_, world.clock.now() + kQuarantineCheckInterval);
-}
-
-void RepairContext::check_quarantine() {
-  const auto is_kept = std::make_shared<bool>();
-  const auto work = [this, is_kept](io::Disk& disk) {
-    const bool is_short_of_space = disk.free_bytes().value_or(UINT64_MAX) < kQuarantineFreeBytesMin;
-    if (is_short_of_space) has_deleted_quarantine_ = delete_quarantine(disk);
-    *is_kept = disk.exists(kQuarantineDirectory).value_or(true);
-    return base::Status();
-  };
-  submit(work, [this, is_kept] {
-    is_watching_ = false;
-    if (*is_kept) watch_quarantine();
-  });
+  if (jobs_.is_stopped() || std::exchange(is_watching_, true)) return;
+  world.clock.arm(*this, world.clock.now() + kQuarantineCheckInterval);
 }
 
 void RepairContext::on_timer() {
-  ASSERT(running_ == nullptr);
-  if (queue_ == nullptr) queue_ = world.workers.open_queue("repair");
-  running_ = &tasks_.front();
-  queue_->submit(*this);
-}
-
-void RepairContext::run() {
-  io::RetryingDisk disk(world.disk);
-  status_ = running_->work(disk);
-  // This task is retried before any later one runs, so it cannot leave that to check_quarantine().
-  if (!status_ && status_.error().code == base::Code::no_space) has_deleted_quarantine_ = delete_quarantine(disk);
-}
-
-void RepairContext::finished() {
-  running_ = nullptr;
-  if (waiting_ != nullptr) return std::exchange(waiting_, nullptr)->complete({});
-  if (is_stopped_) return;
-  if (std::exchange(has_deleted_quarantine_, false))
-    world.observer.log(io::Level::warn, "deleted the quarantine, because the disk is nearly full");
-  if (!status_ && status_.error().code == base::Code::no_space) {
-    world.observer.log(io::Level::warn, "self-repair waits for disk space", {{"error", std::string_view(status_.error().detail)}});
-    return world.clock.arm(*this, world.clock.now() + std::chrono::seconds(1));
-  }
-  if (!status_) return host.on_repair_failed(status_.error());
-  const std::function<void()> done = std::move(tasks_.front().done);
-  tasks_.pop_front();
-  if (!tasks_.empty()) on_timer();
-  done();
+  struct Quarantine {
+    bool is_deleted = false;
+    bool is_kept = false;
+  };
+  const auto quarantine = std::make_shared<Quarantine>();
+  const auto work = [quarantine](io::Disk& disk) {
+    const bool is_short_of_space = disk.free_bytes().value_or(UINT64_MAX) < kQuarantineFreeBytesMin;
+    if (is_short_of_space) quarantine->is_deleted = delete_quarantine(disk);
+    quarantine->is_kept = disk.exists(kQuarantineDirectory).value_or(true);
+    return base::Status();
+  };
+  submit(work, [this, quarantine] {
+    log_deletion(quarantine->is_deleted);
+    is_watching_ = false;
+    if (quarantine->is_kept) watch_quarantine();
+  });
 }
 
 void RepairContext::stop() {
-  is_stopped_ = true;
+  jobs_.stop();
   world.clock.disarm(*this);
-  world.clock.disarm(quarantine_timer_);
-}
-
-bool RepairContext::wait(io::Completion& done) {
-  if (running_ != nullptr) waiting_ = &done;
-  return running_ != nullptr;
 }
 
 RepairRecord RepairContext::begin(RepairCause cause, base::MemberId member, std::uint64_t subject, const std::string& reason) {

@@ -1,7 +1,6 @@
 // core/node/repair/repair_context.h: what the procedures of self-repair share: the member's records, and a queue for their disk work.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -9,6 +8,7 @@
 
 #include "core/node/config.h"
 #include "core/node/repairs.h"
+#include "core/replica/record_jobs.h"
 #include "io/world.h"
 
 namespace node::inline lockstep_internal {
@@ -28,7 +28,7 @@ class RepairHost {
   ~RepairHost() = default;
 };
 
-class RepairContext final : private io::Job, private io::Timer {
+class RepairContext final : private io::Timer {
  public:
   using Work = std::function<base::Status(io::Disk& disk)>;
 
@@ -46,7 +46,8 @@ class RepairContext final : private io::Job, private io::Timer {
   // Starts no further job, and calls no further `done`.
   void stop();
   // Returns false if no job is running. Otherwise `done` completes when it has finished. Requires: stop() was called.
-  bool wait(io::Completion& done);
+  bool wait(io::Completion& done) { return jobs_.wait(done); }
+  void report_to(replica::DiskWatch& watch) { jobs_.report_to(watch); }
 
   // Adds a record in memory, unless the same repair has one already. The caller makes it durable.
   RepairRecord begin(RepairCause cause, base::MemberId member, std::uint64_t subject, const std::string& reason);
@@ -64,29 +65,11 @@ class RepairContext final : private io::Job, private io::Timer {
   std::vector<RepairRecord> records;
 
  private:
-  struct Task {
-    Work work;
-    std::function<void()> done;
-  };
-  struct QuarantineTimer final : io::Timer {
-    explicit QuarantineTimer(RepairContext& its_context) : context(its_context) {}
-    void on_timer() override { context.check_quarantine(); }
-    RepairContext& context;
-  };
-  void check_quarantine();
-  void run() override;
-  void finished() override;
-  void on_timer() override;
+  void on_timer() override;  // checks the quarantine
+  void log_deletion(bool& has_deleted) const;
 
-  std::deque<Task> tasks_;
-  Task* running_ = nullptr;  // the first one, while its job runs
-  base::Status status_;
-  bool has_deleted_quarantine_ = false;  // by the last job
-  bool is_watching_ = false;             // the timer is armed, or its task is queued
-  QuarantineTimer quarantine_timer_{*this};
-  bool is_stopped_ = false;
-  io::Completion* waiting_ = nullptr;
-  std::unique_ptr<io::WorkQueue> queue_;
+  bool is_watching_ = false;  // the timer is armed, or its task is queued
+  replica::RecordJobs jobs_{world, {"repair", "self-repair waits for disk space"}};
 };
 
 }  // namespace node

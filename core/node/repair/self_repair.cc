@@ -179,6 +179,7 @@ void SelfRepair::on_running(Context& context) {
   replacement_.reset();
   running_ = &context;
   context.repairs = this;
+  context_.report_to(context.replica.disk_watch());
   successors_ = std::make_unique<Successors>(context);
   if (is_on()) on_timer();
 }

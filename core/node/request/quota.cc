@@ -25,7 +25,6 @@ std::int64_t leeway_of(std::int64_t quota) { return quota / 8; }
 Quota::Quota(Context& context) : context_(context) { decide(); }
 
 Quota::~Quota() {
-  if (is_proposed_) context_.replica.abandon(*this);
   context_.loop.forget(*this);
   context_.world.clock.disarm(*this);
 }
@@ -118,11 +117,9 @@ bool Quota::raise_alarm(QuotaWait& wait) {
 
 bool Quota::begin_alarm() {
   if (is_alarm_active()) return false;
-  if (!is_proposed_) {
+  if (!alarm_.is_pending()) {
     if (Level::alarms > context_.machine.members().level() || !propose_alarm()) return false;
     context_.world.observer.log(io::Level::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", bytes_}});
-    is_proposed_ = true;
-    context_.timeouts.begin(*this);
   }
   return true;
 }
@@ -132,47 +129,35 @@ bool Quota::propose_alarm() {
   request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
   request.set_alarm(etcdserverpb::NOSPACE);
   request.set_memberid(context_.replica.identity().member.value());
-  if (!context_.replica.propose(encode_command(kAlarmCommand, request), {}, 0, *this)) return false;
-  context_.leadership.wait(*this);
-  return true;
+  return alarm_.propose_in_term(encode_command(kAlarmCommand, request)).has_value();
 }
 
-// The old leader may have lost the proposal, and every refused write would wait for its timeout. Raising an alarm twice does no harm.
-void Quota::on_new_leader(base::MemberId /*leader*/) {
-  context_.replica.abandon(*this);
-  if (!propose_alarm()) settle();
-}
-
-void Quota::on_applied(std::string /*response*/) {
+void Quota::log_alarm() const {
   if (!has_key_memory()) {
     const std::string help = std::string(context_.tuning.how_to_free_space) + ", or raise --memory-limit; then lockstep alarm disarm";
     context_.world.observer.log(
         io::Level::warn,
         "the keys have reached their share of the memory limit: the NOSPACE alarm is active and the cluster rejects new data",
         {{"key-memory-bytes", static_cast<std::int64_t>(context_.machine.key_memory_bytes())}, {"what-helps", help}});
-    return settle();
+    return;
   }
   const std::int64_t used = store_size_in_use(context_.machine.backend());
   const std::string help = std::string(context_.tuning.how_to_free_space) + ", then lockstep alarm disarm; or raise --quota-backend-bytes";
   context_.world.observer.log(io::Level::warn,
                               "the store has reached its quota: the NOSPACE alarm is active and the cluster rejects new data",
                               {{"quota-size-bytes", bytes_}, {"size-in-use-bytes", used}, {"what-helps", help}});
-  settle();
 }
 
-void Quota::on_refused(const base::Error& /*error*/) { settle(); }
-
-// The proposal was lost, or there is no leader. The next refused write tries again.
-void Quota::on_expired() {
-  context_.world.observer.reached(base::Mark::quota_alarm_timed_out);
-  context_.replica.abandon(*this);
-  settle();
-}
-
-void Quota::settle() {
-  is_proposed_ = false;
-  Expiring::unlink();
-  LeaderWait::unlink();
+// If the alarm is lost, the next refused write or the next check of the size tries again.
+void Quota::on_alarm_ended(const Reconciler::Result& result) {
+  if (result) {
+    log_alarm();
+  } else {
+    // The waiting writes still find no space, and their clients expect the alarm with their errors.
+    if (result.error().code == base::Code::not_leader && !waiting_.is_empty() && propose_alarm()) return;
+    if (result.error().code == base::Code::outcome_unknown) context_.world.observer.reached(base::Mark::quota_alarm_timed_out);
+    checked_size_ = 0;
+  }
   context_.loop.forget(*this);
   on_end_of_turn();
 }

@@ -16,6 +16,7 @@
 #include "core/base/intrusive_list.h"
 #include "core/node/request/context.h"
 #include "core/node/request/leadership.h"
+#include "core/node/request/reconciler.h"
 #include "core/node/request/request_timeouts.h"
 #include "core/replica/replica.h"
 #include "io/loop.h"
@@ -31,7 +32,7 @@ class QuotaWait : public base::ListNode<QuotaWait> {
   ~QuotaWait() = default;
 };
 
-class Quota final : private replica::Proposal, private Expiring, private LeaderWait, private io::EndOfTurn, private io::Timer {
+class Quota final : private io::EndOfTurn, private io::Timer {
  public:
   // `context` outlives it. Requires: the store is open.
   explicit Quota(Context& context);
@@ -58,10 +59,6 @@ class Quota final : private replica::Proposal, private Expiring, private LeaderW
   void check_size_soon();
 
  private:
-  void on_applied(std::string response) override;
-  void on_refused(const base::Error& error) override;
-  void on_expired() override;
-  void on_new_leader(base::MemberId leader) override;
   void on_end_of_turn() override;
   void on_timer() override;
   void decide();
@@ -69,15 +66,16 @@ class Quota final : private replica::Proposal, private Expiring, private LeaderW
   bool has_key_reserve() const;
   bool is_alarm_active() const;
   bool propose_alarm();  // false: the replica refused it
-  void settle();
+  void on_alarm_ended(const Reconciler::Result& result);
+  void log_alarm() const;
 
   Context& context_;
   std::int64_t bytes_ = 0;
   base::StoreGeneration generation_;  // of the store for which the quota was chosen
   bool limits_keys_ = true;           // false: they exceeded their limit before it applied
-  bool is_proposed_ = false;          // the alarm is in flight
   std::int64_t checked_size_ = 0;     // the bytes in use at the last check
   base::IntrusiveList<QuotaWait> waiting_;
+  Reconciler alarm_{context_, [this](const Reconciler::Result& result) { on_alarm_ended(result); }};
 };
 
 }  // namespace node

@@ -8,13 +8,14 @@
 #include "core/base/assert.h"
 #include "core/node/cluster/founding.h"
 #include "core/node/cluster/published_members.h"
-#include "core/node/cluster/publisher.h"
+#include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
 #include "core/node/level_list.h"
 #include "core/node/lineage/lineage.h"
 #include "core/node/maintenance/damage_notice.h"
 #include "core/node/repair/self_repair.h"
+#include "core/node/request/reconciler.h"
 #include "core/node/restart/planned_restart.h"
 #include "core/node/server/application.h"
 #include "core/node/server/client_port.h"
@@ -36,7 +37,6 @@ namespace node::inline lockstep_internal {
 class Server::Impl final : private io::EndOfTurn,
                            private StartupListener,
                            private replica::ReplicaListener,
-                           private PublisherListener,
                            private AppliedGroupListener,
                            private MembershipListener,
                            private DamageNoticeListener,
@@ -92,7 +92,6 @@ class Server::Impl final : private io::EndOfTurn,
   void on_started() override;
   void on_leader(base::MemberId leader) override;
   void on_stopped(const base::Error& why) override;
-  void on_published() override;
   void on_configuration() override { membership_notifier_.note(); }
   void on_group_applied() override { membership_notifier_.note(); }
   void on_membership_changed() override;
@@ -116,6 +115,7 @@ class Server::Impl final : private io::EndOfTurn,
   void serve_repair_probes();
   void adopt_peer_urls();
   void publish();
+  void on_published();
   void found(AgreedLevel level);
   base::Status check_opened();
   void fail(base::Error error);
@@ -153,7 +153,7 @@ class Server::Impl final : private io::EndOfTurn,
   MembershipNotifier membership_notifier_;
   std::unique_ptr<RunningMember> running_;            // from publishing on
   std::vector<std::unique_ptr<Founding>> foundings_;  // from publishing on, one per level
-  std::unique_ptr<Publisher> publisher_;              // from publishing on
+  std::optional<Reconciler> publisher_;               // from publishing on
   EarlyClientListener early_listener_;                // open from the start
   std::unique_ptr<StartingProbes> probes_;            // while a member without a WAL boots
   std::unique_ptr<ClientPort> clients_;               // from publishing on; only for metrics until the member serves
@@ -272,7 +272,7 @@ void Server::Impl::on_started() {
   listener_.on_identified(identity.member);
   world_.observer.log(io::Level::info, had_log_ ? "restarting local member" : "starting local member",
                       {{"cluster-id", to_text(identity.cluster)}, {"local-member-id", to_text(identity.member)}});
-  lineage_.start(member_);
+  lineage_.start(member_, leadership_);
   if (member_.replica().is_fenced()) {
     serve_repair_probes();
     return repair_.on_started_fenced();
@@ -314,10 +314,16 @@ void Server::Impl::on_founded() {
   lineage_.prepare_publication();
 }
 
+// A member publishes its name and its URLs through the log.
 void Server::Impl::on_publication_allowed() {
-  PublisherListener& publisher_listener = *this;
-  publisher_ = std::make_unique<Publisher>(world_, config_, member_.replica(), publisher_listener);
-  publisher_->start();
+  membershippb::Member member;
+  member.set_id(member_.replica().identity().member.value());
+  for (const std::string& url : config_.initial_advertise_peer_urls) member.mutable_raft_attributes()->add_peer_urls(url);
+  member.mutable_member_attributes()->set_name(config_.name);
+  for (const std::string& url : config_.advertise_client_urls) member.mutable_member_attributes()->add_client_urls(url);
+
+  publisher_.emplace(running_->context(), [this](const Reconciler::Result& /*result*/) { on_published(); });
+  publisher_->propose_until_applied(encode_command(kPublishCommand, member));
 }
 
 // The flag may be wrong: its default may be the URL of another member on this machine, or it may predate a member update.
@@ -344,7 +350,6 @@ base::Status Server::Impl::check_opened() {
 void Server::Impl::on_leader(base::MemberId leader) {
   leadership_.on_leader(leader, world_.clock.now());
   if (running_ != nullptr) running_->on_leader(leader);
-  if (publisher_ != nullptr) publisher_->on_leader(leader);
   if (running_ != nullptr) repair_.on_cluster_changed();
   if (!foundings_.empty()) foundings_.back()->on_leader();
   const std::string self = to_text(member_.replica().identity().member);
@@ -464,7 +469,7 @@ void Server::Impl::stop_serving_work() {
   membership_notifier_.forget();
   probes_.reset();
   if (!foundings_.empty()) foundings_.back()->stop();
-  if (publisher_ != nullptr) publisher_->stop();
+  if (publisher_) publisher_->cancel();
   if (planned_restart_) planned_restart_->stop();
   if (running_ != nullptr) running_->stop();
 }

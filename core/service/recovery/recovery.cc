@@ -39,7 +39,7 @@ void CrashRecovery::stop() {
   round_.stop();
   own_poll_.stop();
   poll_for_others_.stop();
-  if (std::exchange(counts_until_, std::nullopt)) context_.replica.abandon(*this);
+  counter_.cancel();
 }
 
 void CrashRecovery::on_timer() {
@@ -269,9 +269,7 @@ void CrashRecovery::help(const lockstep::CrashReport& report) {
 // --- crashes outside the log --------------------------------------------------------------------------
 
 void CrashRecovery::count_crash() {
-  const base::Instant now = context_.world.clock.now();
-  if (counts_until_ && now < *counts_until_) return;
-  if (std::exchange(counts_until_, std::nullopt)) context_.replica.abandon(*this);
+  if (counter_.is_pending()) return;
   if (!has_feature_level()) {
     // Until this member has caught up with its leader, the cluster may have the level.
     const replica::Status status = context_.replica.status();
@@ -281,15 +279,9 @@ void CrashRecovery::count_crash() {
   }
   const CrashRecord& record = gate().uncounted().front();
   const std::string handler = handler_name(record);
-  // Each attempt has the same ID.
   const std::uint64_t id = context_.world.random.draw("crash", {gate().uncounted().size()});
   const CrashCommand crash{CommandKind::count_crash, {}, handler, record.step, false, id, {gate().build()}, record.request_id};
-  if (context_.replica.propose(encode_crash_command(crash), {}, 0, *this)) counts_until_ = now + 2 * context_.config.election_timeout;
-}
-
-void CrashRecovery::on_applied(std::string /*response*/) {
-  counts_until_.reset();
-  gate().on_counted();
+  counter_.propose_until_applied(encode_crash_command(crash));
 }
 
 }  // namespace service

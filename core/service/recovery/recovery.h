@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/node/forwarding/peer_round.h"
+#include "core/node/request/reconciler.h"
 #include "core/service/crash/judgement.h"
 #include "core/service/recovery/state_poll.h"
 #include "core/service/request/call_context.h"
@@ -33,7 +34,7 @@ namespace service::inline lockstep_internal {
 // lockstep.CrashReport, or nothing -> lockstep.CrashReport
 inline constexpr std::string_view kPeerCrashPath = "/lockstep.service.Peers/Crash";
 
-class CrashRecovery final : private io::Timer, private node::PeerRoundListener, private replica::Proposal {
+class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
  public:
   CrashRecovery(CallContext& context, bool skips_automatically);
   CrashRecovery(const CrashRecovery&) = delete;
@@ -63,8 +64,6 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
  private:
   void on_timer() override;
   void on_round_over(std::vector<node::PeerResponse> responses) override;
-  void on_applied(std::string response) override;
-  void on_refused(const base::Error& /*error*/) override { counts_until_.reset(); }
 
   CrashGate& gate() const { return context_.machine.crash_gate(); }
   bool is_leader() const { return context_.replica.status().role == raft::Role::leader; }
@@ -106,7 +105,7 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
   std::tuple<base::Term, std::uint64_t, std::uint64_t> skipped_;            // term, entry, step
   std::map<base::MemberId, std::pair<base::Term, std::uint64_t>> retried_;  // term, ID
 
-  std::optional<base::Instant> counts_until_;  // a crash is proposed, and is proposed again at this time
+  node::Reconciler counter_{context_, [this](const node::Reconciler::Result& /*result*/) { gate().on_counted(); }};
 };
 
 }  // namespace service
