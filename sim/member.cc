@@ -7,6 +7,8 @@
 #include "core/peer/bootstrap_check.h"
 #include "core/peer/seen_peers.h"
 #include "io/work_list.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "sim/oracles/progress.h"
 #include "sim/recovery_watch.h"
 #include "sim/report/words.h"
@@ -132,6 +134,7 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
 void Member::on_repair(RepairEvent event, std::string_view step) {
   if (dies_at_) return;
   ++course_.repair_steps[std::string(step)];
+  course_.findings.on_feature(Feature::repair);
   course_.oracles.calm().on_late_fault();
   if (course_.recovery != nullptr) course_.recovery->on_broken(number_);
   if (!course_.is_calm) course_.aimed.on_event(number_, "repair_" + std::string(step));
@@ -181,7 +184,7 @@ void Member::look_at_turn() {
   const io::Budget& done = node_.host().last_turn();
   if (done.spent() <= io::kTurnMax || course_.is_inspecting) return;
   const base::Duration waited(static_cast<std::int64_t>(done.count(io::Work::page_fetched)) * price_of(io::Work::page_fetched));
-  if (course_.tenant.has_long_handlers() && done.spent() - waited <= io::kTurnMax) return;
+  if (course_.tenant.has_long_handlers() && done.spent() - waited <= io::kTurnMax && course_.findings.exempt(Exemption::cold_pages_in_long_turn)) return;
   course_.findings.safety("turns", "member " + name() + " worked for " + seconds_text(done.spent()) + " in one turn: " + io::to_text(done),
                           Subject{{}, name(), {}});
 }
@@ -272,6 +275,7 @@ void Member::begin_stop(base::Duration down) {
 
 void Member::end_stop() {
   if (has_ended_) node_.host().count(io::sim::FaultKind::process_stop);
+  if (!has_ended_ && is_hindered_) course_.findings.exempt(Exemption::hindered_shutdown);
   if (!has_ended_ && !is_hindered_) {
     course_.findings.report(VerdictKind::liveness, Progress::kName, "member " + name() + " was asked to shut down and did not, although no fault was active",
                             Subject{{}, name(), {}});
@@ -301,7 +305,7 @@ void Member::fail() {
   if (course_.recovery != nullptr) course_.recovery->on_failed(number_, error);
   const Subject subject{{}, name(), {}};
   const bool is_of_damage = error.code == base::Code::damaged || (self_repair_of(course_.plan) > 1 && peer::is_already_bootstrapped(error));
-  if (is_of_damage && !course_.oracles.ledger().is_whole(name())) {
+  if (is_of_damage && !course_.oracles.ledger().is_whole(name()) && course_.findings.exempt(Exemption::damaged_member_stops)) {
     course_.oracles.calm().on_late_fault();
     if (!is_ready_ || course_.is_calm) return go(error.detail);
   } else if (error.code == base::Code::damaged || error.code == base::Code::invalid) {
@@ -312,6 +316,7 @@ void Member::fail() {
     course_.findings.safety("recovery", "member " + name() + " stopped because its disk is full, so an operator cannot free space through it: " + error.detail, subject);
     return;
   }
+  if (error.code == base::Code::no_space && node_.disk_faults().is_full) course_.findings.exempt(Exemption::first_start_on_full_disk);
   ++course_.failures;
   end_process();
   restart_after(kRestartAfterFailure);
@@ -468,7 +473,7 @@ void Member::lose_disk(const Action& action) {
   for (Member* const other : course_.members) {
     if (other->has_recorded(*this)) seen_by_.push_back(other);
     // This member's record of the other one is lost too.
-    if (other->is_let_in() && other->could_bootstrap_again()) {
+    if (other->is_let_in() && other->could_bootstrap_again() && course_.findings.exempt(Exemption::unrecorded_empty_member)) {
       other->has_come_back_empty_ = false;
       if (other->node_.is_up()) other->end_process();
     }
@@ -477,6 +482,7 @@ void Member::lose_disk(const Action& action) {
   if (!is_restarted_early_) return;
   course_.sim.after(action.lasting, [this] {
     if (!course_.is_calm && is_missed()) come_back_empty();
+    else if (!course_.is_calm) course_.findings.exempt(Exemption::unrecorded_empty_member);
   });
 }
 
@@ -581,12 +587,14 @@ void Member::heal() {
 void Member::wake_up() {
   if (!is_in_use_ || gone_) return;
   const bool is_stuck = node_.host().ready_at() > course_.sim.now() + kStuckAfter;
+  if (node_.is_up() && is_stuck) course_.findings.exempt(Exemption::hung_member_restarted);
   if (node_.is_up() && (!is_ready_ || is_stuck)) start_over();
   if (!node_.is_up()) return node_.restart();
   if (node_.running_jobs().empty()) return;
   const std::uint64_t incarnation = node_.incarnation();
   course_.sim.after(kStuckAfter, [this, incarnation] {
     if (!node_.is_up() || node_.incarnation() != incarnation || !is_in_use_ || node_.running_jobs().empty()) return;
+    course_.findings.exempt(Exemption::hung_member_restarted);
     start_over();
     node_.restart();
   });

@@ -2,7 +2,7 @@ sim_deps = [replica_dep, rpc_dep, peer_dep, sqlite_backend_dep, io_sim_dep, json
 sim_sources = files('oracles/stability_oracle.cc', 'plan/catalogue.cc', 'oracles/committed_log.cc', 'oracles/configuration_oracle.cc', 'oracles/configurations.cc', 'report/conversations.cc', 'plan/draft.cc', 'plan/focused_faults.cc', 'plan/leader_faults.cc', 'oracles/durability_oracle.cc', 'oracles/forwarding_oracle.cc', 'oracles/group_log.cc', 'plan/sweep.cc', 'aimed_faults.cc', 'oracles/ledger.cc', 'oracles/left_log.cc', 'links.cc', 'member.cc', 'oracles/oracles.cc', 'plain_client.cc', 'plain_sizes.cc', 'plain_tenant.cc', 'plan/plan.cc', 'oracles/progress.cc',
   'oracles/raft_oracle.cc', 'plan/rates.cc', 'report/recorder.cc', 'run.cc', 'plan/shrink.cc', 'report/standing.cc', 'oracles/state_oracle.cc', 'report/story.cc', 'plan/swarm.cc', 'oracles/timer_oracle.cc', 'report/described_event.cc', 'plan/trace.cc',
   'verdict.cc', 'oracles/vote_oracle.cc', 'report/words.cc', 'oracles/idle_stats.cc', 'oracles/left_store.cc', 'oracles/repair_oracles.cc', 'repair_run.cc', 'plan/second_faults.cc',
-  'plan/sparse_faults.cc',
+  'plan/sparse_faults.cc', 'exemptions.cc', 'features.cc',
   'oracles/cluster_view.cc', 'oracles/hindrances.cc', 'oracles/needless_recovery_oracle.cc', 'oracles/steady_progress_oracle.cc', 'recovery_watch.cc')
 sim_lib = static_library('lockstep_sim', sim_sources, kwargs: judge_settings, dependencies: sim_deps)
 sim_dep = declare_dependency(link_with: sim_lib, include_directories: root_inc, dependencies: sim_deps)

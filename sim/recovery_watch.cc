@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/mark.h"
+#include "sim/exemptions.h"
 #include "sim/member.h"
 
 namespace sim::inline lockstep_internal {
@@ -52,6 +53,7 @@ RecoveryWatch::RecoveryWatch(Course& course, const RecoveryRules& rules)
   const bool may_hang = course.faults.disk.hung_per_million > 0 || !plan.pins.empty();
   hindrances_.hinder_cluster(plan.faults_until + (may_hang ? kHungCallsEndWithin : kLongTimeoutsEndWithin));
   slow_disk_until_.fill(plan.faults_until);
+  course_.findings.exempt(Exemption::hindered_by_rates);
 }
 
 base::Duration RecoveryWatch::now() const { return course_.sim.now().since_start(); }
@@ -59,6 +61,8 @@ base::Duration RecoveryWatch::now() const { return course_.sim.now().since_start
 void RecoveryWatch::on_action(const Action& action) {
   needless_.on_fault();
   hindrances_.on_action(action, now());
+  if (action.kind == ActionKind::disk_full) course_.findings.exempt(Exemption::hindered_after_full_disk);
+  if (spoils_a_disk(action.kind)) course_.findings.exempt(Exemption::hindered_by_damage);
   const base::Duration until = now() + action.delay + action.lasting;
   if (action.kind == ActionKind::disk_hang) slow_disk_until_[action.member] = std::max(slow_disk_until_[action.member], until);
   if (action.kind == ActionKind::slow_links) slow_links_until_ = std::max(slow_links_until_, until);
@@ -75,15 +79,17 @@ void RecoveryWatch::on_event(std::uint32_t member, const io::Event& event) {
   } else if (const auto* const appended = std::get_if<io::Appended>(&event);
              appended != nullptr && appended->kind == base::EntryKind::configuration) {
     changed_at_ = std::max(changed_at_, appended->id.index);
+    course_.findings.exempt(Exemption::hindered_by_membership);
     hindrances_.hinder_cluster(now() + kLongTimeoutsEndWithin);
   }
 }
 
 void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
-  if (is_overload(probe)) hindrances_.hinder_cluster(now());
+  if (is_overload(probe) && course_.findings.exempt(Exemption::hindered_by_overload)) hindrances_.hinder_cluster(now());
   // A client may have asked for a transfer to a hindered member, which holds writes back for an election timeout.
   // Forwarded writes reach only the second of these probes.
-  if (probe == base::Mark::proposal_while_handing_over || probe == base::Mark::transfer_given_up) hindrances_.hinder_clients(now());
+  const bool is_transfer = probe == base::Mark::proposal_while_handing_over || probe == base::Mark::transfer_given_up;
+  if (is_transfer && course_.findings.exempt(Exemption::hindered_by_transfer)) hindrances_.hinder_clients(now());
   needless_.on_probe(member, probe, now());
   if (probe == base::Mark::gate_kept) steady_.on_log_full(member, now());
 }
@@ -108,6 +114,7 @@ void RecoveryWatch::on_down(std::uint32_t member) {
 // A client notices a dead connection, or a machine without a member, only when it next uses that.
 void RecoveryWatch::on_waited(const ClientWait& wait) {
   if (course_.faults.node.half_open_per_million == 0 && course_.plan.spares == 0) steady_.on_waited(wait, now());
+  else course_.findings.exempt(Exemption::waits_on_dead_connections);
 }
 
 void RecoveryWatch::after_turn() {

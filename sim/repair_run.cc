@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "sim/exemptions.h"
+
 namespace sim::inline lockstep_internal {
 
 namespace {
@@ -26,7 +28,9 @@ void RepairRun::add_second(const Action& action) {
   }
   // The member itself may be damaged in any state, but at most one other member may be.
   const auto is_other_unsound = [&](const Member* one) { return one != &member && !is_sound(*one); };
-  if (std::count_if(course_.members.begin(), course_.members.end(), is_other_unsound) > 1) return;
+  if (std::count_if(course_.members.begin(), course_.members.end(), is_other_unsound) > 1 &&
+      course_.findings.exempt(Exemption::damage_waits_for_repair))
+    return;
   const bool is_repairing = !is_sound(member);
   if (may_damage(member, action.kind) || (is_repairing && action.kind != ActionKind::lost_disk)) strike(action);
 }
@@ -70,7 +74,7 @@ void RepairRun::strike(const Action& action) {
 }
 
 void RepairRun::look() {
-  if (course_.is_calm) return;
+  if (course_.is_calm && course_.findings.exempt(Exemption::damage_waits_for_repair)) return;
   const Action next = waiting_.front();
   const auto other = std::find_if(course_.members.begin(), course_.members.end(),
                                   [&](const Member* one) { return one->number() != next.member && !is_sound(*one); });

@@ -12,6 +12,8 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "io/sim/simulation.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "sim/links.h"
 #include "sim/oracles/oracles.h"
 #include "sim/oracles/progress.h"
@@ -105,6 +107,8 @@ class Engine final : private Truth, private Machines {
     if (const std::optional<RecoveryRules> rules = tenant_->recovery_rules(); rules && tenant_->reports_raft_events()) {
       course_->recovery = &recovery_.emplace(*course_, *rules);
     }
+    if (!tenant_->reports_raft_events()) findings_.exempt(Exemption::raft_oracles_off);
+    else if (!recovery_) findings_.exempt(Exemption::recovery_oracles_off);
     tenant_->use(*this);
     if (options_.keep_story) recorder_ = std::make_unique<Recorder>(sim_, tenant_->teller());
     course_->recorder = recorder_.get();
@@ -300,7 +304,7 @@ class Engine final : private Truth, private Machines {
     links_.heal();
     for (const Broken& broken : plan_.broken) {
       if (members_[broken.member]->is_gone()) continue;
-      if ((plan_.spares > 0 || spoils_disks()) && !is_dispensable(broken.member)) continue;
+      if ((plan_.spares > 0 || spoils_disks()) && !is_dispensable(broken.member) && findings_.exempt(Exemption::needed_member_heals)) continue;
       if (recorder_ != nullptr) recorder_->on_broken(broken);
       if (recovery_) recovery_->on_broken(broken.member);
       if (broken.ailment == Ailment::undialled) {
@@ -384,7 +388,8 @@ class Engine final : private Truth, private Machines {
 
   // What cannot recover need not. Of what it says nothing is excused.
   void excuse() {
-    if (oracles_->ledger().is_beyond() && (repairs_ ? repairs_->has_refusal() : !has_quorum())) findings_.excuse_progress();
+    const bool cannot_recover = oracles_->ledger().is_beyond() && (repairs_ ? repairs_->has_refusal() : !has_quorum());
+    if (cannot_recover && findings_.exempt(Exemption::too_much_damage)) findings_.excuse_progress();
   }
 
   // Whoever's log the group may go by, it has a quorum without this machine and those that are broken already.
@@ -535,13 +540,13 @@ class Engine final : private Truth, private Machines {
     for (const Member* const one : core()) {
       // Who joins asks each of those that it was told of first, and waits for those that are broken: the bound `changed` is for it.
       const bool joins = plan_.spares > 0 && oracles_->configurations().id_of(one->name()) == base::MemberId::none;
-      if (joins) continue;
+      if (joins && course_->findings.exempt(Exemption::joiner_without_leader)) continue;
       const std::string name = raft.leader_of(one->name());
       const auto leader = std::find_if(members_.begin(), members_.end(), [&](const auto& member) { return member->name() == name; });
       if (leader == members_.end()) return {"member " + one->name() + " has recovered and has a quorum, but knows no leader"};
       if (!raft.is_leader(name)) return {"member " + one->name() + " has recovered, but follows " + name + ", which is not the leader"};
       const std::optional<Ailment> ailment = (*leader)->ailment();
-      if (!ailment || (*ailment == Ailment::hanging && !is_written_in_calm())) continue;
+      if (!ailment || (*ailment == Ailment::hanging && !is_written_in_calm() && course_->findings.exempt(Exemption::idle_hung_leader))) continue;
       return {"member " + one->name() + " has recovered, but follows " + name + ", which stays broken"};
     }
     return {};
@@ -563,6 +568,7 @@ class Engine final : private Truth, private Machines {
     std::vector<Member*> all = core();
     // Whoever is spoilt, and has not noticed yet, may refuse.
     all.erase(std::remove_if(all.begin(), all.end(), [this](const Member* member) { return !oracles_->ledger().is_whole(member->name()); }), all.end());
+    if (all.size() < core().size()) findings_.exempt(Exemption::damaged_files_not_inspected);
     for (Member* const member : all) member->stop_for_inspection();
     for (Member* const member : all) member->inspect();
     const auto is_over = [&] { return std::all_of(all.begin(), all.end(), [](const Member* member) { return member->is_ready(); }); };
@@ -591,6 +597,9 @@ class Engine final : private Truth, private Machines {
     ASSERT(out.is_beyond || out.verdict.kind != VerdictKind::refused);  // that is the only excuse
     for (const auto& [loss, count] : oracles_->ledger().counts()) out.losses[std::string(to_text(loss))] = count;
     for (const std::unique_ptr<Member>& member : members_) out.gone += member->is_gone() ? 1 : 0;
+    for (const Exemption exemption : findings_.exemptions()) out.exemptions.emplace_back(exemption_name(exemption));
+    tenant_->report_features(findings_);
+    for (const auto& [feature, has_run] : findings_.features()) out.features.emplace(feature_name(feature), has_run);
     out.counts = tenant_->counts();
     out.counts["member_failures"] = course_->failures;
     out.counts["members_at_rest"] = oracles_->calm().rests();

@@ -38,6 +38,8 @@ struct Outcome {
   std::map<std::string, std::uint64_t> counts;  // the tenant's
   base::MarkCounts marks;                       // of all members; what a process reached that died is not among them
   EventCounts events;                           // before the recovery phase (AimedFaults::counts())
+  std::vector<std::string> exemptions;          // those that applied (sim/exemptions.h)
+  std::map<std::string, bool> features;         // whether each of the application's ran (sim/features.h)
 };
 
 struct RunOptions {

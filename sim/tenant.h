@@ -146,6 +146,8 @@ class Tenant {
   virtual Teller* teller() { return nullptr; }
   // Totals for reports, by name.
   virtual std::map<std::string, std::uint64_t> counts() const = 0;
+  // Calls Findings::on_feature() for each feature of the application, once the run has ended.
+  virtual void report_features(Findings& /*findings*/) const {}
 };
 
 class Scenario {

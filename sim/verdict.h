@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +12,9 @@
 #include "core/base/ids.h"
 
 namespace sim::inline lockstep_internal {
+
+enum class Exemption : std::uint8_t;  // sim/exemptions.h
+enum class Feature : std::uint8_t;    // sim/features.h
 
 enum class VerdictKind : std::uint8_t {
   pass,
@@ -67,6 +72,15 @@ class Findings {
   // The group cannot recover, and need not (Ledger).
   void excuse_progress() { is_progress_excused_ = true; }
   bool is_progress_excused() const { return is_progress_excused_; }
+  // Records that the exemption has applied in this run. Returns true, so that it can end a condition.
+  bool exempt(Exemption exemption) {
+    exemptions_.insert(exemption);
+    return true;
+  }
+  // With `has_run` false, this only records that the application has the feature.
+  void on_feature(Feature feature, bool has_run = true) { features_[feature] |= has_run; }
+  const std::set<Exemption>& exemptions() const { return exemptions_; }
+  const std::map<Feature, bool>& features() const { return features_; }
   bool is_clean() const { return verdict_.kind == VerdictKind::pass; }
   const Verdict& verdict() const { return verdict_; }
   const Subject& subject() const { return subject_; }
@@ -75,6 +89,8 @@ class Findings {
   Verdict verdict_;
   Subject subject_;
   bool is_progress_excused_ = false;
+  std::set<Exemption> exemptions_;
+  std::map<Feature, bool> features_;
 };
 
 }  // namespace sim

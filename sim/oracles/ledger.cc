@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "sim/exemptions.h"
 #include "sim/report/words.h"
 
 namespace sim::inline lockstep_internal {
@@ -152,8 +153,9 @@ void Ledger::on_recovered(std::string_view name, Member& member, const io::Recov
     findings_.report(VerdictKind::refused, kName, "member " + std::string(name) + " lost " + what +
                                                       ": it was in the last synced WAL batch, which a fault corrupted, and that is indistinguishable from a torn write", Subject{{}, std::string(name), {}});
   };
-  if (is_vote_cut) return give_up("its vote");
+  if (is_vote_cut && findings_.exempt(Exemption::corrupted_last_batch)) return give_up("its vote");
   if (forgotten.empty() || !is_excused) return;
+  findings_.exempt(Exemption::corrupted_last_batch);
   const Configurations::Change* const group = configurations_.committed();
   for (const base::EntryId id : forgotten) {
     std::set<base::MemberId> holders;

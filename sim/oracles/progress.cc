@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/exemptions.h"
+
 namespace sim::inline lockstep_internal {
 
 bool Progress::is_to_look(Milestone milestone) const {
@@ -23,6 +25,7 @@ void Progress::on_look(base::Duration now, Milestone milestone, std::string obst
 }
 
 void Progress::on_last_look(Milestone milestone, std::string obstacle, Subject subject) {
+  if (milestone == Milestone::equal && is_to_look(milestone) && !obstacle.empty()) findings_.exempt(Exemption::unequal_at_end);
   if (milestone == Milestone::equal) return;  // whoever is behind may be so since a moment ago
   if (is_to_look(milestone) && !obstacle.empty()) stuck(milestone, std::move(obstacle), std::move(subject));
 }

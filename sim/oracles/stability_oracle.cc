@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "core/base/mark.h"
+#include "sim/exemptions.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -66,13 +67,18 @@ void StabilityOracle::begin(std::string_view member, MemberStats figures, const 
 
 void StabilityOracle::begin_beside_broken(std::string_view member) { at_rest_.insert_or_assign(std::string(member), Rest{true}); }
 
+void StabilityOracle::on_late_fault() {
+  if (!at_rest_.empty()) findings_.exempt(Exemption::idle_check_cancelled);
+  at_rest_.clear();
+}
+
 void StabilityOracle::end(std::string_view member, const MemberStats& figures, const base::MarkCounts& marks) {
   const auto found = at_rest_.find(member);
   if (found == at_rest_.end()) return;
   ++rests_;
   const Rest rest = std::move(found->second);
   at_rest_.erase(found);
-  if (rest.is_beside_broken) return;
+  if (rest.is_beside_broken && findings_.exempt(Exemption::idle_beside_broken)) return;
   for (const auto& [name, value] : figures.trouble) {
     const auto before = rest.figures.trouble.find(name);
     const double old = before == rest.figures.trouble.end() ? 0 : before->second;
@@ -97,7 +103,7 @@ void StabilityOracle::on_left_alone(std::string_view member, const MemberStats& 
 }
 
 void StabilityOracle::on_marks(std::string_view member, const base::MarkCounts& marks, bool may_change) {
-  if (may_change || marks[base::Mark::caller_blamed] == 0) return;
+  if (marks[base::Mark::caller_blamed] == 0 || (may_change && findings_.exempt(Exemption::caller_blamed_after_corruption))) return;
   findings_.safety(kName, "member " + std::string(member) + " reported an HTTP/2 protocol error to a caller that follows the protocol",
                    Subject{{}, std::string(member), {}});
 }

@@ -35,7 +35,7 @@ class StabilityOracle final : public Oracle {
   // Starts the idle period in a cluster where other members stay broken. Errors are then expected, but the leader must not change.
   void begin_beside_broken(std::string_view member);
   // A member has only now run into an earlier corruption of its disk, and has stopped. The cluster is not free of faults after all.
-  void on_late_fault() { at_rest_.clear(); }
+  void on_late_fault();
   // Ends the member's idle period, with these final values.
   void end(std::string_view member, const MemberStats& figures, const base::MarkCounts& marks);
   // Call some time after the last client has disconnected.

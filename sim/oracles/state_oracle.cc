@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/exemptions.h"
 #include "sim/report/words.h"
 
 namespace sim::inline lockstep_internal {
@@ -67,6 +68,7 @@ void StateOracle::on_recovered(std::string_view name, Member& member, const io::
   const base::LogIndex index = recovered.store.applied;
   // A spoilt store may go back as far as the log does not know better: the log still has what follows.
   const base::StoreMark least = !member.is_store_spoilt ? member.durable : member.is_log_spoilt ? member.proven : member.logged;
+  if (least <= recovered.store && recovered.store < member.durable) findings_.exempt(Exemption::corrupted_store_goes_back);
   if (recovered.store < least) {
     findings_.safety(kName, who + " restarted with the store " + store_text(recovered.store) + ", below its last durable checkpoint at index " +
                                 base::to_text(least));

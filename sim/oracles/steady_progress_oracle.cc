@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "sim/exemptions.h"
 #include "sim/report/words.h"
 
 namespace sim::inline lockstep_internal {
@@ -53,7 +54,9 @@ void SteadyProgressOracle::check_commit(std::uint32_t leader, base::Duration fre
   if (state.committed >= state.last) return;
   // The quorum may include a member that needs a snapshot first.
   const auto needs_snapshot = [&](std::uint32_t voter) { return hindrances_.is_up(voter) && view_[voter].last < state.dropped; };
-  if (std::ranges::any_of(hindrances_.voters(), needs_snapshot) && hindrances_.free_from(hindrances_.voters()) > free_from) return;
+  if (std::ranges::any_of(hindrances_.voters(), needs_snapshot) && hindrances_.free_from(hindrances_.voters()) > free_from &&
+      findings_.exempt(Exemption::commit_waits_for_snapshot))
+    return;
   const base::Duration stall = now - std::max(free_from, state.commit_waits_since);
   if (stall > kStallMax) report(leader, "is the leader, but committed none of its waiting entries", stall);
 }
@@ -73,23 +76,28 @@ void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t lead
   }
   since = std::max(since, state.applied_at);
   if (state.last < view_[leader].dropped || state.applied < state.dropped) {
+    if (now - since <= kSnapshotInstalledWithin) return;
     // Transfers to hindered members may use all of the leader's places for snapshots.
     since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);
     if (now - since > kSnapshotInstalledWithin) report(member, "needs a snapshot, but installed none", now - since);
+    else findings_.exempt(Exemption::snapshot_waits_for_others);
   } else if (!has_applied_all) {
     since = std::max(since, applied_all_at_[member]);
     if (now - since > kStallMax) report(member, "applied none of the committed entries", now - since);
   } else {
+    if (now - since <= kStallMax) return;
     // Before any member is ready, the leader of a new cluster waits for each founder's feature level (core/node/cluster/founding.h).
     if (std::ranges::none_of(hindrances_.members(), [this](std::uint32_t one) { return view_[one].is_ready; }))
       since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);
     if (now - since > kStallMax) report(member, "did not become ready", now - since);
+    else findings_.exempt(Exemption::founding_waits_for_all);
   }
 }
 
 void SteadyProgressOracle::on_waited(const ClientWait& wait, base::Duration now) {
   const std::optional<std::uint32_t> leader = view_.leader();
-  if (!rules_.judges_clients || !leader || (wait.failure.empty() && wait.waited <= kStallMax)) return;
+  if (!leader || (wait.failure.empty() && wait.waited <= kStallMax)) return;
+  if (!rules_.judges_clients && findings_.exempt(Exemption::waits_with_memory_limit)) return;
   const base::Duration free_from =
       std::max({hindrances_.quorum_free_from(*leader), hindrances_.pair_free_from(*leader, wait.member), hindrances_.clients_free_from()});
   // The member gets time to catch up, which check_member() limits.
@@ -98,6 +106,7 @@ void SteadyProgressOracle::on_waited(const ClientWait& wait, base::Duration now)
   const bool began_later = now - wait.waited >= served_from + kBehindAfter;
   const base::Duration stall = std::min(wait.waited, now - served_from);
   const std::string client = "client " + std::to_string(wait.client);
+  if (!began_later && !wait.survives_election && stall > kStallMax) findings_.exempt(Exemption::write_lost_in_election);
   if (began_later && !wait.failure.empty()) {
     findings_.report(VerdictKind::liveness, kName,
                      client + " did not get " + std::string(wait.what) + " from " + member_name(wait.member) +

@@ -1,5 +1,7 @@
 #include "sim/oracles/timer_oracle.h"
 
+#include "sim/exemptions.h"
+
 namespace sim::inline lockstep_internal {
 
 namespace {
@@ -29,7 +31,8 @@ void TimerOracle::on_event(std::string_view name, const io::Event& event) {
     return;
   }
   const bool is_sooner = member.voted && now - *member.voted < true_time(least_);
-  if (taken->part == io::Part::candidate && is_sooner && !taken->is_asked && now - member.started > kBeginning && !is_sole_voter(name)) {
+  if (taken->part == io::Part::candidate && is_sooner && !taken->is_asked && !is_sole_voter(name) &&
+      !(now - member.started <= kBeginning && findings_.exempt(Exemption::early_campaign_after_start))) {
     findings_.safety(kName, "member " + std::string(name) + " campaigned " + whole_milliseconds(now - *member.voted) +
                                 " after it voted for another member; the minimum election timeout is " + whole_milliseconds(least_));
   }

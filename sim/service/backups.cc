@@ -10,6 +10,8 @@
 #include "core/service/backup/backup_file.h"
 #include "core/service/server/application.h"
 #include "lockstep/encoding.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "sim/node/backup/restored_cluster.h"
 #include "sim/service/inspection.h"
 #include "storage/sqlite/snapshot_format.h"
@@ -112,6 +114,7 @@ base::LogIndex applied_index_of(const std::string& backup) {
 
 void ServiceBackups::on_saved(std::string bytes, std::int64_t /*floor*/, Subject subject) {
   ++count_;
+  findings_.exempt(Exemption::backup_may_be_stale);
   Saved saved{std::move(bytes), std::move(subject)};
   const std::string wrong = check(saved);
   if (wrong.empty()) last_ = std::move(saved);
@@ -133,6 +136,7 @@ std::string ServiceBackups::check(Saved& saved) const {
 
 void ServiceBackups::at_end() {
   if (!last_) return;
+  findings_.on_feature(Feature::restore);
   const ServiceRestoration backup(workload_, last_->bytes, *oracle_.rows_at(last_->applied));
   const std::string wrong = difference_when_restored(backup, last_->applied.value());
   has_restored_ = wrong.empty();

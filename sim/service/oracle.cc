@@ -8,6 +8,7 @@
 #include "core/service/client/client.h"
 #include "core/service/protocol.h"
 #include "lockstep/encoding.h"
+#include "sim/exemptions.h"
 #include "sim/oracles/progress.h"
 #include "sim/report/words.h"
 #include "sim/service/action_run.h"
@@ -292,6 +293,10 @@ void ServiceOracle::reject(const OpenCall& open, const std::string& what, base::
 
 // --- progress ---------------------------------------------------------------------------------------
 
+void ServiceOracle::on_late_fault(base::Duration now) {
+  if (now > faults_until_ && findings_.exempt(Exemption::limits_restart_at_late_fault)) faults_until_ = now;
+}
+
 void ServiceOracle::on_member_started(std::uint32_t member) {
   for (auto& [client, open] : calls_) open.is_orphaned = open.is_orphaned || open.call.member == member;
 }
@@ -308,7 +313,8 @@ std::optional<base::Duration> ServiceOracle::wait_limit(const Call& call) const 
 }
 
 void ServiceOracle::check_progress(base::Duration now) {
-  if (replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE)) faults_until_ = std::max(faults_until_, now);
+  const bool has_alarm = replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE);
+  if (has_alarm && now > faults_until_ && findings_.exempt(Exemption::limits_wait_for_alarm)) faults_until_ = now;
   if (stall_ || now <= faults_until_ + kLeaderWithin) return;
   for (const auto& [name, timer] : replay_.timers()) {
     const base::Duration counted_from = std::max(log_[timer.since.value() - 1].at, faults_until_ + kLeaderWithin);
@@ -318,7 +324,8 @@ void ServiceOracle::check_progress(base::Duration now) {
   }
   for (const auto& [client, open] : calls_) {
     const std::optional<base::Duration> limit = wait_limit(open.call);
-    if (!limit || open.is_orphaned || !open.ready_since) continue;
+    if (!open.ready_since) continue;
+    if ((!limit || open.is_orphaned) && findings_.exempt(Exemption::call_at_lost_member)) continue;
     if (now <= std::max(*open.ready_since, faults_until_) + *limit) continue;
     const std::string who = "client " + std::to_string(client) + " (" + call_text(open.call) + ")";
     stall_ = {Reference::kWaitingCalls, who + " still waits, long after its call could have succeeded", {.operation = open.name}};
@@ -332,8 +339,10 @@ void ServiceOracle::at_end(base::Duration now) {
   const base::Duration settled_at = now - *wait_limit({});
   const bool has_settled = settled_at >= faults_until_;
   const std::optional<StreamOracle::Lag> lag = streams_.at_end(has_settled && has_room ? std::optional(settled_at) : std::nullopt);
+  if (!has_room && counts_.contains("streams_opened")) findings_.exempt(Exemption::streams_with_memory_limit);
   if (lag && !stall_) stall_ = {StreamCheck::kName, lag->message, lag->subject};
   const std::string neglected = has_settled && replay_.allows_outboxes() ? outboxes_.find_neglected(settled_at) : "";
+  if (!definition_.outboxes.empty() && !replay_.allows_outboxes()) findings_.exempt(Exemption::outboxes_not_allowed);
   if (!neglected.empty() && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
   reference_.finish();

@@ -81,7 +81,7 @@ class ServiceOracle {
   // The member's process starts.
   void on_member_started(std::uint32_t member);
   // A fault has its effect now, perhaps in the recovery phase. The time limits count from here.
-  void on_late_fault(base::Duration now) { faults_until_ = std::max(faults_until_, now); }
+  void on_late_fault(base::Duration now);
   void at_end(base::Duration now);
 
   const Definition& definition() const { return definition_; }

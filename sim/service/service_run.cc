@@ -10,6 +10,8 @@
 
 #include "core/service/protocol.h"
 #include "lockstep/sessions.pb.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "sim/node/archive/archive_clients.h"
 #include "sim/node/backup/backup_clients.h"
 #include "sim/node/checks/check_clients.h"
@@ -119,6 +121,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     const Definition& definition = workload.definition();
     const AlarmLog& alarms = oracle_.replay().alarms();
     const std::string path = "/" + definition.name + "/" + definition.methods.front().name;
+    if (has_crashes_) findings.exempt(Exemption::user_checks_off);
     add_operators();
     add_kind<QuotaOperators>(plan, alarms, static_cast<StoreSpace&>(*this), findings);
     add_kind<UnfinishedClients>(plan, UnfinishedPaths{path, path});
@@ -162,6 +165,19 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     NodeRun::at_end(findings);
     upgrades_.check_finished(roster_, now());
     oracle_.at_end(now());
+  }
+
+  void report_features(Findings& findings) const override {
+    NodeRun::report_features(findings);
+    Counts all = counts();
+    const auto is_crash = [](const auto& count) { return count.first.starts_with("handler_crashes_in_"); };
+    findings.on_feature(Feature::crashing_handlers, std::ranges::any_of(all, is_crash));
+    findings.on_feature(Feature::authentication, workload_.definition().authenticator && all["sent"] > 0);
+    findings.on_feature(Feature::timers, all["timers_fired"] > 0);
+    findings.on_feature(Feature::tasks, all["task_steps"] > 0);
+    findings.on_feature(Feature::outboxes, all["outbox_first_attempts"] > 0);
+    findings.on_feature(Feature::streams, all["stream_messages"] > 0);
+    findings.on_feature(Feature::index_fills, all["index_fill_steps"] > 0);
   }
 
   Counts counts() const override {

@@ -13,6 +13,7 @@
 #include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "sim/etcd/auth/signed_tokens.h"
+#include "sim/exemptions.h"
 #include "sim/node/client/outcome.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -317,10 +318,10 @@ bool AuthOracle::is_surely_void(const AuthQuery& question) const {
 bool AuthOracle::may_be_unknown(const AuthQuery& question, base::Duration now) const {
   if (const auto& claims = question.token->claims) {
     const bool is_over = question.wall_time.nanoseconds + (now - question.at).count() >= claims->expires.nanoseconds;
-    return is_over || question.token->is_forged || !rules_.has_true_wall_clocks;
+    return is_over || question.token->is_forged || (!rules_.has_true_wall_clocks && findings_.exempt(Exemption::jwt_with_wrong_clocks));
   }
   const base::Duration login = times_[question.token->login.value() - 1];
-  if (!members_.remembers(question.machine, question.token->login)) return true;
+  if (!members_.remembers(question.machine, question.token->login) && findings_.exempt(Exemption::token_forgotten)) return true;
   const auto used = used_.find({question.machine, question.token->text});
   return rules_.clocks.earliest(used == used_.end() ? login : std::max(login, used->second), rules_.token_ttl) <= now;
 }

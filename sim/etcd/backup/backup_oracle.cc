@@ -16,6 +16,8 @@
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/etcd/model/hash_model.h"
 #include "sim/etcd/model/user_records.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "storage/mvcc/compacted_row.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -57,6 +59,7 @@ std::vector<std::string> texts_in(const Json& json, const char* name) {
 
 void BackupOracle::on_saved(std::string bytes, std::int64_t floor, Subject subject) {
   ++count_;
+  if (stale_ != StaleReads::nothing) findings_.exempt(Exemption::backup_may_be_stale);
   const std::string wrong = difference(std::move(bytes), floor);
   if (wrong.empty()) last_->subject = std::move(subject);
   else findings_.safety(kName, "a backup does not match the log: " + wrong, std::move(subject));
@@ -64,6 +67,7 @@ void BackupOracle::on_saved(std::string bytes, std::int64_t floor, Subject subje
 
 void BackupOracle::at_end() {
   if (!last_) return;
+  findings_.on_feature(sim::Feature::restore);
   const std::string wrong = difference_when_restored(last_->pages, answers_, last_->applied, last_->applied.value());
   if (!wrong.empty()) findings_.safety(kName, "a backup is unusable: " + wrong, last_->subject);
 }

@@ -24,6 +24,7 @@
 #include "core/node/server/options.h"
 #include "core/rpc/client.h"
 #include "sim/addresses.h"
+#include "sim/exemptions.h"
 #include "sim/plan/rates.h"
 #include "sim/plan/swarm.h"
 
@@ -206,7 +207,8 @@ class DisasterClient final : public io::sim::Program, private io::Timer, private
     etcdserverpb::AlarmResponse response;
     if (!node::parse(response, message)) return;
     for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
-      if (!disaster_.is_loss && alarm.memberid() == 0) continue;  // too few members responded to tell which one differs
+      if (!disaster_.is_loss && alarm.memberid() == 0 && disaster_.findings.exempt(Exemption::alarm_without_member))
+        continue;  // too few members responded to tell which one differs
       disaster_.is_handled = !disaster_.is_loss && alarm.alarm() == etcdserverpb::CORRUPT && alarm.memberid() == diverged.value();
       if (!disaster_.is_handled)
         disaster_.findings.safety(kDisasterOracle, "a healthy member has the alarm " + lockstep::detail::short_text(alarm));

@@ -3,6 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "sim/exemptions.h"
+
 namespace sim::etcd::inline lockstep_internal {
 
 void ImportOracle::report(std::uint32_t member, const std::string& what) {
@@ -40,11 +42,12 @@ bool ImportOracle::on_refused(std::uint32_t member, const std::string& error) {
   // Damage that the import itself notices ends one attempt. The next may do without the damaged file.
   const bool has_met_damage =
       has_damaged_file_ || (diverged && diverged->kind == EtcdDivergence::changes_later && diverged->member == member);
-  if (has_met_damage && !std::exchange(has_retried_, true)) return true;
+  if (has_met_damage && !std::exchange(has_retried_, true) && findings_.exempt(Exemption::import_retried)) return true;
   if (!has_damaged_file_ && (!diverged || diverged->is_outvoted)) {
     report(member, "refuses to run, although a majority of the voters has sound files: " + error);
     return false;
   }
+  findings_.exempt(Exemption::import_refused);
   findings_.excuse_progress();
   if (refusal_.empty()) refusal_ = "member " + member_name(member) + " refuses to run: " + error;
   return false;

@@ -16,6 +16,7 @@
 #include "sim/etcd/model/hash_model.h"
 #include "sim/etcd/model/txn_model.h"
 #include "sim/etcd/text/answer_text.h"
+#include "sim/exemptions.h"
 #include "sim/node/client/outcome.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -509,7 +510,7 @@ void KvOracle::on_compact(const Request& request, std::string_view response) {
 
 // A member that does not know how far it is has another store since.
 void KvOracle::on_removed(const Request& request, std::int64_t cleared) {
-  if (cleared == 0 || cleared >= request.wire.revision) return;
+  if ((cleared == 0 && findings_.exempt(Exemption::physical_compaction_unchecked)) || cleared >= request.wire.revision) return;
   accuse(request, "the physical compaction was acknowledged when the member had removed old rows only up to revision " + std::to_string(cleared));
 }
 
@@ -627,7 +628,7 @@ void KvOracle::judge_error(const Request& request, const rpc::Status& status) {
   const std::string text = rpc::to_text(status);
   const auto known = request.wire.is_write ? writes_.find(request.wire.first_value) : writes_.end();
   check_beginning(request);
-  if (request.operation.kind == OperationKind::move) {
+  if (request.operation.kind == OperationKind::move && findings_.exempt(Exemption::move_leader_error)) {
     ++counts_.refused;
     return;
   }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/base/assert.h"
+#include "sim/exemptions.h"
 #include "sim/node/client/outcome.h"
 #include "sim/report/words.h"
 
@@ -91,7 +92,7 @@ void LeaseOracle::on_checkpoint(std::int64_t lease, const LeaseLife& life) {
 void LeaseOracle::on_ended(std::int64_t lease, const LeaseLife& life) {
   const base::Duration now = committed(last()).at;
   Told& told = told_[life.granted_at];
-  told.was_unwanted = unwanted_.count(lease) > 0 || ends_with_the_one_before(lease, life);
+  told.was_unwanted = unwanted_.count(lease) > 0 || (ends_with_the_one_before(lease, life) && findings_.exempt(Exemption::reused_lease_id));
   if (told.was_unwanted) {
     ++counts_.revoked;
     return;

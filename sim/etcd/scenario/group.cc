@@ -25,6 +25,8 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/etcd_spans.h"
 #include "sim/etcd/watch/watch_clients.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "sim/node/archive/archive_clients.h"
 #include "sim/node/backup/backup_clients.h"
 #include "sim/node/client/unfinished.h"
@@ -92,7 +94,18 @@ class Group final : public NodeRun {
   std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t, MemberHost& host, Findings& findings) override {
     // With auto-compaction, a member may have compacted just before the end.
     const StoredRows::Removal removal = compacts_by_itself(plan_) ? StoredRows::Removal::under_way : StoredRows::Removal::over;
+    if (removal == StoredRows::Removal::under_way) findings.exempt(Exemption::compacted_rows_remain);
     return std::make_unique<Inspection>(node, oracle_, removal, findings, host);
+  }
+
+  void report_features(Findings& findings) const override {
+    NodeRun::report_features(findings);
+    std::map<std::string, std::uint64_t> all = counts();
+    findings.on_feature(sim::Feature::authentication, oracle_.users().was_enabled());
+    findings.on_feature(sim::Feature::watches, all["watch_created"] > 0);
+    findings.on_feature(sim::Feature::leases, all["lease_granted"] > 0);
+    findings.on_feature(sim::Feature::locks, all["lease_locks"] + all["lease_lines"] > 0);
+    findings.on_feature(sim::Feature::auto_compaction, compacts_by_itself(plan_) && oracle_.model().compacted() > 0);
   }
 
   std::map<std::string, std::uint64_t> counts() const override {

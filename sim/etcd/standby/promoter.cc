@@ -5,6 +5,7 @@
 #include "core/etcd/standby/promotion.h"
 #include "sim/addresses.h"
 #include "sim/etcd/standby/cutover.h"
+#include "sim/exemptions.h"
 #include "sim/node/scenario/run_kind.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -36,7 +37,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
   }
 
   void on_timer() override {
-    if (!cutover_.is_done && is_impossible()) {
+    if (!cutover_.is_done && is_impossible() && cutover_.findings.exempt(Exemption::promotion_without_level)) {
       ++cutover_.counts["promotions_without_level"];
       cutover_.is_done = true;  // the source must go on taking writes
     }

@@ -18,6 +18,7 @@
 #include "sim/etcd/standby/cutover.h"
 #include "sim/etcd/standby/source_front.h"
 #include "sim/etcd/standby/twin_network.h"
+#include "sim/exemptions.h"
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/node/sizes/tuning_sizes.h"
@@ -119,6 +120,7 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
   void on_failed(const base::Error& error) override {
     if (error.code != base::Code::damaged || !cutover_.second_faults.is_damaged(member_)) return host_.on_failed(error);
     ++cutover_.counts["members_stopped_by_second_faults"];
+    cutover_.findings.exempt(Exemption::damaged_member_stops);
     cutover_.given_up.insert(member_);
     cutover_.machines->restart(member_);
   }

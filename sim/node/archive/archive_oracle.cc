@@ -9,6 +9,7 @@
 #include "core/base/bytes.h"
 #include "core/node/tracing/request_steps.h"
 #include "io/sim/simulation.h"
+#include "sim/exemptions.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -124,7 +125,7 @@ std::string ArchiveOracle::check_files(const ArchiveCopy& copy, const std::vecto
       return "the archiver has begun a new history for the same lineage";
     }
     for (const archive::Range& range : ranges) {
-      if (range.extent.end == archive::Extent::End::gap) ++counts_["archive_gaps"];
+      if (range.extent.end == archive::Extent::End::gap && findings_.exempt(Exemption::archive_gap)) ++counts_["archive_gaps"];
       const bool reaches_reported =
           range.base->name.index <= std::max(reported.last, base::LogIndex(reported.base.index())) && range.extent.last >= reported.last;
       has_reported = has_reported || (history.number == reported.history && reaches_reported);
@@ -194,6 +195,7 @@ std::string ArchiveOracle::check_latest(archive::ReplayHost& host, const std::ve
   if (!point) {
     ++counts_["archive_ends_refused"];
     const bool is_one_archive = archive::archive_of(histories.front().number) == archive::archive_of(histories.back().number);
+    if (!is_one_archive) findings_.exempt(Exemption::archive_end_in_doubt);
     return is_one_archive ? "the end of the only archive is in doubt (" + point.error().detail + ")" : "";
   }
   for (const archive::History& history : histories) {
@@ -228,7 +230,7 @@ std::string ArchiveOracle::check_times(archive::ReplayHost& host, const std::vec
     time.nanoseconds += static_cast<std::int64_t>(draw_below(kSpreadNanoseconds) - kSpreadNanoseconds / 2);
     const base::Result<archive::Point> point = find_point(host.archive(), histories, {.time = time});
     ++counts_[point ? "archive_times_found" : "archive_times_refused"];
-    if (!point) continue;
+    if (!point && findings_.exempt(Exemption::archive_time_refused)) continue;
     const std::uint64_t index = point->index->value();
     const std::string which = " (" + node::wall_time_text(time) + ", index " + std::to_string(index) + ")";
     if (committed_at_[index - 1] > time) return "a restore to a time has an entry that was committed later" + which;

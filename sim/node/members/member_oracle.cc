@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/node/errors.h"
 #include "core/node/group.h"
+#include "sim/exemptions.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -81,6 +82,7 @@ void MemberOracle::on_list(const etcdserverpb::MemberListResponse& list, std::si
   const Group told = group_of(list);
   if (std::find(groups_.begin() + static_cast<std::ptrdiff_t>(first), groups_.end(), told) != groups_.end()) return;
   if (promised_ ? told == *promised_ : is_next(told)) {
+    findings_.exempt(Exemption::member_list_ahead);
     promised_ = told;
     return;
   }

@@ -1,5 +1,7 @@
 #include "sim/node/metrics/metrics_clients.h"
 
+#include "sim/exemptions.h"
+
 namespace sim::inline lockstep_internal {
 
 base::Result<bool> MetricsClients::take(const Operation& line) {
@@ -18,7 +20,7 @@ std::unique_ptr<io::sim::Program> MetricsClients::start(io::sim::Node& node, Cli
 
 void MetricsClients::on_page(const EndpointResponse& answer, const Subject& subject) {
   if (answer.path == kMetricsPath) {
-    if (answer.status != 200) return;
+    if (answer.status != 200 && findings_.exempt(Exemption::metrics_error)) return;
     oracle_.on_page(answer.machine, answer.life, answer.body, subject);
     if (const std::string_view missing = own_.missing_family(answer.body); !missing.empty()) {
       findings_.safety(MetricsOracle::kName, "the metrics of " + member_name(answer.machine) + " lack " + std::string(missing), subject);

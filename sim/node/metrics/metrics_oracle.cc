@@ -7,6 +7,8 @@
 #include <system_error>
 #include <utility>
 
+#include "sim/exemptions.h"
+
 namespace sim::inline lockstep_internal {
 
 namespace {
@@ -152,7 +154,7 @@ std::string MetricsOracle::fault_in_log(const Page& page) const {
            std::to_string(committed_.value());
   }
   // While a snapshot replaces the store, the metrics may describe either store.
-  if (value("etcd_server_snapshot_apply_in_progress_total") != 0) return {};
+  if (value("etcd_server_snapshot_apply_in_progress_total") != 0 && findings_.exempt(Exemption::metrics_during_snapshot)) return {};
   return own_.fault_in_metrics(page.all, base::LogIndex(static_cast<std::uint64_t>(std::max<std::int64_t>(applied, 0))));
 }
 

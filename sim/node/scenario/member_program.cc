@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "sim/exemptions.h"
 #include "sim/node/sizes/check_sizes.h"
 #include "sim/node/sizes/sizes.h"
 
@@ -94,11 +95,13 @@ void MemberProgram::on_repair_step(node::RepairStep step) {
 // A member that failed to join had an outdated member list, and retries with a newer one, unless it is no longer meant to join.
 void MemberProgram::on_failed(const base::Error& error) {
   if (error.code == base::Code::damaged) setup_->on_damaged();
-  if (context_.upgrades.is_too_old(machine_, error)) return host_.on_failed({base::Code::unavailable, error.detail});
+  if (context_.upgrades.is_too_old(machine_, error) && context_.findings.exempt(Exemption::late_founder_upgraded))
+    return host_.on_failed({base::Code::unavailable, error.detail});
   const Roster& roster = context_.roster;
   const bool is_joining = roster.group_to_join(machine_) && !roster.has_served(machine_);
   const bool is_about_the_group = error.code == base::Code::invalid || error.code == base::Code::unavailable;
   if (!is_joining || !is_about_the_group) return host_.on_failed(error);
+  context_.findings.exempt(Exemption::failed_join_retried);
   if (roster.is_given_up(machine_)) return host_.on_removed();
   host_.on_failed({base::Code::unavailable, error.detail});
 }

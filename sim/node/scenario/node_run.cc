@@ -9,6 +9,8 @@
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "sim/addresses.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "sim/node/archive/archive_oracle.h"
 #include "sim/node/backup/saver.h"
 #include "sim/node/checks/corruption_oracle.h"
@@ -17,6 +19,7 @@
 #include "sim/node/members/operators.h"
 #include "sim/node/metrics/metrics_oracle.h"
 #include "sim/node/quota/alarm_oracle.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/oracles/idle_stats.h"
 
 namespace sim::inline lockstep_internal {
@@ -121,7 +124,8 @@ bool NodeRun::stop_member(io::sim::Program& program) {
 MemberStats NodeRun::figures(const io::sim::Program& program) const {
   MemberStats figures = idle_stats(static_cast<const MemberProgram&>(program).metrics());
   // A member ends unfinished requests after half a minute, or sooner if memory is short.
-  if (has_unfinished_requests_) figures.trouble.erase("lockstep_client_memory_waits_total");
+  if (has_unfinished_requests_ && context_.findings.exempt(Exemption::memory_waits_when_idle))
+    figures.trouble.erase("lockstep_client_memory_waits_total");
   return figures;
 }
 
@@ -178,6 +182,21 @@ std::map<std::string, std::uint64_t> NodeRun::counts() const {
   if (renewals_.count() > 0) out["renewals"] = renewals_.count();
   for (const auto& kind : kinds_) kind->add_counts(out);
   return out;
+}
+
+void NodeRun::report_features(Findings& findings) const {
+  std::map<std::string, std::uint64_t> all = counts();
+  const auto is_change = [](const auto& count) {
+    return count.first.starts_with("member_") && count.first.ends_with("_done") && count.second > 0;
+  };
+  findings.on_feature(Feature::membership, std::ranges::any_of(all, is_change));
+  findings.on_feature(Feature::quota, plan_.sizes.contains(std::string(kQuotaSize)));
+  findings.on_feature(Feature::archiver, all["archive_bases"] > 0);
+  findings.on_feature(Feature::backup, all["backups"] > 0);
+  findings.on_feature(Feature::renewal, renewals_.count() > 0);
+  // These are reported where they happen.
+  for (const Feature feature : {Feature::repair, Feature::restore, Feature::upgrade, Feature::rollback})
+    findings.on_feature(feature, false);
 }
 
 void NodeRun::on_committed(const base::Entry& entry) {

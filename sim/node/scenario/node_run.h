@@ -49,6 +49,7 @@ class NodeRun : public Tenant, protected CommittedListener {
   std::optional<Waiting> unanswered() const override { return first_waiting(&ClientKind::unanswered); }
   std::optional<Waiting> unchanged() const override { return first_waiting(&ClientKind::unchanged); }
   std::map<std::string, std::uint64_t> counts() const override;
+  void report_features(Findings& findings) const override;
 
  protected:
   // `config` holds the settings that all members share. `plan` and `findings` outlive the run.

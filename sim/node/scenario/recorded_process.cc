@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/node/server/server.h"
+#include "sim/exemptions.h"
 #include "sim/plan/plan.h"
 
 namespace sim::inline lockstep_internal {
@@ -41,7 +42,7 @@ RecordedProcess::RecordedProcess(const io::World& outer, std::uint32_t machine, 
       counts_(counts) {}
 
 RecordedProcess::~RecordedProcess() {
-  if (tape_.is_given_up()) return;  // as in a daemon that cannot redact a request
+  if (tape_.is_given_up() && findings_.exempt(Exemption::recording_given_up)) return;  // as in a daemon that cannot redact a request
   const ReplayDriver again(tape_, setup_);
   const io::recording::Playback& playback = again.playback();
   ++counts_.lives;

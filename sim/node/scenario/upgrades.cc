@@ -5,6 +5,8 @@
 #include <string>
 
 #include "core/node/command.h"
+#include "sim/exemptions.h"
+#include "sim/features.h"
 #include "sim/node/checks/node_command.h"
 #include "sim/report/words.h"
 
@@ -15,6 +17,7 @@ std::uint32_t Upgrades::start(std::uint32_t machine) {
   const bool is_of_later = std::binary_search(plan_.speaks_later.begin(), plan_.speaks_later.end(), machine);
   const bool was_upgraded = understood_.count(machine) > 0 || level_ > levels_.oldest;
   const std::uint32_t understood = is_mixed && !is_of_later && !was_upgraded ? levels_.oldest : levels_.newest;
+  if (understood_.contains(machine) && understood_[machine] < understood) findings_.on_feature(Feature::upgrade);
   understood_[machine] = understood;
   late_founders_.erase(machine);
   return understood;
@@ -70,9 +73,9 @@ void Upgrades::on_committed(const base::Entry& entry, base::Duration now) {
   } else if (needed > level_) {
     findings_.safety(kName, entry_text(entry.id) + " needs a feature level that the cluster does not have");
   }
-  if (plan_.spares > 0) return;  // some of them may have left the cluster
   for (const auto& [machine, understood] : understood_) {
     if (needed <= understood || late_founders_.contains(machine)) continue;
+    if (plan_.spares > 0 && findings_.exempt(Exemption::level_with_membership)) continue;
     findings_.safety(kName, entry_text(entry.id) + " holds a command that " + member_name(machine) + " does not support");
   }
 }

@@ -1,0 +1,116 @@
+// sim/exemptions.h: the places where the simulator waives a check, helps the product, or withholds a fault.
+//
+// Each can hide a bug, so each has a reason in exemptions.cc, and calls Findings::exempt() where it applies. A response that the
+// specification allows is not an exemption.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace sim::inline lockstep_internal {
+
+enum class Exemption : std::uint8_t {
+  // The engine
+  too_much_damage,
+  raft_oracles_off,
+  recovery_oracles_off,
+  needed_member_heals,
+  joiner_without_leader,
+  idle_hung_leader,
+  damaged_files_not_inspected,
+  hung_member_restarted,
+  cold_pages_in_long_turn,
+  hindered_shutdown,
+  damaged_member_stops,
+  first_start_on_full_disk,
+  unrecorded_empty_member,
+  damage_waits_for_repair,
+
+  // Consensus and storage
+  corrupted_last_batch,
+  corrupted_store_goes_back,
+  early_campaign_after_start,
+  unequal_at_end,
+  idle_beside_broken,
+  idle_check_cancelled,
+  caller_blamed_after_corruption,
+
+  // Needless recovery and steady progress
+  hindered_by_rates,
+  hindered_by_damage,
+  hindered_after_full_disk,
+  hindered_by_overload,
+  hindered_by_membership,
+  hindered_by_transfer,
+  waits_on_dead_connections,
+  waits_with_memory_limit,
+  write_lost_in_election,
+  commit_waits_for_snapshot,
+  snapshot_waits_for_others,
+  founding_waits_for_all,
+
+  // Every node
+  late_founder_upgraded,
+  failed_join_retried,
+  memory_waits_when_idle,
+  level_with_membership,
+  recording_given_up,
+  metrics_during_snapshot,
+  metrics_error,
+  member_list_ahead,
+  change_rejection_unchecked,
+  archive_gap,
+  archive_time_refused,
+  archive_end_in_doubt,
+
+  // etcd
+  move_leader_error,
+  physical_compaction_unchecked,
+  compacted_rows_remain,
+  reused_lease_id,
+  token_forgotten,
+  jwt_with_wrong_clocks,
+  backup_may_be_stale,
+  import_refused,
+  import_retried,
+  promotion_without_level,
+  alarm_without_member,
+
+  // Services
+  user_checks_off,
+  limits_restart_at_late_fault,
+  limits_wait_for_alarm,
+  call_at_lost_member,
+  streams_with_memory_limit,
+  outboxes_not_allowed,
+  repeated_crashes_outside_log,
+  diverged_member_kept_from_leading,
+
+  // What plans withhold, and checks that no run makes
+  no_damage_with_membership,
+  no_quota_with_users,
+  slow_scans_hastened,
+  small_log_withheld,
+  standby_keeps_quorums,
+  standby_link_secured,
+  standby_recopy_is_fast,
+  etcd_level_not_required,
+  service_waits_unchecked,
+  service_quota_unchecked,
+  no_read_crash_before_skips,
+  no_crash_in_skipped_entry,
+};
+
+struct ExemptionInfo {
+  Exemption exemption;
+  std::string_view name;
+  std::string_view reason;
+  bool is_counted = true;  // false if no run reports it
+};
+
+// In the order of the enumeration.
+std::span<const ExemptionInfo> all_exemptions();
+std::string_view exemption_name(Exemption exemption);
+
+}  // namespace sim
