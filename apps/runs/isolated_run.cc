@@ -81,6 +81,8 @@ std::string to_json_line(const RunReport& report) { return json_as_line(json_of_
 std::string to_worker_line(const RunReport& report) {
   Json json = json_of_report(report);
   json["events"] = report.outcome.events;
+  json["exemptions"] = report.outcome.exemptions;
+  json["features"] = report.outcome.features;
   return json_as_line(json);
 }
 
@@ -119,6 +121,8 @@ RunReport from_json_line(const std::string& line) {
     outcome.marks.add(mark, json["marks"].value(std::string(base::to_text(mark)), std::uint64_t{0}));
   }
   if (json.contains("events")) outcome.events = json["events"].get<sim::EventCounts>();
+  if (json.contains("exemptions")) outcome.exemptions = json["exemptions"].get<std::vector<std::string>>();
+  if (json.contains("features")) outcome.features = json["features"].get<std::map<std::string, bool>>();
   return report;
 }
 

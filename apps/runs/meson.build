@@ -22,7 +22,7 @@ runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc',
   'report_data.cc', 'report_page.cc', 'report_text.cc', 'sim_command.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets,
   'child_process.cc', 'isolated_shrink.cc', 'run_pool.cc',
   'campaign/campaign_command.cc', 'campaign/cause.cc', 'campaign/directory.cc', 'campaign/earlier.cc', 'campaign/examination.cc',
-  'campaign/junit.cc', 'campaign/merge_command.cc', 'campaign/merged.cc', 'campaign/page.cc', 'campaign/probes.cc',
+  'campaign/blind_spots.cc', 'campaign/junit.cc', 'campaign/merge_command.cc', 'campaign/merged.cc', 'campaign/page.cc', 'campaign/probes.cc',
   'campaign/results.cc', 'campaign/search.cc', 'campaign/shard.cc', 'campaign/summary.cc',
   kwargs: judge_settings, dependencies: runs_deps + [cli_dep])
 runs_dep = declare_dependency(link_with: runs_lib, include_directories: root_inc, dependencies: runs_deps + [cli_dep])
@@ -32,4 +32,4 @@ libraries_text = 'sqlite @0@, nghttp2 @1@'.format(sqlite_dep.version(), nghttp2_
 build_text = 'lockstep @0@, @1@'.format(meson.project_version(), libraries_text)
 
 test('runs', executable('runs_test', 'command_table_test.cc', 'flags_test.cc', 'marks_test.cc', 'progress_line_test.cc', 'report_data_test.cc', 'stderr_tap_test.cc', 'up_to_crash_test.cc',
-  'child_process_test.cc', 'campaign/cause_test.cc', 'campaign/merged_test.cc', implicit_include_directories: false, dependencies: [runs_dep, test_dep]))
+  'child_process_test.cc', 'campaign/blind_spots_test.cc', 'campaign/cause_test.cc', 'campaign/merged_test.cc', implicit_include_directories: false, dependencies: [runs_dep, test_dep]))

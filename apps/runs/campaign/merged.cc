@@ -30,6 +30,9 @@ void add_totals(const Results& shard, Results& totals) {
     sum.pairs_tried += search.pairs_tried;
     sum.pairs_left += search.pairs_left;
   }
+  for (const auto& [name, runs] : shard.exemptions) totals.exemptions[name] += runs;
+  for (const auto& [name, runs] : shard.features) totals.features[name] += runs;
+  for (const auto& [name, runs] : shard.feature_pairs) totals.feature_pairs[name] += runs;
   for (const auto& [name, probe] : shard.probes) {
     totals.probes[name].runs += probe.runs;
     if (!probe.note.empty()) totals.probes[name].note = probe.note;

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "apps/runs/campaign/blind_spots.h"
 #include "apps/runs/campaign/directory.h"
 #include "apps/runs/campaign/merged.h"
 #include "apps/runs/campaign/summary.h"
@@ -143,6 +144,22 @@ std::string probes_html(const Results& totals) {
          (rows.empty() ? element("p", "None.") : element("table", table_row("th", {"probe", "it is reached when"}) + rows));
 }
 
+std::string features_html(const Results& totals) {
+  if (totals.features.empty()) return {};
+  std::string rows = table_row("th", {"feature", "runs", "never ran with"});
+  for (const auto& [name, runs] : totals.features) rows += table_row("td", {name, std::to_string(runs), never_ran_with(totals, name)});
+  return element("h2", "Features that never ran together") + element("div", element("table", rows), "wide");
+}
+
+std::string exemptions_html(const Results& totals) {
+  if (totals.exemptions.empty()) return {};
+  std::string rows = table_row("th", {"exemption", "runs", "reason"});
+  for (const ExemptionTotal& one : exemption_totals(totals))
+    rows += table_row("td", {one.name, one.runs ? std::to_string(*one.runs) : "not counted", one.reason});
+  return element("h2", "Exemptions") + element("p", "An exemption waives a check, helps a member, or withholds a fault.", "quiet") +
+         element("div", element("table", rows), "wide");
+}
+
 }  // namespace
 
 std::string campaign_page(const Merged& merged) {
@@ -152,7 +169,7 @@ std::string campaign_page(const Merged& merged) {
          element("title", "Campaign " + std::to_string(totals.seed) + ": " + headline(merged)) +
          element("style", page_assets::kCampaignStyle) +
          element("main", header_html(merged) + gaps_html(merged) + findings_html(merged) + replays_html(totals) + scenarios_html(totals) +
-                             probes_html(totals)) +
+                             probes_html(totals) + features_html(totals) + exemptions_html(totals)) +
          "</html>\n";
 }
 

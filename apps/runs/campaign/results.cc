@@ -62,7 +62,12 @@ void each_field(Results& results, const Visit& visit) {
   visit("findings", results.findings);
   visit("searches", results.searches);
   visit("probes", results.probes);
+  visit("exemptions", results.exemptions);
+  visit("features", results.features);
+  visit("feature_pairs", results.feature_pairs);
 }
+
+bool is_optional_field(std::string_view name) { return name == "exemptions" || name == "features" || name == "feature_pairs"; }
 
 template <typename T>
 constexpr bool kIsJsonScalar = std::is_arithmetic_v<T> || std::is_same_v<T, std::string>;
@@ -107,7 +112,7 @@ void read_value(const nlohmann::json& json, const std::string& name, T& value, s
   } else {
     each_field(value, [&](const char* field_name, auto& field) {
       if (json.contains(field_name)) read_value(json[field_name], field_name, field, wrong);
-      else wrong = field_name;
+      else if (!is_optional_field(field_name)) wrong = field_name;
     });
   }
 }

@@ -70,6 +70,11 @@ struct Results {
   std::map<std::string, Finding> findings = {};  // by ID
   std::map<std::string, Probe> probes = {};
 
+  // Numbers of runs (blind_spots.h). Files of earlier releases lack these.
+  Counts exemptions = {};
+  Counts features = {};
+  Counts feature_pairs = {};  // by "A+B", where A < B
+
   std::uint64_t runs() const;
   double search_cpu_seconds() const;
 };

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "apps/runs/campaign/blind_spots.h"
 #include "apps/runs/campaign/cause.h"
 #include "apps/runs/campaign/directory.h"
 #include "apps/runs/campaign/earlier.h"
@@ -159,6 +160,7 @@ class Shard {
       report.outcome.verdict = verdict_of_both_runs(report);
       search.on_report(report);
       count_probes(report.outcome, results_.probes);
+      count_blind_spots(report.outcome, results_);
       if (report.outcome.verdict.is_failure())
         on_failure(search.plan_of(report.seed), report.outcome, search.totals().scenario, search.totals().strategy);
     };

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdio>
 
+#include "apps/runs/campaign/blind_spots.h"
 #include "apps/runs/campaign/directory.h"
 #include "apps/runs/shell_word.h"
 
@@ -63,6 +64,7 @@ std::string summary_text(const Merged& merged, const std::filesystem::path& outp
   std::string text = "campaign " + std::to_string(totals.seed) + ": " + count_text(totals.runs(), "run") + " in " +
                      duration_text(totals.search_cpu_seconds()) + " of CPU time, " + count_text(merged.findings.size(), "finding") + ", " +
                      std::to_string(probes - unreached_probes(totals).size()) + " of " + count_text(probes, "probe") + " reached\n";
+  text += blind_spots_text(totals);
   if (!totals.replays.empty()) text += "replayed " + replays_text(totals) + "\n";
   for (const MergedFinding& one : merged.findings) {
     const Finding& finding = one.finding;
