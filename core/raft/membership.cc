@@ -96,12 +96,13 @@ bool Raft::is_configuration_certain() const {
   const std::vector<base::MemberId> voters = configuration().is_joint() ? configuration().outgoing_voters() : configuration().voters();
   // Who decides alone decides by what is on its disk, whether it leads just now or not.
   if (voters == std::vector<base::MemberId>{options_.self}) return persisted_.index >= index;
-  // An entry of an earlier term may be replaced although a majority has it (Raft §5.4.2, figure 8).
-  if (role_ != Role::leader || log_.term_at(index) != term_) return false;
+  if (role_ != Role::leader) return false;
+  // An entry of an earlier term may be replaced until a majority also has one of this term (Raft §5.4.2, figure 8).
+  const auto covers_it = [&](base::LogIndex last) { return last >= index && log_.term_at(last) == term_; };
   const auto has_it = [&](base::MemberId voter) {
-    if (voter == options_.self) return persisted_.index >= index;
+    if (voter == options_.self) return covers_it(persisted_.index);
     const auto peer = peers_.find(voter);
-    return peer != peers_.end() && peer->second.matched() >= index;
+    return peer != peers_.end() && covers_it(peer->second.matched());
   };
   return 2 * static_cast<std::size_t>(std::count_if(voters.begin(), voters.end(), has_it)) > voters.size();
 }

@@ -273,6 +273,24 @@ TEST_CASE("a change is certain when those whom it replaces have it") {
   CHECK(again.is_configuration_certain());
 }
 
+TEST_CASE("a change of an earlier term is certain once the outgoing voters also have an entry of the new term") {
+  RaftFixture three(group({1, 2, 3}), {});
+  three.elect({2});
+  three.persist_all();
+  three.acknowledge(2, 1);
+  three.step(ProposeConfiguration{group({1, 2, 3, 4})});
+  three.persist_all();
+  while (three.raft.role() == Role::leader) three.step(Tick{});
+
+  three.elect({2, 3});
+  three.persist_all();
+  three.acknowledge(2, 2);
+  CHECK_FALSE(three.raft.is_configuration_certain());
+  three.acknowledge(2, 3);
+  CHECK(three.raft.is_configuration_certain());
+  CHECK(three.raft.configuration().is_joint());
+}
+
 TEST_CASE("the last voter takes the other one for gone only when that is committed") {  // membership, seed 170235
   RaftFixture two(group({1, 2}), {});
   two.elect({2});
