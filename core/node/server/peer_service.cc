@@ -42,8 +42,13 @@ void PeerService::add(std::string_view path, Method method) {
   });
 }
 
+// A constant says nothing about this member's state, so a member that has not joined yet responds too, as it does with its feature level.
 void PeerService::add_constant(std::string_view path, std::string_view text) {
-  add_handler(path, [sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view) { call.respond(sealed); });
+  const auto respond = [this, sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view /*request*/) {
+    const std::optional<std::string> why = lineage_.refusal(kPeerLevelPath, call);
+    why ? call.fail({rpc::StatusCode::unavailable, *why}) : call.respond(sealed);
+  };
+  server_->add_unary(path, handlers_.emplace_back(respond));
 }
 
 void PeerService::add_ungated(std::string_view path, UngatedMethod method) {
