@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: .ci/campaign.sh CPU-MINUTES [FLAG...]
 #
-# Runs a campaign with fresh seeds for lockstepd and for three services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
+# Runs a campaign with fresh seeds for lockstepd and for four services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
 # the FLAGs. The results are in build/campaign. The exit code is 1 if a run failed.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -15,8 +15,9 @@ seconds=$(($1 * 60))
 shift
 
 # Each simulator, and its share of the time in percent. The service of features_sim uses every feature of the framework.
-simulators=(apps/lockstep/lockstep property_tests/service/features_sim apps/examples/queue/jobs_sim apps/examples/orders/orders_sim)
-shares=(50 30 10 10)
+simulators=(apps/lockstep/lockstep property_tests/service/features_sim property_tests/service/accounts_sim apps/examples/queue/jobs_sim
+            apps/examples/orders/orders_sim)
+shares=(50 20 15 7 8)
 
 require_packages "${packages_build[@]}" libcurl4-openssl-dev
 configure build g++

@@ -46,11 +46,12 @@ class Rows {
   virtual bool set_timer(TableId table, std::string_view key, std::optional<Time> deadline) = 0;
   // A row does not have the table's types, so the call must fail.
   virtual void on_undecodable(TableId table) = 0;
-  // The handler runs to its end, but this error or Wait replaces its result. The first one counts.
+  // This error or Wait replaces the handler's result, whatever the handler does next. The first one counts.
   virtual void interrupt(Outcome outcome) = 0;
   // One step of the scan `whole` has looked at the keys in `part`. Called only if `tracks_scans` is set.
   virtual void on_scanned(TableId table, const KeyRange& whole, const KeyRange& part) = 0;
 
+  bool has_lost_row = false;  // get() could not read one, and has returned an empty value
   bool tracks_scans = false;
   Write* at = nullptr;  // of the running handler
 
@@ -88,7 +89,7 @@ struct TableDefinition {
   Shape (*value_shape)() = shape_of<void>;  // of an outbox: that of its requests
 };
 
-// The handler of a timer or a task cannot wait. If it reads an index that is being filled, it runs again this much later.
+// Below feature level 17, a timer or a task that reads an index that is being filled runs again this much later.
 inline constexpr Duration kTimerRetryDelay = std::chrono::milliseconds(100);
 
 struct IndexDefinition {
@@ -144,6 +145,7 @@ struct Definition {
   std::vector<MetricDefinition> metrics;
   std::optional<Result<Authenticator>> authenticator;
   std::string problem;  // not empty: the constructor has misused the API
+  bool reads_may_throw = false;
   std::size_t condition_count = 0;
   Rows* rows = nullptr;                            // while a handler runs
   FieldOrder field_order = FieldOrder::by_number;  // of rows, and of the responses to writes
@@ -157,8 +159,16 @@ void add_method(Definition& definition, Method method);
 const OutboxDefinition* find_outbox(const Definition& definition, std::string_view name);
 const Hook* find_hook(const Definition& definition, std::string_view name);
 
+// The rows of an index's table of state (index.cc).
+inline constexpr std::string_view kIndexActiveRow = "active";
+inline constexpr std::string_view kIndexCompleteRow = "complete";
 // In the order in which they run: by version, and the indexes of each version first.
 std::vector<const Hook*> hooks_in_order(const Definition& definition);
+
+// Throws, unless the handler is being left already. Call it after a read that has no true result, once that has decided the outcome.
+void leave_handler();
+// As Rows::get(), but it leaves the handler if the row cannot be read.
+std::optional<std::string_view> read_row(Rows& rows, TableId table, std::string_view key);
 
 // Turns an exception from a handler into an error, so that one request cannot stop every member. std::bad_alloc passes.
 // With `lacked_memory`, std::bad_alloc is an error too, and sets it. That is for handlers that run on one member only.

@@ -15,9 +15,7 @@ namespace lockstep::detail {
 
 namespace {
 
-constexpr std::string_view kActiveRow = "active";
 constexpr std::string_view kFillRow = "fill";
-constexpr std::string_view kCompleteRow = "complete";
 
 // The first step reads one row, and each further one twice as many. So the leader learns their cost before the steps are large.
 constexpr std::uint64_t kFillRowsMax = 256;
@@ -28,7 +26,7 @@ using FillState = std::tuple<std::uint64_t, std::uint64_t, std::string>;
 
 const std::string& name_of(const Definition& definition, const IndexDefinition& index) { return definition.tables[index.entries].name; }
 
-// The conditions of a service begin with a digit.
+// The conditions of a service begin with a digit. The index's table of state has this name with `.state`.
 std::string completion_of(const Definition& definition, const IndexDefinition& index) { return "$" + name_of(definition, index); }
 
 // A stored row for which the user's function throws is not in the index. Otherwise it could never be erased.
@@ -44,9 +42,9 @@ std::optional<std::string> stored_prefix(const IndexDefinition& index, std::stri
 // Returns false if the running handler must not use the index, and has been interrupted.
 bool require_complete(const Definition& definition, const IndexDefinition& index) {
   Rows& rows = *definition.rows;
-  if (rows.contains(index.state, kCompleteRow)) return true;
+  if (rows.contains(index.state, kIndexCompleteRow)) return true;
   const std::string start = "lockstep: the index \"" + name_of(definition, index) + "\" ";
-  if (rows.contains(index.state, kActiveRow)) {
+  if (rows.contains(index.state, kIndexActiveRow)) {
     rows.interrupt(Wait{completion_of(definition, index)});
   } else if (rows.at->version < index.since) {
     rows.interrupt(Error{Code::internal, start + "is new in version " + std::to_string(index.since) +
@@ -64,7 +62,7 @@ bool has_entry_with(Rows& rows, const IndexDefinition& index, const std::string&
 
 void complete(const Definition& definition, const IndexDefinition& index, Write& at) {
   definition.rows->erase(index.state, kFillRow);
-  definition.rows->put(index.state, kCompleteRow, {});
+  definition.rows->put(index.state, kIndexCompleteRow, {});
   at.effects->notified.push_back(completion_of(definition, index));
 }
 
@@ -75,8 +73,8 @@ void continue_fill(Rows& rows, const IndexDefinition& index, const FillState& st
 
 void activate(const Definition& definition, const IndexDefinition& index, Write& at) {
   Rows& rows = *definition.rows;
-  if (rows.contains(index.state, kActiveRow)) return;
-  rows.put(index.state, kActiveRow, {});
+  if (rows.contains(index.state, kIndexActiveRow)) return;
+  rows.put(index.state, kIndexActiveRow, {});
   if (rows.size(index.table) == 0) complete(definition, index, at);
   else continue_fill(rows, index, {1, 0, {}}, at.now);
 }
@@ -84,12 +82,12 @@ void activate(const Definition& definition, const IndexDefinition& index, Write&
 void fill_some(const Definition& definition, const IndexDefinition& index, Write& at) {
   Rows& rows = *definition.rows;
   FillState state;
-  if (!decode(rows.get(index.state, kFillRow).value_or(""), state)) return rows.on_undecodable(index.state);
+  if (!decode(read_row(rows, index.state, kFillRow).value_or(""), state)) return rows.on_undecodable(index.state);
   auto [row_count, duplicates, first] = state;
   const KeyRange rest{first, std::nullopt};
   std::optional<std::string> key = rest.next(rows, index.table, std::nullopt);
   for (std::size_t count = 0, bytes = 0; key && count < row_count && bytes < kFillBytesMax; ++count) {
-    const std::string_view value = rows.get(index.table, *key).value_or("");
+    const std::string_view value = read_row(rows, index.table, *key).value_or("");
     bytes += value.size();
     const std::optional<std::string> prefix = stored_prefix(index, value);
     if (prefix && !rows.contains(index.entries, *prefix + *key)) {
@@ -112,8 +110,8 @@ void update_indexes(const Definition& definition, TableId table, std::string_vie
   Rows& rows = *definition.rows;
   for (const std::size_t position : definition.tables[table].indexes) {
     const IndexDefinition& index = definition.indexes[position];
-    if (!rows.contains(index.state, kActiveRow)) continue;
-    const std::optional<std::string_view> stored = rows.get(table, key);
+    if (!rows.contains(index.state, kIndexActiveRow)) continue;
+    const std::optional<std::string_view> stored = read_row(rows, table, key);
     const std::optional<std::string> before = stored ? stored_prefix(index, *stored) : std::nullopt;
     const std::optional<std::string> after = value ? index.prefix_of(*value) : std::nullopt;
     if (before == after) continue;
@@ -154,13 +152,14 @@ void RawIndex::add_index(const void* table, IndexDefinition index) {
 
 std::optional<std::string> RawIndex::next_entry(const KeyRange& range, const std::optional<std::string>& entry) const {
   Rows& all = rows();
-  if (!entry && !require_complete(definition_, definition_.indexes[position_])) return std::nullopt;
-  return range.next(all, id_, entry);
+  if (entry || require_complete(definition_, definition_.indexes[position_])) return range.next(all, id_, entry);
+  if (definition_.reads_may_throw) leave_handler();
+  return std::nullopt;
 }
 
 // A handler may have erased the row since its scan found the entry.
 std::string_view RawIndex::row_value(std::string_view key) const {
-  return rows().get(definition_.indexes[position_].table, key).value_or("");
+  return read_row(rows(), definition_.indexes[position_].table, key).value_or("");
 }
 
 }  // namespace lockstep::detail

@@ -45,6 +45,17 @@ std::vector<const detail::Hook*> detail::hooks_in_order(const Definition& defini
   return hooks;
 }
 
+void detail::leave_handler() {
+  struct HandlerLeft {};  // not a std::exception, which handlers catch for their own errors
+  if (std::uncaught_exceptions() == 0) throw HandlerLeft();
+}
+
+std::optional<std::string_view> detail::read_row(Rows& rows, TableId table, std::string_view key) {
+  const std::optional<std::string_view> value = rows.get(table, key);
+  if (rows.has_lost_row) leave_handler();
+  return value;
+}
+
 detail::Outcome detail::catch_exceptions(const std::function<Outcome()>& handler, bool* lacked_memory) {
   try {
     return handler();

@@ -132,6 +132,11 @@ class Service {
     definition_.gauges.push_back({std::move(name), std::move(help), [value] { return static_cast<double>(value()); }});
   }
 
+  // Lets a read end its handler with an exception if it has no true result: its index is still being filled, or its row does not have the
+  // table's types. Without this the handler goes on with an empty result, which may crash it. Either way the handler then waits or fails,
+  // even if it catches the exception. Call it unless your handlers read in destructors or in `noexcept` functions.
+  void reads_may_throw() { definition_.reads_may_throw = true; }
+
   // How long a session lasts after its last write; ten minutes by default. A client can retry a write for this long.
   void session_timeout(Duration timeout) { definition_.session_timeout = timeout; }
 

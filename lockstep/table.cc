@@ -33,4 +33,9 @@ RawTable::RawTable(Service* service, TableDefinition definition) : definition_(d
 
 Rows& RawTable::rows() const { return running_rows(definition_, "table", definition_.tables[id_].name); }
 
+void RawTable::on_undecodable() const {
+  rows().on_undecodable(id_);
+  if (definition_.reads_may_throw) leave_handler();
+}
+
 }  // namespace lockstep::detail

@@ -48,6 +48,7 @@ class RawTable {
   RawTable(Service* service, TableDefinition definition);
   ~RawTable() = default;
   Rows& rows() const;
+  void on_undecodable() const;
   const Write& writer() const { return *rows().at; }
 
   template <typename T>
@@ -65,12 +66,12 @@ class RawTable {
   template <typename T>
   T decoded(std::string_view bytes) const {
     T value{};
-    if (!decode(bytes, value)) rows().on_undecodable(id_);
+    if (!decode(bytes, value)) on_undecodable();
     return value;
   }
   template <typename T>
   std::optional<T> value_at(std::string_view key) const {
-    const std::optional<std::string_view> bytes = rows().get(id_, key);
+    const std::optional<std::string_view> bytes = read_row(rows(), id_, key);
     return bytes ? std::optional<T>(decoded<T>(*bytes)) : std::nullopt;
   }
 

@@ -78,6 +78,11 @@ enum class Exemption : std::uint8_t {
   alarm_without_member,
 
   // Services
+  no_new_id_with_membership,
+  work_dropped_by_old_rules,
+  restored_archive_refused,
+  hash_of_damaged_store,
+  no_crash_in_index_start,
   user_checks_off,
   limits_restart_at_late_fault,
   limits_wait_for_alarm,
@@ -85,17 +90,13 @@ enum class Exemption : std::uint8_t {
   streams_with_memory_limit,
   outboxes_not_allowed,
   repeated_crashes_outside_log,
-  diverged_member_kept_from_leading,
 
   // What plans withhold, and checks that no run makes
-  no_damage_with_membership,
-  no_quota_with_users,
   slow_scans_hastened,
   small_log_withheld,
   standby_keeps_quorums,
   standby_link_secured,
   standby_recopy_is_fast,
-  etcd_level_not_required,
   service_waits_unchecked,
   service_quota_unchecked,
   no_read_crash_before_skips,

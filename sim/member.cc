@@ -588,16 +588,20 @@ void Member::wake_up() {
   if (!is_in_use_ || gone_) return;
   const bool is_stuck = node_.host().ready_at() > course_.sim.now() + kStuckAfter;
   if (node_.is_up() && is_stuck) course_.findings.exempt(Exemption::hung_member_restarted);
-  if (node_.is_up() && (!is_ready_ || is_stuck)) start_over();
+  if (node_.is_up() && is_stuck) start_over();
   if (!node_.is_up()) return node_.restart();
-  if (node_.running_jobs().empty()) return;
-  const std::uint64_t incarnation = node_.incarnation();
-  course_.sim.after(kStuckAfter, [this, incarnation] {
-    if (!node_.is_up() || node_.incarnation() != incarnation || !is_in_use_ || node_.running_jobs().empty()) return;
-    course_.findings.exempt(Exemption::hung_member_restarted);
-    start_over();
-    node_.restart();
-  });
+  watch_jobs(node_.incarnation(), course_.sim.now() + kStuckAfter);
+}
+
+void Member::watch_jobs(std::uint64_t incarnation, io::sim::VirtualTime deadline) {
+  if (!node_.is_up() || node_.incarnation() != incarnation || !is_in_use_ || node_.running_jobs().empty()) return;
+  if (course_.sim.now() < deadline) {
+    course_.sim.after(kStuckAfter / 30, [this, incarnation, deadline] { watch_jobs(incarnation, deadline); });
+    return;
+  }
+  course_.findings.exempt(Exemption::hung_member_restarted);
+  start_over();
+  node_.restart();
 }
 
 void Member::start_over() {

@@ -81,7 +81,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
 
   // Everything wrong with its machine ends.
   void heal();
-  // Whoever does not serve is started anew.
+  // A member that is down, or is stuck in a disk call from before the end of the faults, is started again.
   void wake_up();
   // It never recovers; links are not its business.
   void stay_broken(Ailment ailment);
@@ -123,6 +123,8 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   void strike();
   void crash(io::sim::CrashKind kind, base::Duration down);
   void start_over();
+  // Restarts the process unless its workers are idle at some time before `deadline`.
+  void watch_jobs(std::uint64_t incarnation, io::sim::VirtualTime deadline);
   void end_process();
   void on_process_gone();
   void begin_stop(base::Duration down);

@@ -54,13 +54,20 @@ bool RepairRun::is_voter(const Member& member) const {
   return listed != nullptr && !listed->is_learner && !listed->is_leaving;
 }
 
-bool RepairRun::is_sound(const Member& member) const { return is_voter(member) && course_.oracles.ledger().is_whole(member.name()); }
+// If operators change the membership, a machine may be idle, or have a learner, without any repair.
+bool RepairRun::is_sound(const Member& member) const {
+  if (!member.is_in_use()) return true;
+  return (course_.plan.spares > 0 || is_voter(member)) && course_.oracles.ledger().is_whole(member.name());
+}
 
 // A disk may also be lost in the middle of its repair.
 bool RepairRun::may_damage(const Member& member, ActionKind kind) const {
   const std::optional<base::LogIndex> from = course_.tenant.repairs_from();
-  const bool has_served = std::all_of(course_.members.begin(), course_.members.end(), [](const Member* one) { return one->has_served(); });
+  const bool has_served =
+      std::all_of(course_.members.begin(), course_.members.end(), [](const Member* one) { return one->has_served() || !one->is_in_use(); });
   if (!from || !has_served) return false;
+  const auto is_a_voter = [this](const Member* one) { return is_voter(*one); };
+  if (course_.plan.spares > 0 && std::count_if(course_.members.begin(), course_.members.end(), is_a_voter) < 3) return false;
   if (kind != ActionKind::lost_disk) return member.is_ready() && course_.oracles.applied(member.name()) >= *from;
   // An empty voter of which a peer has no record is beyond the fault model.
   const auto knows_it = [&](const Member* other) { return other == &member || other->has_recorded(member); };
@@ -94,10 +101,11 @@ void RepairRun::look() {
 
 std::string RepairRun::obstacle() const {
   for (Member* const member : course_.members) {
+    if (!member->is_in_use()) continue;
     if (member->is_gone()) return "member " + member->name() + " has stopped instead of repairing itself: " + *member->is_gone();
     if (member->node().disk_faults().is_full) return "member " + member->name() + " keeps its quarantine on a full disk";
     if (!member->is_ready()) return "member " + member->name() + " does not serve";
-    if (!is_voter(*member)) return "member " + member->name() + " is not a voter";
+    if (course_.plan.spares == 0 && !is_voter(*member)) return "member " + member->name() + " is not a voter";
   }
   return {};
 }

@@ -316,11 +316,7 @@ class Engine final : private Truth, private Machines {
       const bool is_isolated = broken.ailment == Ailment::isolated;
       if (is_isolated || broken.ailment == Ailment::cut_off) links_.cut_off(broken.member, is_isolated);
     }
-    for (Member* const member : core()) {
-      // A restart would end a repair's wait, which has to end by itself.
-      const bool is_idle = member->node().is_up() && member->node().running_jobs().empty() && member->node().host().ready_at() <= sim_.now();
-      if (!is_idle || !repairs_ || !oracles_->fence().has_given_up(member->name())) member->wake_up();
-    }
+    for (Member* const member : core()) member->wake_up();
     progress_.begin(now());
     look_again();
     sim_.after(kMistakeAfter, [this] {

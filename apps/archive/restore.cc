@@ -73,8 +73,10 @@ base::Result<std::string> confirm_output(const Application& application, Session
 }
 
 std::string next_step(const Application& application, const std::string& output) {
-  return "Create each member's data directory with: lockstep snapshot restore " + lockstep::shell_word(output) +
-         (application.has_keys ? " --bump-revision 1000000000 --mark-compacted" : "") + " --data-dir DIR ...";
+  const std::string hold = "With --hold, timers, tasks and outboxes wait for `lockstep snapshot release`. Never release a side copy.\n";
+  return (application.has_keys ? "" : hold) + "Create each member's data directory with: lockstep snapshot restore " +
+         lockstep::shell_word(output) + (application.has_keys ? " --bump-revision 1000000000 --mark-compacted" : " --hold") +
+         " --data-dir DIR ...";
 }
 
 base::Result<int> restore(const Application& application, const RestoreOptions& options, Session& session) {

@@ -24,6 +24,9 @@ with tempfile.TemporaryDirectory() as folder:
     found = next((failure for failure in summary['failures'] if failure['oracle'] == ORACLE), None)
     assert found, f'not found in {summary["runs"]} seeds; other failures: {summary["failures"]}'
     print(f'seed {found["seed"]}, after {summary["runs"]} runs and {summary["cpu_seconds"]:.1f} CPU-s: {found["message"]}')
+    if ORACLE == 'process':  # a run that has crashed has no digest
+        assert run('replay', found['trace']).returncode == 1, 'the trace does not fail'
+        sys.exit()
     assert found['verdict'] in ('safety', 'liveness'), found
     smaller = os.path.join(folder, 'smaller.json')
     print(run('shrink', found['trace'], '-o', smaller, '--runs', '20').stdout)

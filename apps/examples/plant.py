@@ -77,6 +77,45 @@ SWITCHED = {
     # One kill in a handler blocks the member.
     'features-one-kill-blocks': ('core/service/crash/running_note.cc', 'slot.deaths < deaths_to_blame',
                                  '!BUG && slot.deaths < deaths_to_blame'),
+    # A handler goes on with an index that is being filled.
+    'accounts-index-looks-empty': ('lockstep/index.cc', 'if (definition_.reads_may_throw)',
+                                   'if (!BUG && definition_.reads_may_throw)'),
+    # A handler goes on with an empty row in the place of a damaged one.
+    'accounts-row-looks-empty': ('lockstep/service.cc', 'if (rows.has_lost_row)',
+                                 'if (!BUG && rows.has_lost_row)'),
+    # A new cluster runs the hooks of all versions in one entry.
+    'accounts-versions-share-entry': ('core/service/leader/versions.cc', 'if (hook.version > machine',
+                                      'if (!BUG && hook.version > machine'),
+    # An index stays incomplete after a skipped step.
+    'accounts-fill-not-resumed': ('core/service/leader/versions.cc', '&& !has_crashed(machine, task)',
+                                  '&& !BUG && !has_crashed(machine, task)'),
+    # A hook that has crashed never runs again.
+    'accounts-hook-not-retried': ('core/service/leader/versions.cc', 'if (!hook ||',
+                                  'if (BUG || !hook ||'),
+    # The version rises during a CORRUPT alarm.
+    'accounts-version-ignores-alarm': ('core/service/state/machine_work.cc', 'is_version_frozen() const { return',
+                                       'is_version_frozen() const { return !BUG &&'),
+    # A timer that must wait is set again for later.
+    'accounts-timers-lose-deadline': ('core/service/state/machine_work.cc', 'if (keeps_work() || header()',
+                                      'if ((!BUG && keeps_work()) || header()'),
+    # A timer or a result whose handler has crashed is gone.
+    'accounts-failed-work-dropped': ('core/service/state/machine_work.cc', '== 0 || !keeps_work())',
+                                     '== 0 || !keeps_work() || BUG)'),
+    # The metrics, and so doctor, do not show stuck work.
+    'accounts-failed-work-hidden': ('core/service/recovery/unfinished_work.cc', 'UnfinishedWork& one : work) {',
+                                    'UnfinishedWork& one : work) {\n    if (BUG) break;'),
+    # A member that lags refuses a new method.
+    'accounts-lagging-lacks-method': ('core/service/request/methods.cc', '  begin_waiting();',
+                                      '  BUG ? on_read_allowed() : begin_waiting();'),
+    # A held copy delivers its outbox.
+    'accounts-held-copy-delivers': ('core/service/leader/outbox_sender.cc', 'machine.holds_work() ||',
+                                    '(!BUG && machine.holds_work()) ||'),
+    # A stream resumes in a restored cluster.
+    'accounts-stream-crosses-restore': ('core/service/client/stream_client.cc', 'if (!history_.empty())',
+                                        'if (!BUG && !history_.empty())'),
+    # A restored cluster fires timers before it can skip one.
+    'accounts-ticks-before-level': ('core/service/leader/ticker.cc', 'if (!may_fill',
+                                    'if (!BUG && !may_fill'),
     # A skip drops all timers of its tick.
     'skips-whole-tick': ('core/service/state/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
     # Crashes outside the log are not counted, so a read kills members for ever.
@@ -101,8 +140,8 @@ SWITCHED = {
     'features-resumes-from-start': ('core/service/client/stream_client.cc', '    lockstep::detail::copy_position(',
                                     '    if (!BUG) lockstep::detail::copy_position('),
     # A stale read ignores the client's position.
-    'features-ignores-position': ('core/service/request/read_call.cc', '(!oldest_ || has_reached(*oldest_))',
-                                  '(BUG || !oldest_ || has_reached(*oldest_))'),
+    'features-ignores-position': ('core/service/request/read_call.cc', '(!oldest_ || context_.has_reached(*oldest_))',
+                                  '(BUG || !oldest_ || context_.has_reached(*oldest_))'),
     # A member that leads again continues behind the requests of its earlier term.
     'features-old-outbox-cursor': ('core/service/leader/outbox_sender.cc', '  newest_.clear();', '  if (!BUG) newest_.clear();'),
     # A failed request is never tried again.
@@ -111,7 +150,7 @@ SWITCHED = {
     'features-key-per-attempt': ('core/service/leader/outbox_sender.cc', '  attempt.key = row->key;',
                                  '  attempt.key = row->key + (BUG && attempt.request.attempt > 1 ? "-again" : "");'),
     # A result leaves its request in the outbox, so the next leader delivers it again and its handler runs twice.
-    'features-request-stays': ('core/service/state/machine_handlers.cc', '  if (!request) return {};\n  rows.erase(',
+    'features-request-stays': ('core/service/state/machine_work.cc', '  if (!request) return {};\n  rows.erase(',
                                '  if (!request) return {};\n  if (!BUG) rows.erase('),
     # A row whose index key changes keeps its old entry.
     'features-old-entry-stays': ('lockstep/index.cc', 'if (before) rows.erase(', 'if (before && !(BUG && after)) rows.erase('),
@@ -121,7 +160,7 @@ SWITCHED = {
     'features-not-unique': ('lockstep/index.cc', 'if (index.is_unique && require_complete(',
                             'if (!BUG && index.is_unique && require_complete('),
     # An upgrade runs the handlers of the earlier versions again.
-    'features-hook-runs-again': ('core/service/state/machine_handlers.cc', 'if (hook.version <= before) continue;',
+    'features-hook-runs-again': ('core/service/state/machine_work.cc', 'if (hook.version <= before) continue;',
                                  'if (!BUG && hook.version <= before) continue;'),
     # A stream opens although the authenticator has rejected it.
     'orders-stream-let-in': ('core/service/request/methods.cc', '  if (!caller) {\n    call.finish(',
@@ -193,6 +232,7 @@ MAIN = '''int main(int argc, char** argv) {
   const std::string_view bug = kPlantedBug != nullptr ? kPlantedBug : "";
   lockstep::detail::Workload workload = bug.starts_with("bank-")       ? bank::BankSimulation().workload()
                                         : bug.starts_with("orders-")   ? shop::OrdersSimulation().workload()
+                                        : bug.starts_with("accounts-") ? service::testing::AccountsSimulation().workload()
                                         : bug.starts_with("features-") ? service::testing::FeaturesSimulation().workload()
                                                                        : jobs::QueueSimulation().workload();
   if (const char* const checks = std::getenv("LOCKSTEP_CHECKS"); checks != nullptr && std::string_view(checks) == "none") {
@@ -217,7 +257,8 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     patterns = ('lockstep/*.cc', 'core/service/**/*.cc')
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
-                                         'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h')]
+                                         'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
+                                         'property_tests/service/accounts_simulation.h')]
     # The examples' headers are part of the text.
     texts = {path: re.sub(r'#pragma once|#include "apps/examples/.*"', '', path.read_text(encoding='utf-8')) for path in sources}
     for file, variable in VARIABLES.items():

@@ -19,6 +19,7 @@
 #include "sim/etcd/scenario/archive.h"
 #include "sim/etcd/scenario/checks.h"
 #include "sim/etcd/scenario/cluster.h"
+#include "sim/etcd/scenario/life.h"
 #include "sim/etcd/scenario/membership.h"
 #include "sim/etcd/scenario/single.h"
 #include "sim/etcd/standby/standby_scenario.h"
@@ -41,6 +42,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_renewal());
   program.scenarios.push_back(sim::etcd::make_standby());
   program.scenarios.push_back(sim::etcd::make_archive());
+  program.scenarios.push_back(sim::etcd::make_life());
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));
   program.scenarios.push_back(sim::etcd::make_steady(200));
@@ -60,7 +62,9 @@ runs::CommandTable command_table(const runs::Program& program) {
           {{"Operate a cluster",
             {status_command(), doctor_command(), member_list_command(), member_add_command(), member_promote_command(), member_update_command(),
              member_remove_command(), alarm_disarm_command(), crashes_list_command(), crashes_skip_command(), crashes_retry_command(),
-             crashes_trust_command(), crashes_enable_command(), promote_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
+             crashes_trust_command(), crashes_enable_command(), crashes_retry_work_command(), crashes_discard_work_command(),
+             promote_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_release_command(),
+             snapshot_status_command(), snapshot_hashkv_command()}},
            {"Restore to any moment", archive_commands},
            // A recording is a directory too, so its forms of `replay` and `report` come before those for data directories.
            {"Investigate an incident",

@@ -7,7 +7,7 @@ tool_client_lib = static_library('lockstep_tool_client',
   'client/client_flags.cc', 'client/login.cc', 'client/server_process.cc', 'client/session.cc', 'client/value_output.cc',
   'snapshot/advertised_check.cc', 'snapshot/export.cc', 'snapshot/fetch.cc', 'snapshot/hashkv.cc', 'snapshot/member_copy.cc',
   'snapshot/new_data_directory.cc', 'snapshot/restore.cc', 'snapshot/restore_options.cc', 'snapshot/save.cc', 'snapshot/skipping_rows.cc',
-  'snapshot/status.cc',
+  'snapshot/pending_work.cc', 'snapshot/status.cc',
   kwargs: library_settings, dependencies: tool_client_deps)
 
 # All other commands.
@@ -20,6 +20,7 @@ tool_lib = static_library('lockstep_tool',
   'cluster/admin_client.cc', 'cluster/admin_commands.cc', 'cluster/admin_errors.cc', 'cluster/admin_options.cc', 'cluster/changes.cc',
   'cluster/crash_commands.cc', 'cluster/member_list.cc', 'cluster/new_member.cc', 'cluster/status_report.cc',
   'doctor/agreement_rules.cc', 'doctor/bundle.cc', 'doctor/cluster_rules.cc', 'doctor/crash_rules.cc', 'doctor/doctor_command.cc',
+  'doctor/work_rules.cc',
   'doctor/facts.cc', 'doctor/finding.cc', 'doctor/gather.cc', 'doctor/http_fetch.cc', 'doctor/listener_rules.cc', 'doctor/member_rules.cc',
   'doctor/metrics.cc', 'doctor/probe.cc', 'doctor/process_rules.cc', 'doctor/report.cc', 'doctor/rules.cc', 'doctor/standby_rules.cc',
   'doctor/store_rules.cc', 'doctor/tar.cc',
@@ -84,6 +85,7 @@ test('sim_import', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '4
 test('sim_repair', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'repair'])
 test('sim_lineage', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '14', '--scenario', 'lineage'])
 test('sim_disaster', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'disaster'])
+test('sim_life', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'life'])
 test('sim_renewal', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'renewal'])
 test('sim_standby', simulate, suite: 'sim', timeout: 600, args: [lockstep_exe, '12', '--scenario', 'standby'])
 test('sim_standby_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
@@ -139,7 +141,9 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'membership/seed-300529-operator-without-a-certificate',
     'membership/seed-400997-restore-forgets-the-revision-of-users',
     'membership/seed-410825-old-list-always-answers-first',
-    'membership/seed-180340-sole-voter-campaigns-at-once']
+    'membership/seed-180340-sole-voter-campaigns-at-once',
+    'life/seed-2384355644569-added-voter-cannot-join',
+    'cluster/seed-9423772670957-hash-of-a-stale-page', 'repair/lease-under-a-corrupt-alarm']
   test('replay ' + trace, lockstep_exe, suite: 'sim', args: ['replay', files('../../traces' / trace + '.trace.json')])
 endforeach
 # Up to a turn of it, and beyond its end.

@@ -26,8 +26,9 @@ enum class Level : std::uint32_t {
   crashes = 14,           // a service's cluster can skip an entry whose handler has crashed, and disable that handler
   superseded_rows = 15,   // the store of a service keeps several superseded rows of a key
   precise_limits = 16,    // a service counts crashes by request and time, and its growth during a NOSPACE alarm in bytes
+  kept_work = 17,         // a service keeps its failed work in a list, and its waiting timers keep their deadlines
 };
-inline constexpr Level kNewestLevel = Level::precise_limits;
+inline constexpr Level kNewestLevel = Level::kept_work;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

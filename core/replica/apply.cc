@@ -77,7 +77,7 @@ bool Replica::admits(const base::Entry& entry) {
   if (!amendments) return false;
   const base::Result<bool> admitted =
       apply_gate_->admit({{entry.id, command->requester, command->bytes}, *amendments, identity_.member, first_new_});
-  if (!admitted) stop(admitted.error());
+  if (!admitted) on_store_failed(admitted.error());
   return admitted.value_or(false);
 }
 

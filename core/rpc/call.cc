@@ -98,7 +98,7 @@ void Call::end() {
   use_ = io::MemoryUse::output;
   wants_room_ = false;
   headers_sent_ = false;
-  metadata_name_ = {};
+  response_metadata_.clear();
   status_.code = StatusCode::ok;
   clear_header(status_.message);
 }
@@ -421,8 +421,9 @@ void Call::release_window() {
 
 void Call::set_response_metadata(std::string_view name, std::string_view value) {
   ASSERT(!headers_sent_);
-  metadata_name_ = name;
-  set_header(metadata_value_, value);
+  std::erase_if(response_metadata_, [name](const auto& item) { return item.first == name; });
+  response_metadata_.emplace_back(name, value);
+  ASSERT(response_metadata_.size() <= 2);
 }
 
 void Call::respond(std::string_view message) {
@@ -608,10 +609,10 @@ void Call::answer(const Status& status) {
 void Call::submit_headers() {
   ASSERT(!headers_sent_);
   headers_sent_ = true;
-  std::array<nghttp2_nv, 4> headers = {header(":status", "200"), header("content-type", kContentType)};
+  std::array<nghttp2_nv, 5> headers = {header(":status", "200"), header("content-type", kContentType)};
   std::size_t count = 2;
   if (answers_in_gzip()) headers[count++] = header("grpc-encoding", kGzip);
-  if (!metadata_name_.empty()) headers[count++] = header(metadata_name_, metadata_value_, Copy::value);
+  for (const auto& [name, value] : response_metadata_) headers[count++] = header(name, value, Copy::value);
   const nghttp2_data_provider provider = data_provider();
   const int rv = nghttp2_submit_response(&connection_->session(), stream_id_, headers.data(), count, &provider);
   ASSERT(rv == 0);
@@ -668,11 +669,11 @@ void Call::submit_trailers() {
 void Call::submit_only_trailers(std::string_view http_status) {
   headers_sent_ = true;
   const std::string message = percent_encode(std::string_view(status_.message).substr(0, kStatusMessageBytesMax));
-  std::array<nghttp2_nv, 7> headers = {header(":status", http_status), header("content-type", kContentType),
+  std::array<nghttp2_nv, 8> headers = {header(":status", http_status), header("content-type", kContentType),
                                        header("grpc-status", status_code_value(status_.code))};
   std::size_t count = 3;
   if (!message.empty()) headers[count++] = header("grpc-message", message, Copy::value);
-  if (!metadata_name_.empty()) headers[count++] = header(metadata_name_, metadata_value_, Copy::value);
+  for (const auto& [name, value] : response_metadata_) headers[count++] = header(name, value, Copy::value);
   if (marks_error()) headers[count++] = header(kErrorOriginName, kErrorOriginValue);
   // Which ones it may send instead (gRPC compression, "Specification").
   if (!is_encoding_known()) headers[count++] = header("grpc-accept-encoding", kEncodings);

@@ -158,8 +158,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   io::MemoryUse use_ = io::MemoryUse::output;  // of what is in the queue
   bool wants_room_ = false;  // the receiver waits for on_room()
   bool headers_sent_ = false;
-  std::string_view metadata_name_;  // empty: the response has no metadata
-  std::string metadata_value_;
+  std::vector<std::pair<std::string_view, std::string>> response_metadata_;
   Status status_;  // once answered
   ObservedCall watched_;
 };

@@ -40,8 +40,8 @@ class OpenCall final : private io::Timer {
 
   // Response headers and trailers alike.
   void on_header(std::string_view name, std::string_view value);
-  // How the call ended, once the server has ended the stream.
   bool has_status() const { return code_.has_value(); }
+  // How the call ended, once the server has ended the stream.
   Status final_status() const;
   // False for the error page of a proxy.
   bool has_grpc_body() const { return http_status_ == "200"; }

@@ -41,7 +41,7 @@ class CallContext {
   virtual std::uint64_t connection() const { return 0; }
   // It is what a client has asked for, and no question that one service asks another on his behalf.
   virtual bool is_of_client() const { return true; }
-  // Sets the one item of metadata that the response may have, also if it is an error. Call it before the first message. `name` is a
+  // Sets one of the two items of metadata that the response may have, also if it is an error. Call it before the first message. `name` is a
   // literal in lower case, and `value` is printable ASCII.
   virtual void set_response_metadata(std::string_view /*name*/, std::string_view /*value*/) {}
 

@@ -20,7 +20,7 @@ constexpr std::uint64_t kByOperator = 2;
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::enable;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::release;
 }
 
 std::string encode(const Command& command) {
@@ -108,7 +108,7 @@ std::optional<OutboxResult> decode_result(const Command& command) {
 }
 
 std::string encode_crash_command(const CrashCommand& command) {
-  ASSERT(command.kind >= CommandKind::skip);
+  ASSERT(is_about_crash(command.kind));
   const std::uint64_t number = command.kind == CommandKind::count_crash ? command.request : command.entry.value();
   std::string bytes = encode(Command{command.kind, 0, number, command.handler});
   base::append_varint(bytes, command.is_by_operator ? kByOperator : kByCluster);
@@ -120,7 +120,7 @@ std::string encode_crash_command(const CrashCommand& command) {
 
 std::optional<CrashCommand> decode_crash_command(std::string_view bytes) {
   const std::optional<Command> outer = decode(bytes);
-  if (!outer || outer->kind < CommandKind::skip || outer->session != 0) return std::nullopt;
+  if (!outer || !is_about_crash(outer->kind) || outer->session != 0) return std::nullopt;
   std::string_view payload = outer->payload;
   const std::optional<std::uint64_t> author = base::take_varint(payload);
   const std::optional<std::uint64_t> step = base::take_varint(payload);

@@ -27,7 +27,14 @@ enum class CommandKind : std::uint8_t {
   retry = 71,        // the member that drew the ID may run the entry again
   count_crash = 72,  // the handler `name` has crashed outside the log
   enable = 73,       // forgets the crashes of the handler `name`
+  // From feature level 17 on (state/work_tables.h).
+  retry_work = 74,    // runs the failed work `number` of the handler `name` again
+  discard_work = 75,  // removes the failed work `number` from the list; 0 forgets the count of lost work
+  resume_fill = 76,   // starts the task `name` again, if its index is incomplete
+  release = 77,       // ends the hold of a restore
 };
+
+constexpr bool is_about_crash(CommandKind kind) { return kind >= CommandKind::skip && kind <= CommandKind::enable; }
 
 // The `name` of a tick whose handlers may not make the tables grow, from feature level 16 on (state/growth.h).
 inline constexpr std::string_view kTickWithoutGrowth = "full";

@@ -37,6 +37,14 @@ rpc::Status session_expired() {
                  "the session has expired, or this client did not open it; call lockstep.Sessions/Open for a new one");
 }
 
+rpc::Status no_such_work() {
+  return failure(rpc::StatusCode::not_found, "no failed work has that ID; `lockstep crashes list` shows the IDs");
+}
+
+rpc::Status invalid_position() {
+  return failure(rpc::StatusCode::invalid_argument, "lockstep-position must be the unchanged value from an earlier response");
+}
+
 rpc::Status foreign_position() {
   return failure(rpc::StatusCode::failed_precondition,
                  "the position is from another cluster, or from before a restore; drop what you have read, and call again without it");

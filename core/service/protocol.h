@@ -44,6 +44,8 @@ rpc::Status failure(rpc::StatusCode code, std::string_view text);
 // This attempt had no effect. An earlier attempt of the same write may have had one.
 rpc::Status session_expired();
 rpc::Status foreign_position();
+rpc::Status invalid_position();
+rpc::Status no_such_work();
 // These three are final, and the call has had no effect.
 rpc::Status handler_crashed();
 rpc::Status handler_disabled();

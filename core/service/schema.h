@@ -36,6 +36,10 @@ class Schema {
   TableId session_timeouts() const { return own_table_count() + 2; }  // timers by ID
   TableId skipped() const { return own_table_count() + 3; }           // see state/crash_tables.h
   TableId crashes() const { return own_table_count() + 4; }           // likewise
+  TableId parked() const { return own_table_count() + 5; }            // see state/deadlines.h
+  TableId failed() const { return own_table_count() + 6; }            // see state/work_tables.h
+  TableId lost() const { return own_table_count() + 7; }              // likewise
+  TableId failed_timers() const { return own_table_count() + 8; }     // likewise
   std::vector<std::string> table_names() const;
 
   // The error for data of another service, or of a later version. `where` is such as "this data directory".

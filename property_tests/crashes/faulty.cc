@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdio>
 #include <iostream>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -31,7 +32,10 @@ class Faulty : public lockstep::Service {
     if (has_bug("expiry")) authenticate_with(accept_new_token);
   }
 
-  static lockstep::Result<std::string> deliver(const Row& row, const lockstep::Delivery& /*delivery*/) { return misbehave(row.key()); }
+  static lockstep::Result<std::string> deliver(const Row& row, const lockstep::Delivery& /*delivery*/) {
+    if (has_bug("refusal")) return lockstep::Error{lockstep::Code::unavailable, "HTTP status 400"};
+    return misbehave(row.key());
+  }
   lockstep::Outbox<Row, std::string> sends{this, "sends", deliver, &Faulty::on_sent};
 
   bool has_no_poison() const {
@@ -58,7 +62,10 @@ class Faulty : public lockstep::Service {
     response.set_value(*rows_.get(request.key()));
     return response;
   }
+  // NOLINTNEXTLINE(bugprone-exception-escape): a damaged row must end the process here
+  void read_under_noexcept(const std::string& key) const noexcept { static_cast<void>(rows_.get(key)); }
   Row get(const Row& request) const {
+    if (has_bug("noexcept")) read_under_noexcept(request.key());
     Row response;
     response.set_value(rows_.get(request.key()).value_or("") + misbehave(request.value()));
     return response;
@@ -67,7 +74,11 @@ class Faulty : public lockstep::Service {
     reminders_.set(request.key(), at.now + std::chrono::milliseconds(300));
     return {};
   }
-  void on_reminder(lockstep::Write& /*at*/, const std::string& key) { rows_.put(key, "fired" + misbehave(key)); }
+  void on_reminder(lockstep::Write& /*at*/, const std::string& key) {
+    if (has_bug("noexcept")) read_under_noexcept(key);
+    if (has_bug("throw")) throw std::runtime_error("no reminders today");
+    rows_.put(key, "fired" + misbehave(key));
+  }
   Row send(lockstep::Write& /*at*/, const Row& request) {
     sends.add(request);
     return {};

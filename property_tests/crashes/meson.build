@@ -9,6 +9,7 @@ kills_test = [files('kills_test.py'), faulty_exe, lockstep_exe]
 test('crashes_kills', python, args: kills_test + ['6'], suite: 'process', timeout: 300)
 test('crashes_kills_long', python, args: kills_test + ['100'], suite: 'long', timeout: 900)
 test('crashes_libraries', python, args: [files('libraries_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
+test('crashes_work', python, args: [files('work_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('service_proxies', python, suite: ['process', 'slow'], timeout: 300, args: [files('proxies_test.py'), faulty_exe, lockstep_exe,
   meson.project_source_root() / 'build/nginx/usr/sbin/nginx', meson.project_source_root() / 'build/haproxy/usr/sbin/haproxy'])
 

@@ -88,9 +88,9 @@ class SupervisedCluster(ServiceCluster):  # type: ignore[misc]
         wait_until(lambda: all(self.serves(name) for name in self.names if name not in self.down), 'all members to serve')
 
     def call(self, name: str, method: str, body: object, *headers: str) -> Any:
-        """Returns None if the connection fails."""
+        """Returns None if the connection fails, or if the member is repairing itself."""
         output = run(*self.curl(name, '/faulty.Rows/' + method, body, *headers), '--max-time', '20').stdout
-        return json.loads(output) if output else None
+        return json.loads(output) if output.startswith('{') else None
 
     def call_until_answered(self, method: str, body: object, *headers: str) -> Any:
         """As a client that fails over."""
@@ -137,7 +137,7 @@ class CrashTest(unittest.TestCase):
         self.addCleanup(cluster.supervisor.join)
         self.addCleanup(cluster.is_over.set)
         cluster.wait_until_all_serve()
-        wait_until(lambda: cluster.metric('m0', 'lockstep_feature_level') >= 16, 'the feature level')
+        wait_until(lambda: cluster.metric('m0', 'lockstep_feature_level') >= 17, 'the feature level')
         return cluster
 
     def assert_equal_state(self, cluster: SupervisedCluster, **rows: str) -> None:

@@ -10,6 +10,7 @@
 #include "core/service/crash/record.h"
 #include "core/service/crash/running_note.h"
 #include "core/service/fingerprint.h"
+#include "core/service/state/deadlines.h"
 #include "core/service/state/header.h"
 #include "lockstep/encoding.h"
 #include "property_tests/formats/golden.h"
@@ -42,7 +43,7 @@ TEST_CASE("a service's commands, header and keys are those of version 1") {
   CHECK(lockstep::detail::decode(golden["key"], decoded));
   CHECK(decoded == key);
 
-  golden["header"][0] = 2;
+  golden["header"][0] = 4;
   CHECK_FALSE(service::decode_header(golden["header"]));
 }
 
@@ -118,6 +119,26 @@ TEST_CASE("the marks of a full store, the crash of one request and the running n
   CHECK(offsetof(Note::Memory, storing) == 8 * sizeof slot);
   CHECK(offsetof(Note::Memory, deliveries) == 13 * sizeof slot);
   CHECK(sizeof(Note::Memory) == 256 * sizeof slot);
+}
+
+TEST_CASE("the commands about work, a parked timer and a held header are those of feature level 17") {
+  using service::CommandKind;
+  const lockstep::Time time(base::Duration(6));
+  service::Header header{"jobs.Queue", 2, 3, 4, 5, time, std::nullopt};
+  header.is_held = true;
+  Pieces pieces("docs/formats/service.md, feature level 17");
+  pieces.add("retry_work", service::encode({CommandKind::retry_work, 0, 300, "expiries"}));
+  pieces.add("discard_work", service::encode({CommandKind::discard_work, 0, 300}));
+  pieces.add("resume_fill", service::encode({CommandKind::resume_fill, 0, 0, "$by_owner.fill"}));
+  pieces.add("release", service::encode(service::Command{CommandKind::release}));
+  pieces.add("parked", service::key_of(service::Deadline{time, "expiries", "key", std::string(service::kParkedWhileHeld)}));
+  pieces.add("header", service::encode(header));
+  check_golden("service-level-17.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-17.txt"));
+  CHECK(service::decode(golden["retry_work"]).value().number == 300);
+  CHECK(service::decode(golden["release"]).value().kind == CommandKind::release);
+  CHECK(service::decode_header(golden["header"]).value().is_held);
 }
 
 }  // namespace formats

@@ -78,6 +78,13 @@ class Released(unittest.TestCase):
                 with self.subTest(program.name):
                     self.output(program, *arguments.split())
 
+    def check_whole_life(self) -> None:
+        """That scenario is newer than these services, and must raise no false alarm for them."""
+        programs = [one for one in sorted((self.project / 'build').glob('*_sim')) if ' life' in self.output(one, 'sim', '--help')]
+        self.assertTrue(programs)
+        for program in programs:
+            print(program.name, self.output(program, 'sim', '--scenario', 'life', '--seeds', '1..20', '--jobs', '2'))
+
     def start(self, daemon: str, *flags: str) -> str:
         """Returns the client URL of a member that is ready."""
         return str(self.enterContext(Member(self.project / 'build' / daemon, self.project / f'{daemon}.data', flags)).client_url)
@@ -132,6 +139,7 @@ class Released(unittest.TestCase):
     def test_the_third_release_with_cmake(self) -> None:
         self.copy_sources('bbeee1ff')
         self.build_and_check('cmake', '-B', 'build', '-G', 'Ninja')
+        self.check_whole_life()
         self.check_queue()
         self.start('bankd')
         self.start('kvd')
@@ -142,6 +150,7 @@ class Released(unittest.TestCase):
     def test_the_fourth_release_with_meson(self) -> None:
         self.copy_sources('d22e892d')
         self.build_and_check('meson', 'setup', 'build')
+        self.check_whole_life()
         self.check_queue()
         self.check_python_example()
 

@@ -8,12 +8,25 @@ test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_orde
 featuresd_exe = executable('featuresd', 'featuresd.cc', dependencies: [features_dep, daemon_dep, without_lines])
 features_sim_exe = executable('features_sim', 'features_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
   override_options: light_optimization)
+accounts_sim_exe = executable('accounts_sim', 'accounts_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
+  override_options: light_optimization)
+test('accounts_life', accounts_sim_exe, suite: 'sim', timeout: 300,
+  args: ['sim', '--scenario', 'life', '--seeds', '1..8', '--traces', meson.current_build_dir()])
 features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep, without_lines])
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
 test('orders', python, args: [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('features_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12'])
 test('features_silent_voter', features_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-9025262731491-silent-voter-knows-a-promotion.trace.json')])
+test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['replay', files('../../traces/service/pages-during-a-repair.trace.json')])
+# Failures that were fixed (traces/README.md).
+foreach name, program : {
+  'seed-4274687950759-crash-in-the-start-of-an-index': accounts_sim_exe,
+  'seed-2848106298520-new-member-hides-its-version': accounts_sim_exe,
+  'seed-2848106297959-backup-of-a-new-cluster': accounts_sim_exe,
+}
+  test('life_' + name, program, suite: 'sim', args: ['replay', files('../../traces/life' / name + '.trace.json')])
+endforeach
 test('features_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])
 

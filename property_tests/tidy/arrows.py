@@ -61,7 +61,7 @@ TABLE = {
     'core/service/backup': ['core/service/state'],
     'core/service/request': ['core/service/state'],
     'core/service/leader': ['core/service/request'],
-    'core/service/recovery': ['core/service/request'],
+    'core/service/recovery': ['core/service/leader'],
     'core/service/ui': ['core/service/request', 'core/service/inspect'],
     'core/service/server': ['core/service/backup', 'core/service/leader', 'core/service/recovery', 'core/service/reflection',
                             'core/service/ui'],

@@ -19,7 +19,7 @@ sim_etcd_sources = files(
   'model/alarm_rules.cc', 'model/difference.cc', 'model/hash_model.cc', 'model/lease_log.cc', 'model/model.cc', 'model/txn_model.cc',
   'model/user_log.cc', 'model/user_model.cc', 'model/user_records.cc', 'model/validation_model.cc', 'model/watch_log.cc',
   'quota/etcd_space.cc', 'quota/quota_plan.cc',
-  'scenario/application_scenario.cc', 'scenario/archive.cc', 'scenario/checks.cc', 'scenario/cluster.cc', 'scenario/etcd_member.cc', 'scenario/group.cc',
+  'scenario/application_scenario.cc', 'scenario/archive.cc', 'scenario/checks.cc', 'scenario/cluster.cc', 'scenario/etcd_member.cc', 'scenario/group.cc', 'scenario/life.cc',
   'scenario/focused.cc', 'scenario/membership.cc', 'scenario/running_servers.cc', 'scenario/single.cc', 'scenario/teller.cc',
   'sizes/check_sizes.cc', 'sizes/clock_errors.cc', 'sizes/limit_sizes.cc', 'sizes/quota_sizes.cc', 'sizes/sizes.cc',
   'spans/etcd_spans.cc',

@@ -165,6 +165,9 @@ inline std::uint32_t voters_of(const Plan& plan) { return plan.members - plan.le
 // Numbers of members are numbers of their machines: those of the spares come last.
 inline std::uint32_t machines_of(const Plan& plan) { return plan.members + plan.spares; }
 
+// The scenario that draws all features independently (sim/node/scenario/life.h).
+inline constexpr std::string_view kLifeScenario = "life";
+
 // The size that makes members repair themselves: 1 for their stores, 2 for everything.
 inline constexpr std::string_view kSelfRepairSize = "self_repair";
 inline std::uint64_t self_repair_of(const Plan& plan) {

@@ -1,7 +1,7 @@
 // sim/service/backups.h: checks a service's backups.
 //
-// A backup holds exactly the reference's rows at its log index. Members that are restored from the last one must serve, and hold the same
-// rows, apart from the timers that have fired there.
+// A backup holds exactly the reference's rows at its log index. Members that are restored from one must go on from there
+// (restored_service.h).
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,8 @@ namespace sim::service::inline lockstep_internal {
 class ServiceBackups final : public BackupChecker {
  public:
   // All references outlive it.
-  ServiceBackups(const Workload& workload, const ServiceOracle& oracle, Findings& findings)
-      : workload_(workload), oracle_(oracle), findings_(findings) {}
+  ServiceBackups(const Plan& plan, const Workload& workload, const ServiceOracle& oracle, Findings& findings)
+      : plan_(plan), workload_(workload), oracle_(oracle), findings_(findings) {}
 
   // Any member may lag.
   std::int64_t floor() const override { return 0; }
@@ -34,16 +34,18 @@ class ServiceBackups final : public BackupChecker {
     std::string bytes;
     Subject subject;
     base::LogIndex applied = {};
+    std::uint64_t version = 0;
   };
 
   // Returns what is wrong, or an empty string. Sets `applied`.
   std::string check(Saved& saved) const;
 
+  const Plan& plan_;
   const Workload& workload_;
   const ServiceOracle& oracle_;
   Findings& findings_;
   std::uint64_t count_ = 0;
-  std::optional<Saved> last_;
+  std::optional<Saved> chosen_;
   bool has_restored_ = false;
 };
 

@@ -14,6 +14,7 @@
 #include "sim/addresses.h"
 #include "sim/alarms.h"
 #include "sim/node/client/caller.h"
+#include "sim/node/sizes/sizes.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -22,9 +23,10 @@ namespace {
 using std::chrono::milliseconds;
 
 // In the order of BugKind.
-constexpr std::array<std::string_view, 10> kCrashLines = {"crash entry",       "crash timer", "crash handler", "crash members",
+constexpr std::array<std::string_view, 12> kCrashLines = {"crash entry",       "crash timer", "crash handler", "crash members",
                                                           "crash replay",      "crash read",  "crash tick",    "crash memory",
-                                                          "crash read-memory", "crash kills"};
+                                                          "crash read-memory", "crash kills", "crash hook",    "crash fill"};
+constexpr std::string_view kManualAlarmLine = "manual alarm";
 constexpr base::Duration kOperatorPollInterval = milliseconds(100);
 constexpr base::Duration kOperatorTimeout = std::chrono::seconds(2);
 
@@ -53,7 +55,7 @@ class MemberOperator {
   }
 
   void poll() {
-    if (!context_.bugs.may_be_blocked(member_) && context_.oracle.replay().disabled().empty()) return poll_later();
+    if (!context_.bugs.may_be_blocked(member_) && !context_.oracle.replay().needs_operator()) return poll_later();
     caller_.ask("/lockstep.Crashes/List", {}, [this](const rpc::Status& status, std::string_view bytes) {
       lockstep::ListCrashesResponse list;
       status.code == rpc::StatusCode::ok&& node::parse(list, bytes) ? consider(list) : poll_later();
@@ -61,9 +63,8 @@ class MemberOperator {
   }
 
   void consider(const lockstep::ListCrashesResponse& list) {
-    const auto disabled = std::find_if(list.handlers().begin(), list.handlers().end(),
-                                       [](const auto& one) { return one.disabled() || one.refused_requests() > 0; });
-    if (!list.has_blocked() && disabled == list.handlers().end()) {
+    const std::optional<Remedy> remedy = remedy_for(list, remedy_count_);
+    if (!list.has_blocked() && !remedy) {
       acts_at_.reset();
       return poll_later();
     }
@@ -75,7 +76,7 @@ class MemberOperator {
     // No member diverges in these runs, so the operator may trust any.
     if (const std::uint64_t source = list.blocked().unconfirmed_member(); source != 0 && draw_below(2) == 0)
       return trust(list.blocked().entry(), source);
-    list.has_blocked() ? unblock(base::LogIndex(list.blocked().entry())) : enable(disabled->name());
+    list.has_blocked() ? unblock(base::LogIndex(list.blocked().entry())) : apply(*remedy);
   }
 
   void unblock(base::LogIndex entry) {
@@ -105,15 +106,15 @@ class MemberOperator {
     send("/lockstep.Crashes/Trust", request);
   }
 
-  void enable(const std::string& handler) {
+  void apply(const Remedy& remedy) {
     if (draw_below(4) != 0) context_.bugs.remove_causes();
-    lockstep::EnableHandlerRequest request;
-    request.set_name(handler);
-    send("/lockstep.Crashes/Enable", request);
+    ++remedy_count_;
+    send(remedy);
   }
 
-  void send(std::string_view path, const google::protobuf::Message& request) {
-    caller_.ask(path, request.SerializeAsString(),
+  void send(const char* path, const google::protobuf::Message& request) { send({path, request.SerializeAsString()}); }
+  void send(const Remedy& remedy) {
+    caller_.ask(remedy.path, remedy.request,
                 [this](const rpc::Status& /*status*/, std::string_view /*bytes*/) { alarms_.after(kOperatorTimeout, [this] { poll(); }); });
   }
 
@@ -124,29 +125,98 @@ class MemberOperator {
   Alarms alarms_;
   Caller caller_;
   std::uint64_t draws_ = 0;
+  std::uint64_t remedy_count_ = 0;
   std::optional<base::Duration> acts_at_;
+};
+
+// A request that has timed out may take effect much later, so it keeps watching the log.
+class ManualAlarm {
+ public:
+  ManualAlarm(io::sim::Node& node, const CrashOperators::Context& context)
+      : node_(node), context_(context), alarms_(node.world().clock), caller_(node.world(), all_members(context.plan), kOperatorTimeout) {}
+
+  void begin() {
+    until_ = std::min(now() + std::chrono::seconds(10), context_.plan.faults_until);
+    advance();
+  }
+
+ private:
+  static ServerChoiceOptions all_members(const Plan& plan) {
+    std::vector<io::Address> addresses;
+    for (std::uint32_t member = 0; member < machines_of(plan); ++member) addresses.push_back(client_address(member));
+    return {addresses, plan.faults_until, {}, "alarm-server", "alarm-next-server"};
+  }
+  base::Duration now() const { return node_.host().now().since_start(); }
+
+  void advance() {
+    const auto advance_later = [this] { alarms_.after(kOperatorPollInterval, [this] { advance(); }); };
+    const bool is_active = context_.oracle.replay().alarms().newest().contains({etcdserverpb::CORRUPT, kManualAlarmId});
+    if (is_active == (now() < until_)) return advance_later();
+
+    etcdserverpb::AlarmRequest request;
+    request.set_action(is_active ? etcdserverpb::AlarmRequest::DEACTIVATE : etcdserverpb::AlarmRequest::ACTIVATE);
+    request.set_alarm(etcdserverpb::CORRUPT);
+    request.set_memberid(kManualAlarmId);
+    caller_.ask("/etcdserverpb.Maintenance/Alarm", request.SerializeAsString(),
+                [advance_later](const rpc::Status& /*status*/, std::string_view /*bytes*/) { advance_later(); });
+  }
+
+  io::sim::Node& node_;
+  const CrashOperators::Context& context_;
+  Alarms alarms_;
+  Caller caller_;
+  base::Duration until_{};
 };
 
 class CrashOperator final : public io::sim::Program {
  public:
   CrashOperator(io::sim::Node& node, const std::vector<CrashOperators::Line>& lines, const CrashOperators::Context& context,
                 Machines& machines)
-      : alarms_(node.world().clock) {
+      : alarms_(node.world().clock), manual_alarm_(node, context) {
     for (const CrashOperators::Line& line : lines) {
-      alarms_.after(line.at - node.host().now().since_start(), [&context, kind = line.kind] { context.bugs.arm(kind); });
+      alarms_.after(line.at - node.host().now().since_start(),
+                    [this, &context, kind = line.kind] { kind ? context.bugs.arm(*kind) : manual_alarm_.begin(); });
     }
     for (std::uint32_t member = 0; member < machines_of(context.plan); ++member) members_.emplace_back(node, member, context, machines);
   }
 
  private:
   Alarms alarms_;
+  ManualAlarm manual_alarm_;
   std::deque<MemberOperator> members_;
 };
 
 }  // namespace
 
+std::optional<Remedy> remedy_for(const lockstep::ListCrashesResponse& list, std::uint64_t draw) {
+  for (const auto& handler : list.handlers()) {
+    const auto waits_for_it = [&handler](const auto& work) {
+      return (work.kind() == "hook" && work.name() == handler.name()) ||
+             (work.kind() == "index" && "$" + work.name() + ".fill" == handler.name());
+    };
+    if (!handler.disabled() && handler.refused_requests() == 0 &&
+        std::none_of(list.unfinished().begin(), list.unfinished().end(), waits_for_it))
+      continue;
+    lockstep::EnableHandlerRequest request;
+    request.set_name(handler.name());
+    return Remedy{"/lockstep.Crashes/Enable", request.SerializeAsString()};
+  }
+
+  for (const auto& work : list.failed()) {
+    const auto is_its_kind = [&work](const auto& one) { return one.kind() == "failed" && one.name() == work.handler(); };
+    if (std::none_of(list.unfinished().begin(), list.unfinished().end(), is_its_kind)) continue;
+    lockstep::FailedWorkRequest request;
+    request.set_id(work.id());
+    request.set_allow_other_builds(draw % 3 == 1);  // simulated builds differ only in their crashes
+    return Remedy{draw % 3 == 2 ? "/lockstep.Crashes/DiscardWork" : "/lockstep.Crashes/RetryWork", request.SerializeAsString()};
+  }
+  return std::nullopt;
+}
+
 bool has_crash_lines(const Plan& plan) {
-  const auto is_crash_line = [](const Operation& line) { return std::count(kCrashLines.begin(), kCrashLines.end(), line.what) > 0; };
+  const auto is_crash_line = [](const Operation& line) {
+    return line.what == kManualAlarmLine || std::count(kCrashLines.begin(), kCrashLines.end(), line.what) > 0;
+  };
   return std::any_of(plan.operations.begin(), plan.operations.end(), is_crash_line);
 }
 
@@ -167,12 +237,22 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
     if (other < kWithoutRecord.size()) kind = kWithoutRecord[other];
     lines.push_back({plan.clients, left, at, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
   }
+  if (plan.scenario == kLifeScenario) {
+    const std::chrono::milliseconds upgrade_at(size_or(plan, kUpgradeAtSize, 0));
+    const auto add = [&](std::uint32_t number, std::string_view what, base::Duration when) {
+      if (decisions.below("plan-upgrade-fault", {number}, 3) == 0) lines.push_back({plan.clients, number, when, std::string(what)});
+    };
+    add(100, kCrashLines[static_cast<std::size_t>(BugKind::hook)], upgrade_at);
+    add(101, kCrashLines[static_cast<std::size_t>(BugKind::fill)], {});
+    add(102, kManualAlarmLine, upgrade_at + milliseconds(1));
+  }
   append_client(std::move(lines), plan);
 }
 
 base::Result<bool> CrashOperators::take(const Operation& line) {
   const auto* const found = std::find(kCrashLines.begin(), kCrashLines.end(), line.what);
-  if (found == kCrashLines.end()) return false;
+  if (line.what == kManualAlarmLine) lines_.add(line.client, {line.at, std::nullopt});
+  if (found == kCrashLines.end()) return line.what == kManualAlarmLine;
   lines_.add(line.client, {line.at, static_cast<BugKind>(found - kCrashLines.begin())});
   return true;
 }

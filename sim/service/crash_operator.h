@@ -1,9 +1,11 @@
 // sim/service/crash_operator.h: the client that arms the bugs of handlers (handler_bugs.h), and acts as the cluster's operator.
 //
-//   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `replay`, `read`, `tick`, `memory`, `read-memory` or `kills`
+//   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `replay`, `read`, `tick`, `memory`, `read-memory`, `kills`,
+//                  `hook` or `fill`
+//   manual alarm   raises the CORRUPT alarm by hand, and disarms it ten seconds later
 //
 // The operator asks members that may be blocked. After a delay, which may be none, it lets the cluster skip the entry, or removes the cause
-// and asks for a retry, or deploys a new build. It also enables handlers, with or without a fix. It never skips an entry that a member has
+// and asks for a retry, or deploys a new build. It also enables handlers and retries their work, with or without a fix. It never skips an entry that a member has
 // completed, because the reference could not follow that.
 #pragma once
 
@@ -12,11 +14,19 @@
 #include <optional>
 #include <vector>
 
+#include "core/service/crash/crashes.pb.h"
 #include "io/sim/decisions.h"
 #include "sim/node/client/client_kind.h"
 #include "sim/service/handler_bugs.h"
 
 namespace sim::service::inline lockstep_internal {
+
+// The request that the members' list advises for a disabled handler or for failed work. `draw` chooses between a retry and a discard.
+struct Remedy {
+  std::string path;
+  std::string request;
+};
+std::optional<Remedy> remedy_for(const lockstep::ListCrashesResponse& list, std::uint64_t draw);
 
 bool has_crash_lines(const Plan& plan);
 // Appends the client.
@@ -26,7 +36,7 @@ class CrashOperators final : public ClientKind {
  public:
   struct Line {
     base::Duration at{};
-    BugKind kind = BugKind::entry;
+    std::optional<BugKind> kind;  // nullopt: the alarm
   };
   struct Context {
     const Plan& plan;

@@ -14,7 +14,6 @@
 #include "lockstep/service.h"
 #include "sim/addresses.h"
 #include "sim/alarms.h"
-#include "sim/exemptions.h"
 #include "sim/node/client/caller.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/crash_oracle.h"
@@ -93,9 +92,7 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
     config.initial_advertise_peer_urls = {peer_url(member_)};
     config.initial_cluster.clear();
     for (std::uint32_t one = 0; one < run_.plan.members; ++one) config.initial_cluster.push_back({member_name(one), {peer_url(one)}});
-    // A second diverged member only gets an alarm, and the repair of the first waits while it leads. The operator prevents that.
-    config.election_timeout = std::chrono::milliseconds(is_fixed_ && !is_sound() ? 5000 : 500);
-    if (is_fixed_ && !is_sound()) run_.findings.exempt(Exemption::diverged_member_kept_from_leading);
+    config.election_timeout = std::chrono::milliseconds(500);
     config.build = is_fixed_ ? "fixed" : "faulty";
     if (run_.size(kRepairsDivergence) > 0) config.self_repair = node::RepairMode::store;
     options.tuning.log_segment_bytes = 64U << 10U;

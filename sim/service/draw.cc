@@ -6,6 +6,7 @@
 #include <optional>
 #include <variant>
 
+#include "sim/node/client/client_kind.h"
 #include "sim/plan/draft.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/action_run.h"
@@ -147,6 +148,15 @@ void draw_last_pause(Decisions& decisions, Plan& plan) {
 
 void draw_workload(const Workload& workload, Decisions& decisions, const std::vector<Period>& periods, Plan& plan) {
   WorkloadDraft(workload, decisions, plan).draw(periods);
+}
+
+void add_last_actions(const Workload& workload, Decisions& decisions, Plan& plan) {
+  for (const lockstep::detail::Action& action : workload.actions) {
+    Line line = draw_line(workload, decisions, plan.clients, 0);
+    line.action = &action;
+    line.call.timeout = seconds(12);
+    append_client({{plan.clients, 0, plan.faults_until + seconds(10), to_text(line)}}, plan);
+  }
 }
 
 }  // namespace sim::service

@@ -26,4 +26,7 @@ void draw_last_pause(io::sim::Decisions& decisions, Plan& plan);
 // members, faults and duration, and no lines yet.
 void draw_workload(const Workload& workload, io::sim::Decisions& decisions, const std::vector<Period>& periods, Plan& plan);
 
+// Appends a client for each action, which runs it once after the faults. So every method that the workload calls must respond.
+void add_last_actions(const Workload& workload, io::sim::Decisions& decisions, Plan& plan);
+
 }  // namespace sim::service

@@ -57,6 +57,7 @@ class MemoryTransaction final : public lockstep::detail::Rows {
   void put(TableId table, std::string_view key, std::string_view value) override { change(table, key, std::string(value)); }
   bool erase(TableId table, std::string_view key) override { return change(table, key, std::nullopt); }
   bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override {
+    execution_.timers.emplace_back(name(table), key);
     return change(table, key, deadline ? std::optional(lockstep::detail::encode(*deadline)) : std::nullopt);
   }
   void on_undecodable(TableId table) override {

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/service/state/observers.h"
@@ -49,6 +50,7 @@ struct Execution {
 
   // Empty unless the handler succeeded.
   Changes changes;
+  std::vector<std::pair<std::string, std::string>> timers;  // the tables and keys that it has set or cancelled, even if in vain
   std::vector<std::string> notified;
   std::int64_t added_rows = 0;                      // minus the erased ones
   std::int64_t added_bytes = 0;                     // of keys and values, likewise

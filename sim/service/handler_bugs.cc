@@ -34,9 +34,10 @@ void HandlerBugs::on_returned(std::uint32_t member) {
   if (::service::RunningNote::Slot* const slot = std::exchange(notes_.at(member).running, nullptr)) ::service::RunningNote::leave(*slot);
 }
 
-// Without a version's handler or the filling of an index, the service would break in ways that no oracle could excuse.
 bool HandlerBugs::fits(BugKind kind, const ::service::RunningHandler& handler) const {
-  if (handler.kind == "version" || handler.name.starts_with('$')) return false;
+  // These run at most a few times, so they have kinds of their own, which wait for them.
+  if ((kind == BugKind::hook) != handler.name.starts_with("on_version") || handler.name.starts_with("index ")) return false;
+  if ((kind == BugKind::fill) != handler.name.starts_with('$')) return false;
   const bool is_of_reads = kind == BugKind::read || kind == BugKind::read_memory;
   if (!handler.record->is_of_entry()) return is_of_reads && oracle_.replay().allows_skips();
   if (is_of_reads || crashes_.was_completed(handler.entry)) return false;
@@ -57,13 +58,14 @@ void HandlerBugs::settle_armed(const ::service::RunningHandler& handler) {
 bool HandlerBugs::hits(const Bug& bug, std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler) const {
   if (build > bug.last_build || bug.handler != handler.name || bug.kind == BugKind::kills) return false;
   if (bug.kind == BugKind::read_memory) return bug.request == handler.record->request_id;
-  if (bug.kind == BugKind::handler || bug.kind == BugKind::read) return true;
+  if (bug.kind == BugKind::handler || bug.kind == BugKind::read || bug.kind == BugKind::fill) return true;
   if (bug.entry != handler.entry || bug.step != handler.record->step) return false;
   return bug.kind == BugKind::replay ? crashes_.was_completed(bug.entry) : ((bug.members >> member) & 1U) != 0;
 }
 
 bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk) {
   if (!handler.record) return false;
+  if (handler.role == ::service::HandlerRole::lost_row) return strike_at_lost_row(member, *handler.record, disk);
   Note& note = notes_.at(member);
   using Activity = ::service::RunningNote::Activity;
   note.running = note.open->enter(*handler.record, handler.may_block ? Activity::delivery : Activity::handler);
@@ -93,6 +95,14 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
     crashed_in_[member] = std::max(crashed_in_[member], handler.entry);
   }
   has_just_crashed_.insert(member);
+  end_process(member);
+  return true;
+}
+
+// In some runs the handlers read as if under `noexcept`, so a damaged row ends their process.
+bool HandlerBugs::strike_at_lost_row(std::uint32_t member, const ::service::CrashRecord& record, io::Disk& disk) {
+  if (plan_.scenario != kLifeScenario || base::mix64(plan_.seed, 3) % 2 == 0 || !write_crash_record(disk, record)) return false;
+  ++oracle_.counts()["deaths_at_damaged_rows"];
   end_process(member);
   return true;
 }

@@ -39,6 +39,8 @@ enum class BugKind : std::uint8_t {
   memory,       // as `entry`, but the process is killed, and writes no record
   read_memory,  // likewise, for one request outside the log
   kills,        // processes are killed in several handlers, once in each, which is no fault of those
+  hook,         // as `entry`, for the handler of a version
+  fill,         // as `handler`, for the task that fills an index
 };
 
 class HandlerBugs {
@@ -88,6 +90,7 @@ class HandlerBugs {
   };
 
   bool kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler);
+  bool strike_at_lost_row(std::uint32_t member, const ::service::CrashRecord& record, io::Disk& disk);
   void end_process(std::uint32_t member);
   bool fits(BugKind kind, const ::service::RunningHandler& handler) const;
   void settle_armed(const ::service::RunningHandler& handler);

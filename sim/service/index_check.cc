@@ -45,7 +45,7 @@ std::string check_index(const Definition& definition, const IndexDefinition& ind
     if (!expected.contains(entry.first)) return subject + "has an entry without a row (" + row_name(definition, name, entry.first) + ")";
   }
   for (const auto& entry : expected) {
-    if (!rows_of(index.fill).empty() || entries.contains(entry.first)) continue;
+    if (!rows_of(index.state).contains("complete") || entries.contains(entry.first)) continue;
     return subject + "lacks the entry of a row (" + row_name(definition, name, entry.first) + ")";
   }
   // Only the task that fills the index may add duplicates.

@@ -34,6 +34,7 @@ LocalRun::LocalRun(const Workload& workload, bool is_upgrading, std::uint64_t se
 void LocalRun::reach_version(std::uint32_t version) {
   for (const lockstep::detail::Hook* const hook : hooks_in_order(workload_.definition())) {
     if (hook->version <= version_ || hook->version > version) continue;
+    if (hook->version > reference_.moment.version) reference_.fill_indexes();  // as a cluster does before its next version
     reference_.moment.version = hook->version;
     ++reference_.moment.index;
     note(hook->name + " runs");

@@ -24,6 +24,8 @@ constexpr base::Duration kLeaderWithin = kBounds[static_cast<std::size_t>(Milest
 // A leader that has no faults needs one commit to fire a timer.
 constexpr base::Duration kFiredWithin = std::chrono::seconds(1);
 
+constexpr base::Duration kRespondsWithin = std::chrono::seconds(10);
+
 // The most that the members' clocks can have gained in [from, to].
 base::Duration drift_gain(const Plan& plan, base::Duration from, base::Duration to) {
   base::Duration gain{};
@@ -59,6 +61,7 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
   if (oracle == kRetries) return "a write takes effect at most once, however often its client retries it";
   if (oracle == kTimers) return "a timer fires, and never before its duration has passed";
   if (oracle == CrashOracle::kName) return CrashOracle::kPromise;
+  if (oracle == WorkOracle::kName) return WorkOracle::kPromise;
   if (oracle == StreamCheck::kName) return StreamCheck::kPromise;
   if (oracle == OutboxOracle::kName) return OutboxOracle::kPromise;
   return oracle == ActionRun::kName ? ActionRun::kPromise : Reference::promise(oracle);
@@ -71,11 +74,13 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   const base::LogIndex index = entry.id.index;
   const Subject subject{.index = index};
   const base::Duration appended_after = log_.empty() ? base::Duration() : log_.back().appended_after;
+  if (is_simulated_) entries_.push_back({entry, skips});
   Committed& committed = log_.emplace_back(Committed{replay_.apply(entry, std::move(skips)), appended_after, now});
   const Replay::Effect& effect = committed.effect;
   ++counts_[count_name(effect.fate)];
   states_.add(effect.changes, reference_.moment, now);
   if (is_simulated_) outboxes_.on_committed(index, effect, now);
+  if (is_simulated_) work_.on_applied(index, effect);
   if (effect.result) ++counts_["outbox_results"];
   had_corrupt_alarm_ = had_corrupt_alarm_ || replay_.has_alarm(etcdserverpb::CORRUPT);
   for (std::string& handler : replay_.disabled()) ever_disabled_.insert(std::move(handler));
@@ -131,7 +136,8 @@ ServiceOracle::WriteKey ServiceOracle::key_of(const Call& call) {
 }
 
 void ServiceOracle::on_called(OperationName name, const Call& call, base::Duration now) {
-  const auto [open, is_new] = calls_.emplace(name.client, OpenCall{name, call, now, base::LogIndex(log_.size())});
+  const auto [open, is_new] =
+      calls_.emplace(name.client, OpenCall{name, call, now, base::LogIndex(log_.size()), is_simulated_ ? replay_.version() : 0});
   ASSERT(is_new);
   ++counts_["sent"];
   if (call.rejection) return;
@@ -175,6 +181,12 @@ bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, co
   end_call(client);
   if (is_unknown(open, status)) {
     ++counts_["unknown"];
+    const bool had_time = now > faults_until_ + kLeaderWithin && now - open.began >= kRespondsWithin && open.began > faults_until_;
+    if (had_time && plan_.scenario == kLifeScenario && !open.call.method->may_wait && !open.call.member && !stall_) {
+      stall_ = {Reference::kWaitingCalls,
+                "a method does not respond, long after the faults (" + call_text(open.call) + ")",
+                {.operation = open.name}};
+    }
     return false;
   }
   ++counts_[status.code == rpc::StatusCode::ok ? "acknowledged" : "refused"];
@@ -251,8 +263,9 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
     return plan_.sizes.contains("quota_backend_bytes") || replay_.alarms().was_active(etcdserverpb::NOSPACE) ||
            plan_.rates.contains("disk.no_space") || std::any_of(plan_.actions.begin(), plan_.actions.end(), fills_disk);
   }
-  // A member that lags has the earlier version even after the upgrade.
-  if (status.code == rpc::StatusCode::unimplemented && open.call.method->since > std::max(replay_.first_version(), 1U)) return true;
+  // A member of the previous release may run until it learns of the new version. Any other one must catch up.
+  const std::uint32_t version = status.message.starts_with("lockstep: ") ? open.version_before : 1;
+  if (status.code == rpc::StatusCode::unimplemented && open.call.method->since > std::max(version, 1U)) return true;
   if (status.code == rpc::StatusCode::deadline_exceeded) return true;
   // service::Client retries after these.
   const bool lacks_memory = plan_.sizes.contains("memory_limit_bytes") && status.message.starts_with("lockstep: this member is overloaded");
@@ -313,7 +326,8 @@ std::optional<base::Duration> ServiceOracle::wait_limit(const Call& call) const 
 }
 
 void ServiceOracle::check_progress(base::Duration now) {
-  const bool has_alarm = replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE);
+  const bool has_alarm =
+      replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE) || replay_.has_timer_without_space();
   if (has_alarm && now > faults_until_ && findings_.exempt(Exemption::limits_wait_for_alarm)) faults_until_ = now;
   if (stall_ || now <= faults_until_ + kLeaderWithin) return;
   for (const auto& [name, timer] : replay_.timers()) {
@@ -344,6 +358,8 @@ void ServiceOracle::at_end(base::Duration now) {
   const std::string neglected = has_settled && replay_.allows_outboxes() ? outboxes_.find_neglected(settled_at) : "";
   if (!definition_.outboxes.empty() && !replay_.allows_outboxes()) findings_.exempt(Exemption::outboxes_not_allowed);
   if (!neglected.empty() && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
+  const std::string unfinished = has_settled && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
+  if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
   reference_.finish();
 }

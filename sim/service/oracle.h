@@ -12,9 +12,9 @@
 //   - A timer's duration has passed in true time before it fires, apart from the drift of the members' clocks.
 //   - After the faults, timers fire on time.
 // Under `waiting calls`:
-//   - After the faults, a call does not go on waiting while its handler would succeed.
+//   - After the faults, a call does not go on waiting while its handler would succeed, and a call that never waits gets a response.
 //
-// It also owns the oracles of streams and outboxes.
+// It also owns the oracles of streams, outboxes and kept work.
 #pragma once
 
 #include <algorithm>
@@ -31,12 +31,14 @@
 #include "core/rpc/status.h"
 #include "sim/plan/plan.h"
 #include "sim/service/call.h"
+#include "sim/service/crash_oracle.h"
 #include "sim/service/outbox_oracle.h"
 #include "sim/service/past_states.h"
 #include "sim/service/reference.h"
 #include "sim/service/replay.h"
 #include "sim/service/rows.h"
 #include "sim/service/stream_oracle.h"
+#include "sim/service/work_oracle.h"
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
@@ -60,7 +62,8 @@ class ServiceOracle {
         definition_(workload.definition()),
         findings_(findings),
         is_simulated_(members == Members::simulated),
-        reference_(workload, is_simulated_ ? std::optional(plan.seed) : std::nullopt, findings, counts_) {}
+        reference_(workload, is_simulated_ ? std::optional(plan.seed) : std::nullopt, findings, counts_),
+        work_(workload, replay_, findings) {}
 
   // `skips` as for Replay::apply().
   void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
@@ -85,6 +88,8 @@ class ServiceOracle {
   void at_end(base::Duration now);
 
   const Definition& definition() const { return definition_; }
+  // From index 1 on.
+  const std::vector<CrashOracle::Decided>& entries() const { return entries_; }
   const Replay& replay() const { return replay_; }
   // The rows of all tables after that entry. nullopt if it is not committed.
   std::optional<Tables> rows_at(base::LogIndex applied) const;
@@ -101,6 +106,7 @@ class ServiceOracle {
     Call call;
     base::Duration began{};
     base::LogIndex committed_before;
+    std::uint32_t version_before = 0;
     std::set<Answer> readable = {};                  // of a read: the reference's answers so far
     std::optional<base::Duration> ready_since = {};  // of a call that may wait: its handler would not have waited since then
     bool is_orphaned = false;                        // its member has restarted, and after a power loss the client may never learn that
@@ -146,6 +152,8 @@ class ServiceOracle {
   Counts counts_;
   Reference reference_;
   Replay replay_{definition_, reference_};
+  WorkOracle work_;
+  std::vector<CrashOracle::Decided> entries_;
   PastStates states_;
   StreamOracle streams_{definition_, reference_, states_, findings_, counts_};
   OutboxOracle outboxes_{definition_, findings_};

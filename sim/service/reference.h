@@ -104,6 +104,8 @@ class Reference {
   void begin_waiting(std::uint32_t client, Call call) { waiting_[client] = std::move(call); }
   void end_waiting(std::uint32_t client) { waiting_.erase(client); }
 
+  // Completes the indexes that are being filled.
+  void fill_indexes();
   // Lets the remaining tasks, outbox requests and timers run until each liveness condition has held, and then returns to the present rows.
   void finish();
 

@@ -19,9 +19,20 @@ constexpr int kLastStepsMax = 2000;
 void Reference::finish() {
   // The model's members cannot be restored, so it takes no part.
   auto present = std::tuple(tables_, moment, std::exchange(waiting_, {}), std::move(model_));
+  fill_indexes();
   check_tasks_end();
   check_conditions();
   std::tie(tables_, moment, waiting_, model_) = std::move(present);
+}
+
+void Reference::fill_indexes() {
+  for (const lockstep::detail::IndexDefinition& index : workload_.definition().indexes) {
+    const auto& tables = workload_.definition().tables;
+    while (find_row(tables_, tables[index.state].name, "fill") && findings_.is_clean()) {
+      moment.index += 2;
+      fire(tables[index.fill].name, {});
+    }
+  }
 }
 
 // Delivers one outbox request or fires one timer, whichever is due first. Returns false if there is neither.

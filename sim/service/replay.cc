@@ -40,9 +40,20 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
     const auto key =
         std::tuple(entry.id.index.value(), skip.step, std::string(skip.handler), skip.is_by_operator, skipped_keys_[skip.step]);
     effect_.changes.push_back({"$skipped", encode(key), std::string()});
+    skipped_rows_.insert(key);
     skipped_.emplace(entry.id.index, skip.step);
   }
   return std::exchange(effect_, {});
+}
+
+void Replay::begin_history(bool is_held) {
+  is_held_ = is_held;
+  is_founded_ = false;
+  entry_ = {};
+  level_ = 1;
+  lineage_ = 0;
+  alarms_ = {};
+  skipped_.clear();
 }
 
 bool Replay::allows_outboxes() const { return node::Level{level_} >= node::Level::outboxes; }
@@ -115,6 +126,8 @@ void Replay::count_crash(const ::service::CrashCommand& command, Role role, std:
 bool Replay::is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key) {
   for (const ::service::CrashCommand& skip : skips_) {
     if (skip.step != step) continue;
+    if (role == Role::uncalled && !skipped_keys_.contains(step))
+      effect_.work.push_back({WorkEvent::Kind::crashed, std::string(skip.handler)});
     skipped_keys_[step] = key.substr(0, 256);
     count_crash(skip, role, request);  // the later steps may find the handler disabled
   }
@@ -131,10 +144,13 @@ void Replay::apply_for_node(std::string_view command) {
   etcdserverpb::AlarmRequest alarm;
   if (kind == node::kPublishCommand) {
     effect_.what = "publish a member's name and URLs";
+    is_founded_ = true;
   } else if (kind == node::kRaiseLevelCommand) {
     effect_.what = "raise the feature level";
     lockstep::FeatureLevel raised;
+    const bool allowed_skips = allows_skips();
     if (node::parse(raised, command.substr(1))) level_ = std::max(level_, raised.level());
+    if (!allowed_skips && keeps_work()) forget_skipped_entries();
     if (raised.lineage().id() != 0 && raised.lineage().previous() == lineage_) lineage_ = raised.lineage().id();
   } else if (kind != node::kAlarmCommand || !node::parse(alarm, command.substr(1))) {
     effect_.problem = "is not a command of a service";
@@ -184,12 +200,22 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     case ::service::CommandKind::retry: effect_.what = "let a member run an entry again"; break;
     case ::service::CommandKind::count_crash: effect_.what = "count a crash outside the log"; break;
     case ::service::CommandKind::enable: effect_.what = "forget a handler's crashes"; break;
+    case ::service::CommandKind::retry_work: retry_work(command); break;
+    case ::service::CommandKind::discard_work: discard_work(command.number); break;
+    case ::service::CommandKind::resume_fill: resume_fill(std::string(command.name)); break;
+    case ::service::CommandKind::release:
+      effect_.what = "release the work that a restore has held";
+      is_held_ = false;
+      break;
   }
+  if (command.kind >= ::service::CommandKind::retry_work && !keeps_work()) effect_.problem = "needs a feature level that the cluster lacks";
 }
 
 void Replay::set_version(const ::service::Command& command) {
   Moment& moment = reference_.moment;
   const std::optional<std::vector<::service::NamedHook>> hooks = ::service::decode_hooks(command.payload);
+  if (keeps_work() && has_alarm(etcdserverpb::CORRUPT)) return;
+  std::uint64_t step = 0;
   for (const ::service::NamedHook& hook : hooks.value_or(std::vector<::service::NamedHook>())) {
     if (hook.version <= version_) continue;
     if (hook.version > command.number || find_hook(definition_, hook.name) == nullptr) {
@@ -197,7 +223,9 @@ void Replay::set_version(const ::service::Command& command) {
       return;
     }
     moment.version = hook.version;
-    note(reference_.run_hook(std::string(hook.name)).changes);
+    if (keeps_work() && first_pending_hook()) set_failed(moment.index, Failed{WorkKind::hook, std::string(hook.name), Cause::wait});
+    else run_hook(std::string(hook.name), step, moment.index);
+    ++step;
     ++moment.index;
   }
   moment.version = version_ = std::max(version_, static_cast<std::uint32_t>(command.number));
@@ -217,12 +245,16 @@ void Replay::take_result(const ::service::Command& command) {
   }
   effect_.what = "an outbox's result";
   effect_.result = {outbox, result->row, std::string(result->response)};
-  if (is_skipped(0, Role::uncalled, 0)) return change_without_handler({{outbox, result->row, std::nullopt}});
+  if (is_skipped(0, Role::uncalled, 0)) {
+    const lockstep::detail::OutboxRow row = *lockstep::detail::decode_outbox_row(*find_row(reference_.tables(), outbox, result->row));
+    set_failed(reference_.moment.index, Failed{WorkKind::result, outbox, Cause::crash, row.key, row.request, effect_.result->response});
+    return change_without_handler({{outbox, result->row, std::nullopt}});
+  }
   if (!result->may_grow && has_precise_limits()) {
     const std::int64_t own_bytes = std::ssize(result->row) + std::ssize(*find_row(reference_.tables(), outbox, result->row));
     if (reference_.trial(outbox, result->row, effect_.result->response).added_bytes > own_bytes) return;
   }
-  note(reference_.take_result(outbox, result->row, effect_.result->response).changes);
+  note(reference_.take_result(outbox, result->row, effect_.result->response));
 }
 
 Replay::Fate Replay::call(const ::service::Command& command) {
@@ -248,7 +280,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
       own = {own.owner, own.timeout, entry_.index, now(), waits ? own.sequence : command.number};
     }
   }
-  note(execution.changes);
+  note(execution);
   effect_.answer = execution.answer;
   return waits ? Fate::waited : Fate::executed;
 }
@@ -256,9 +288,10 @@ Replay::Fate Replay::call(const ::service::Command& command) {
 void Replay::tick(const ::service::Command& command) {
   const bool may_grow = command.name.empty() || !has_precise_limits();
   while (effect_.fired.size() < command.number && !timers_.empty() && !has_alarm(etcdserverpb::CORRUPT)) {
-    const auto is_earlier = [](const auto& one, const auto& other) { return one.second.deadline < other.second.deadline; };
+    const auto due_at = [&](const Timer& one) { return still_waits(one, may_grow) ? lockstep::Time::max() : one.deadline; };
+    const auto is_earlier = [&due_at](const auto& one, const auto& other) { return due_at(one.second) < due_at(other.second); };
     const Timer timer = std::min_element(timers_.begin(), timers_.end(), is_earlier)->second;
-    if (timer.deadline > now()) break;
+    if (due_at(timer) > now()) break;
     effect_.fired.push_back(timer);
     ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
     if (timer.table != kSessionTimers) fire(timer, effect_.fired.size() - 1, may_grow);
@@ -269,12 +302,19 @@ void Replay::tick(const ::service::Command& command) {
 }
 
 void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
-  if (is_skipped(step, Role::uncalled, 0, timer.key)) return change_without_handler({{timer.table, timer.key, std::nullopt}});
-  const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
-  if (is_refused(timer.table, Role::uncalled, 0) || (!may_grow && reference_.trial(timer.table, timer.key).added_bytes > own_bytes)) {
-    return change_without_handler({{timer.table, timer.key, encode(now() + std::chrono::seconds(10))}});
+  const bool fills_index = timer.table.starts_with('$');
+  if (holds_work() && !fills_index) return park(timer, "held");
+  if (is_skipped(step, Role::uncalled, 0, timer.key)) {
+    if (!fills_index) set_failed(reference_.moment.index, Failed{WorkKind::timer, timer.table, Cause::crash, timer.key});
+    return change_without_handler({{timer.table, timer.key, std::nullopt}});
   }
-  note(reference_.fire(timer.table, timer.key).changes);
+  if (is_refused(timer.table, Role::uncalled, 0)) return park(timer, "disabled");
+  const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
+  if (!may_grow && reference_.trial(timer.table, timer.key).added_bytes > own_bytes) return park(timer, "full");
+
+  const Execution execution = reference_.fire(timer.table, timer.key);
+  if (execution.waits_for && keeps_work()) return park(timer, *execution.waits_for);
+  note(execution);
 }
 
 void Replay::note(const Changes& changes) {
@@ -288,7 +328,9 @@ void Replay::note(const Changes& changes) {
 
 void Replay::set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline) {
   if (const auto old = timers_.extract({table, key})) {
-    effect_.changes.push_back({"$deadlines", encode(std::tuple(old.mapped().deadline, table, key)), std::nullopt});
+    const Timer& timer = old.mapped();
+    if (timer.waits_for.empty()) effect_.changes.push_back({"$deadlines", encode(std::tuple(timer.deadline, table, key)), std::nullopt});
+    else effect_.changes.push_back({"$parked", encode(std::tuple(table, timer.waits_for, timer.deadline, key)), std::nullopt});
   }
   effect_.changes.push_back({table, key, deadline ? std::optional(encode(*deadline)) : std::nullopt});
   if (!deadline) return;

@@ -32,6 +32,7 @@ class Replay {
     base::LogIndex since;  // the entry from which the duration counts
     lockstep::Duration duration{};
     lockstep::Time deadline;
+    std::string waits_for = {};  // not empty: it is parked
   };
   using Timers = std::map<std::pair<std::string, std::string>, Timer>;  // by table and key
 
@@ -41,6 +42,12 @@ class Replay {
     std::string row;
     std::string response;
   };
+  // What has become of a hook, a timer, a task's step or an outbox's result.
+  struct WorkEvent {
+    enum class Kind : std::uint8_t { done, crashed, postponed, retried, discarded };
+    Kind kind = Kind::done;
+    std::string handler;
+  };
   struct Effect {
     Fate fate = Fate::other_entry;
     std::string_view what = {};  // if it is not a call
@@ -48,6 +55,7 @@ class Replay {
     Answer answer = {};  // if it was executed
     std::vector<Timer> fired = {};
     std::optional<Result> result = {};
+    std::vector<WorkEvent> work = {};
     Changes changes = {};      // of all tables, also the framework's. Rows of sessions have no values
     std::string problem = {};  // not empty: no correct cluster commits this entry
   };
@@ -58,6 +66,9 @@ class Replay {
   // Call it for every entry, in order. `skips` are the later commands that skip handlers of this entry.
   Effect apply(const base::Entry& entry, std::vector<::service::CrashCommand> skips = {});
 
+  // The entries that follow are those of a cluster that was restored from the current state.
+  void begin_history(bool is_held);
+
   const Timers& timers() const { return timers_; }
   const AlarmLog& alarms() const { return alarms_; }
   bool has_alarm(etcdserverpb::AlarmType type) const { return alarms_.is_active(type); }
@@ -67,6 +78,10 @@ class Replay {
   bool allows_outboxes() const;
   bool allows_skips() const;
   bool allows_several_garbage_rows() const;
+  bool keeps_work() const;
+  // A handler is disabled, work has failed, or the filling of an index has crashed.
+  bool needs_operator() const;
+  bool has_timer_without_space() const;
   // The handlers that are disabled, or refuse a request.
   std::vector<std::string> disabled() const;
 
@@ -87,6 +102,30 @@ class Replay {
     std::set<std::string> rows = {};  // their keys
   };
 
+  // As core/service/state/work_tables.h.
+  enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
+  enum class Cause : std::uint8_t { error = 1, crash = 2, wait = 3 };
+  struct Failed {
+    WorkKind kind = WorkKind::hook;
+    std::string handler;
+    Cause cause = Cause::crash;
+    std::string key = {};
+    std::string request = {};
+    std::string response = {};
+  };
+
+  // In replay_work.cc.
+  void set_failed(std::uint64_t id, std::optional<Failed> work);
+  std::optional<std::uint64_t> first_pending_hook() const;
+  void retry_work(const ::service::Command& command);
+  void discard_work(std::uint64_t id);
+  void resume_fill(const std::string& task);
+  void forget_skipped_entries();
+  bool holds_work() const { return is_held_ || (keeps_work() && !is_founded_); }
+  bool still_waits(const Timer& timer, bool may_grow) const;
+  void park(Timer timer, std::string reason);
+  void run_hook(const std::string& name, std::uint64_t step, std::uint64_t id);
+
   void apply_for_node(std::string_view command);
   void apply_for_service(const ::service::Command& command, std::string_view caller);
   Fate call(const ::service::Command& command);
@@ -103,6 +142,7 @@ class Replay {
   void change_without_handler(const Changes& changes);
   void fire(const Timer& timer, std::uint64_t step, bool may_grow);
   void note(const Changes& changes);
+  void note(const Execution& execution);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
   void close_session(const std::string& key);
@@ -121,6 +161,10 @@ class Replay {
   Timers timers_;
   std::map<std::string, Session> sessions_;  // by encoded ID
   AlarmLog alarms_;
+  bool is_held_ = false;
+  bool is_founded_ = false;
+  std::map<std::uint64_t, Failed> failed_;  // by ID
+  std::set<std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>> skipped_rows_;
   std::vector<::service::CrashCommand> skips_;         // of the newest entry
   std::map<std::uint64_t, std::string> skipped_keys_;  // of its timers, by step
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/node/level_list.h"
 #include "sim/node/archive/archive_plan.h"
 #include "sim/node/backup/backup_plan.h"
 #include "sim/node/checks/check_clients.h"
@@ -16,6 +17,7 @@
 #include "sim/node/client/unfinished.h"
 #include "sim/node/metrics/metrics_plan.h"
 #include "sim/node/quota/quota_plan.h"
+#include "sim/node/scenario/life.h"
 #include "sim/node/scenario/shapes.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/node/spans/span_clients.h"
@@ -51,6 +53,26 @@ void draw_archive(Decisions& decisions, const DrawWorkload& workload, Plan& plan
   draw_archiver(decisions, plan);
 }
 
+// An empty store counts as 20 KiB. No operator can erase a service's rows, so writes that add rows may fail until the end.
+void draw_service_quota(Decisions& decisions, std::uint64_t range_bytes, Plan& plan) {
+  plan.sizes[std::string(kQuotaSize)] = (21U << 10U) + decisions.below("plan-quota", {}, range_bytes);
+  draw_quota_operator(decisions, plan.faults_until + kLastRequestsAfter, false, plan);
+}
+
+void draw_service_life(Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  // The releases that have services. Many upgrades change only the service.
+  const std::uint32_t newest = node::to_number(node::kNewestLevel);
+  draw_life(decisions, workload, std::array{10U, 15U, 15U, newest, newest}, plan);
+  draw_independently(decisions, "backups", plan, [&] { draw_backups(decisions, plan.faults_until + kLastRequestsAfter, plan); });
+  draw_independently(decisions, "quota", plan, [&] { draw_service_quota(decisions, 150U << 10U, plan); });
+  draw_unfinished(decisions, plan);
+  draw_metrics(decisions, kNodePages, plan);
+  draw_libraries(decisions, plan);
+  draw_spans(decisions, std::array{kTracedCall}, kTracedCall, plan);
+  draw_independently(decisions, "crashes", plan, [&] { draw_crash_operator(decisions, plan); });
+  draw_independently(decisions, "archiver", plan, [&] { draw_archiver(decisions, plan); });
+}
+
 struct ScenarioKind {
   std::string_view name;
   void (*draw)(Decisions& decisions, const DrawWorkload& workload, Plan& plan);
@@ -58,11 +80,17 @@ struct ScenarioKind {
   bool has_other_clients;
 };
 constexpr std::array kScenarioKinds = {
-    ScenarioKind{"single", draw_single, 2, true},    ScenarioKind{"rot", draw_rot, 1, false},
-    ScenarioKind{"cluster", draw_cluster, 10, true}, ScenarioKind{"membership", draw_membership, 5, true},
-    ScenarioKind{"checks", draw_checks, 2, false},   ScenarioKind{"repair", draw_repair, 0, false},
-    ScenarioKind{"renewal", draw_renewal, 0, false}, ScenarioKind{"sparse", draw_sparse, 0, true},
-    ScenarioKind{"crashes", draw_crashes, 0, false}, ScenarioKind{"archive", draw_archive, 0, false},
+    ScenarioKind{"single", draw_single, 2, true},
+    ScenarioKind{"rot", draw_rot, 1, false},
+    ScenarioKind{"cluster", draw_cluster, 10, true},
+    ScenarioKind{"membership", draw_membership, 5, true},
+    ScenarioKind{"checks", draw_checks, 2, false},
+    ScenarioKind{"repair", draw_repair, 0, false},
+    ScenarioKind{"renewal", draw_renewal, 0, false},
+    ScenarioKind{"sparse", draw_sparse, 0, true},
+    ScenarioKind{"crashes", draw_crashes, 0, false},
+    ScenarioKind{"archive", draw_archive, 0, false},
+    ScenarioKind{kLifeScenario, draw_service_life, 0, false},
 };
 
 const ScenarioKind& draw_kind(Decisions& decisions) {
@@ -103,11 +131,7 @@ void draw_other_clients(Decisions& decisions, Plan& plan) {
   const base::Duration last = plan.faults_until + kLastRequestsAfter;
   draw_unfinished(decisions, plan);
   draw_backups(decisions, last, plan);
-  if (has_quota(decisions)) {
-    // An empty store counts as 20 KiB. No operator can erase a service's rows, so writes that add rows may fail until the end.
-    plan.sizes[std::string(kQuotaSize)] = (21U << 10U) + decisions.below("plan-quota", {}, 50U << 10U);
-    draw_quota_operator(decisions, last, false, plan);
-  }
+  if (has_quota(decisions)) draw_service_quota(decisions, 50U << 10U, plan);
   draw_metrics(decisions, kNodePages, plan);
   draw_libraries(decisions, plan);
   if (plan.spares == 0) draw_round(decisions, plan);
@@ -132,6 +156,7 @@ class ServiceScenario final : public Scenario {
         plan);
     if (const Levels versions = versions_of(workload_); versions.oldest < versions.newest) draw_rolling_upgrade(decisions, plan);
     if (kind.has_other_clients) draw_other_clients(decisions, plan);
+    if (plan.scenario == kLifeScenario) add_last_actions(workload_, decisions, plan);
     draw_looks(decisions, plan);
     return plan;
   }

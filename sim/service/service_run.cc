@@ -101,13 +101,6 @@ TracedApplication traced_service(const Definition& definition) {
   return traced;
 }
 
-// The user's model and predicates know nothing of handlers that are skipped.
-Workload without_checks(Workload workload) {
-  workload.make_model = nullptr;
-  std::erase_if(workload.checks, [](const auto& check) { return check.kind != lockstep::detail::Check::Kind::sometimes; });
-  return workload;
-}
-
 class ServiceRun final : public NodeRun, private StoreSpace, private ApplicationPages {
  public:
   ServiceRun(const Plan& plan, const Workload& workload, const Settings& settings, Findings& findings)
@@ -117,7 +110,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
         settings_(settings),
         findings_(findings),
         oracle_(plan, workload_, findings),
-        backups_(workload, oracle_, findings) {
+        backups_(plan, workload, oracle_, findings) {
     const Definition& definition = workload.definition();
     const AlarmLog& alarms = oracle_.replay().alarms();
     const std::string path = "/" + definition.name + "/" + definition.methods.front().name;
@@ -163,7 +156,6 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
 
   void at_end(Findings& findings) override {
     NodeRun::at_end(findings);
-    upgrades_.check_finished(roster_, now());
     oracle_.at_end(now());
   }
 
@@ -199,6 +191,12 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     settings.options.config.build = "build " + std::to_string(build);
     changes_.on_start(config.name);
     return set_up_service(workload_, std::move(settings), level, std::move(outside), events_of(member, build));
+  }
+
+  bool may_postpone_upgrade() override {
+    const Replay& replay = oracle_.replay();
+    return (replay.has_timer_without_space() || replay.has_alarm(etcdserverpb::CORRUPT)) &&
+           findings_.exempt(Exemption::limits_wait_for_alarm);
   }
 
   MemberEvents events_of(std::uint32_t member, std::uint32_t build) {
@@ -240,12 +238,14 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
 
   // Each entry also writes the header, and may write a session with its response.
   StoreGrowth growth_of(const base::Entry& entry) override {
-    if (has_crashes_) return {};  // the effect is still open, and such a run has no quota
+    if (has_crashes_) return {entry.bytes().size(), 2};  // its effect is still open
     const Replay::Effect& effect = *oracle_.effect_of(entry.id.index);
     StoreGrowth growth{entry.bytes().size() + effect.answer.response.size(), effect.changes.size() + 2};
     for (const Change& change : effect.changes) growth.bytes += change.key.size() + (change.value ? change.value->size() : 0);
     return growth;
   }
+
+  bool listens_while_starting() const override { return true; }
 
   std::string fault_in_metrics(const MetricSamples& samples, base::LogIndex applied) const override {
     Tables expected = *oracle_.rows_at(applied);
@@ -261,7 +261,24 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
       return sample + " is " + std::to_string(sample_of(samples, sample)) + ", but the log gives " + std::to_string(count) + " at entry " +
              base::to_text(applied);
     }
-    return {};
+    return hidden_work(samples, expected);
+  }
+
+  // `doctor` makes a finding of each of these samples, so stuck work must have one.
+  std::string hidden_work(const MetricSamples& samples, Tables& expected) const {
+    const auto count_of = [&samples](const std::string& kind) {
+      std::int64_t sum = 0;
+      for (const auto& sample : samples) {
+        if (sample.first.starts_with("lockstep_service_unfinished_work{kind=\"" + kind + "\"")) sum += sample_of(samples, sample.first);
+      }
+      return sum;
+    };
+    const Definition& definition = oracle_.definition();
+    const auto is_stuck = [&](const lockstep::detail::IndexDefinition& index) {
+      return expected[definition.tables[index.state].name].contains("fill") && expected[definition.tables[index.fill].name].empty();
+    };
+    if (count_of("index") != std::ranges::count_if(definition.indexes, is_stuck)) return "the metrics hide an index that nothing fills";
+    return count_of("failed") + count_of("hook") != std::ssize(expected["$failed"]) ? "the metrics hide work that has failed" : "";
   }
 
   const bool has_crashes_;

@@ -160,4 +160,10 @@ Counts Workload::probes() const {
 std::string probe_count(std::string_view name) { return std::string(kProbePrefix).append(name); }
 std::string success_count(const lockstep::detail::Method& method) { return probe_count(method.name + " succeeds"); }
 
+Workload without_checks(Workload workload) {
+  workload.make_model = nullptr;
+  std::erase_if(workload.checks, [](const auto& check) { return check.kind != lockstep::detail::Check::Kind::sometimes; });
+  return workload;
+}
+
 }  // namespace sim::service

@@ -128,6 +128,8 @@ class UiTest(unittest.TestCase):
         self.assertEqual(causes(1234567, 1, 2), ['This member is blocked at log entry 1234567, whose handler crashed',
                                                  'Calls of Put are refused, because its handler crashed',
                                                  '2 log entries were skipped after a handler crashed'])
+        stuck = json.dumps('lockstep_service_unfinished_work{kind="outbox",name="charges"} 2')
+        self.assertEqual(self.page.run(f'serviceCauses(new Metrics({stuck}))[0].what'), 'The outbox charges cannot finish 2 requests')
 
 
 if __name__ == '__main__':

@@ -30,6 +30,7 @@ class Orders : public lockstep::Service {
  public:
   Orders(lockstep::Result<lockstep::Authenticator> authenticator, const Post& post)
       : Service("shop.Orders", 2), charges_(this, "charges", std::bind_front(charge, post), &Orders::on_charged) {
+    reads_may_throw();
     authenticate_with(std::move(authenticator));
     on_version(1, &Orders::set_defaults);
     method("Place", &Orders::place);

@@ -52,6 +52,26 @@ foreach bug, oracle : {
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'crashes'])
 endforeach
 
+# These need upgrades or restores. The oracle `process` is the service's own assertion.
+foreach bug, oracle : {
+  'accounts-index-looks-empty': 'process',
+  'accounts-row-looks-empty': 'process',
+  'accounts-versions-share-entry': 'handlers',
+  'accounts-fill-not-resumed': 'level',
+  'accounts-hook-not-retried': 'repaired',
+  'accounts-version-ignores-alarm': 'outboxes',
+  'accounts-timers-lose-deadline': 'metrics',
+  'accounts-failed-work-dropped': 'backups',
+  'accounts-failed-work-hidden': 'metrics',
+  'accounts-lagging-lacks-method': 'linearizability',
+  'accounts-held-copy-delivers': 'backups',
+  'accounts-stream-crosses-restore': 'backups',
+  'accounts-ticks-before-level': 'backups',
+}
+  test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
+    args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'life'])
+endforeach
+
 test('planted_trusts-any-state', bank_python, suite: 'sim', timeout: 900, env: {'LOCKSTEP_BUG': 'trusts-any-state'},
   args: [files('../mistakes_test.py'), planted_sim_exe, 'crashed handlers', 'divergence'])
 

@@ -19,5 +19,8 @@ runs::Command crashes_skip_command();
 runs::Command crashes_retry_command();
 runs::Command crashes_trust_command();
 runs::Command crashes_enable_command();
+runs::Command crashes_retry_work_command();
+runs::Command crashes_discard_work_command();
+runs::Command snapshot_release_command();
 
 }  // namespace lockstep

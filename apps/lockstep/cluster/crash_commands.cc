@@ -1,4 +1,4 @@
-// lockstep crashes: shows and decides what a service's cluster does about handlers that have crashed.
+// lockstep crashes: shows and decides what a service's cluster does about handlers that have crashed, and about unfinished work.
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/lockstep/cluster/admin_errors.h"
 #include "apps/lockstep/cluster/admin_options.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/doctor/report.h"
@@ -59,6 +60,19 @@ base::Result<std::vector<MemberCrashes>> list_crashes(AdminClient& client) {
   return all;
 }
 
+// Only the leader reports outboxes, and another member may have applied more by the time it responds.
+std::vector<ListCrashesResponse::Unfinished> unfinished_in(const std::vector<MemberCrashes>& all) {
+  std::vector<ListCrashesResponse::Unfinished> found;
+  for (const MemberCrashes& own : all) {
+    for (const ListCrashesResponse::Unfinished& one : own.list.unfinished()) {
+      const auto is_same = [&one](const auto& other) { return other.kind() == one.kind() && other.name() == one.name(); };
+      const bool is_current = &own == &all.front() || is_outbox_kind(one.kind());
+      if (is_current && std::none_of(found.begin(), found.end(), is_same)) found.push_back(one);
+    }
+  }
+  return found;
+}
+
 int print_crashes(const AdminOptions& options, const std::vector<MemberCrashes>& all) {
   Json json = {{"blocked", Json::array()}, {"handlers", Json::array()}, {"skipped", Json::array()}};
   std::vector<TableRow> blocked = {{"BLOCKED MEMBER", "ENTRY", "HANDLER", "REASON"}};
@@ -78,11 +92,21 @@ int print_crashes(const AdminOptions& options, const std::vector<MemberCrashes>&
   std::vector<TableRow> skipped = {{"SKIPPED ENTRY", "HANDLER", "KEY", "DECIDED BY"}};
   for (const ListCrashesResponse::Skipped& one : all.front().list.skipped()) {
     const std::string author = one.by_operator() ? "operator" : "cluster";
-    skipped.push_back({std::to_string(one.entry()), one.handler(), one.key(), author});
+    skipped.push_back({one.entry() == 0 ? "before a restore" : std::to_string(one.entry()), one.handler(), one.key(), author});
     json["skipped"].push_back({{"entry", one.entry()}, {"handler", one.handler()}, {"key", one.key()}, {"decided_by", author}});
   }
+  std::vector<TableRow> failed = {{"FAILED WORK", "HANDLER", "KEY", "CAUSE"}};
+  for (const ListCrashesResponse::Failed& one : all.front().list.failed()) {
+    failed.push_back({std::to_string(one.id()), one.handler(), one.key(), one.cause()});
+    json["failed"].push_back({{"id", one.id()}, {"handler", one.handler()}, {"key", one.key()}, {"cause", one.cause()}});
+  }
+  std::vector<TableRow> unfinished = {{"UNFINISHED WORK", "NAME", "COUNT", "REASON"}};
+  for (const ListCrashesResponse::Unfinished& one : unfinished_in(all)) {
+    unfinished.push_back({one.kind(), one.name(), std::to_string(one.count()), one.reason()});
+    json["unfinished"].push_back({{"kind", one.kind()}, {"name", one.name()}, {"count", one.count()}, {"reason", one.reason()}});
+  }
   std::vector<std::string> tables;
-  for (const std::vector<TableRow>* const rows : {&blocked, &handlers, &skipped}) {
+  for (const std::vector<TableRow>* const rows : {&blocked, &handlers, &skipped, &failed, &unfinished}) {
     if (rows->size() > 1) tables.push_back(aligned_table(*rows));
   }
   return print_result(options, tables.empty() ? "No crashes are recorded.\n" : joined(tables, "\n"), json);
@@ -226,15 +250,115 @@ base::Result<int> run_crashes_enable(const runs::Flags& flags) {
   return with_client(*options, enable, std::bind_front(print_sentence, *options));
 }
 
+// --- failed and held work -----------------------------------------------------------------------------
+
+enum class WorkAction : std::uint8_t { retry, retry_with_any_builds, discard };
+
+// After a retry with an unknown outcome it only looks at the list, because the handler may have crashed the members again.
+base::Result<std::string> change_work(AdminClient& client, WorkAction action, std::uint64_t id) {
+  const bool is_retry = action != WorkAction::discard;
+  const std::string work = id == 0 ? "The count of lost work" : "Work " + std::to_string(id);
+  std::string outcome = is_retry ? " has succeeded." : " is discarded.";
+  bool may_have_run = false;
+  const base::Status changed = client.change([&](const MemberList& /*current*/) -> rpc::Status {
+    if (may_have_run && id != 0) {
+      ListCrashesResponse list;
+      if (rpc::Status status = call_crashes(client, "List", ListCrashesRequest(), list); status.code != rpc::StatusCode::ok) return status;
+      if (std::none_of(list.failed().begin(), list.failed().end(), [id](const auto& one) { return one.id() == id; })) {
+        outcome = " is no longer in the list of failed work.";
+        return {};
+      }
+      if (is_retry) return AdminClient::refusal("the work is still in the list");
+    }
+
+    FailedWorkRequest request;
+    request.set_id(id);
+    request.set_allow_other_builds(action == WorkAction::retry_with_any_builds);
+    CrashesResponse response;
+    rpc::Status status = call_crashes(client, is_retry ? "RetryWork" : "DiscardWork", request, response);
+    if (status.code != rpc::StatusCode::ok && explain_failure(status).kind == Failure::unknown) may_have_run = true;
+    return status;
+  });
+  if (!changed && is_retry && changed.error().code == base::Code::outcome_unknown) {
+    return base::fail(base::Code::outcome_unknown, "the handler may have crashed again, or may still run; see `lockstep crashes list`");
+  }
+  if (!changed) return base::fail(changed.error().code, without_program(changed.error().detail));
+  return work + outcome;
+}
+
+// It goes on after a refusal, but stops at an unknown outcome.
+base::Result<std::string> change_all_work(AdminClient& client, WorkAction action) {
+  ListCrashesResponse list;
+  const base::Status listed =
+      client.change([&](const MemberList& /*current*/) { return call_crashes(client, "List", ListCrashesRequest(), list); });
+  if (!listed) return base::fail(base::Code::unavailable, listed.error().detail);
+
+  int done_count = 0;
+  std::optional<base::Code> failure;
+  for (const ListCrashesResponse::Failed& one : list.failed()) {
+    if (one.cause() == "wait") continue;  // such a hook has not failed, and the leader runs it in its turn
+    const base::Result<std::string> changed = change_work(client, action, one.id());
+    if (changed) {
+      ++done_count;
+      continue;
+    }
+    std::fprintf(stderr, "lockstep: work %s: %s\n", std::to_string(one.id()).c_str(), printable(changed.error().detail).c_str());
+    failure = changed.error().code;
+    if (failure != base::Code::invalid) break;
+  }
+  const std::string summary = std::to_string(done_count) + " of " + std::to_string(list.failed_size()) + " listed runs " +
+                              (action == WorkAction::discard ? "are discarded" : "have succeeded");
+  if (failure) return base::fail(*failure, summary + "; see `lockstep crashes list`");
+  return summary + ".";
+}
+
+base::Result<int> run_on_work(WorkAction action, const runs::Flags& flags) {
+  const bool is_all = flags.has("all");
+  const bool is_lost = action == WorkAction::discard && flags.has("lost");
+  if (is_all && is_lost) return runs::usage_error("pass either --all or --lost");
+  const bool needs_id = !is_all && !is_lost;
+  const base::Result<AdminOptions> options =
+      options_with_argument(flags, needs_id ? "--all, or an ID that `lockstep crashes list` shows" : "");
+  if (!options) return base::fail(options.error());
+  std::uint64_t id = 0;
+  if (needs_id) {
+    const std::string& word = flags.words().front();
+    if (std::from_chars(word.data(), word.data() + word.size(), id).ptr != word.data() + word.size() || id == 0) {
+      return runs::usage_error("`" + word + "` is not the ID of failed work; `lockstep crashes list` shows the IDs");
+    }
+  }
+  if (action == WorkAction::discard && !flags.has("accept-data-loss")) {
+    return runs::usage_error("discarded work can never run again; pass --accept-data-loss to go on");
+  }
+  const auto change = [&](AdminClient& client) { return is_all ? change_all_work(client, action) : change_work(client, action, id); };
+  return with_client(*options, change, std::bind_front(print_sentence, *options));
+}
+
+base::Result<std::string> release_work(AdminClient& client) {
+  const base::Status released = client.change([&client](const MemberList& /*current*/) {
+    CrashesResponse response;
+    return call_crashes(client, "Release", ReleaseWorkRequest(), response);
+  });
+  if (!released) return base::fail(released.error());
+  return std::string("The cluster runs its timers, tasks and outboxes.");
+}
+
+base::Result<int> run_snapshot_release(const runs::Flags& flags) {
+  const base::Result<AdminOptions> options = options_with_argument(flags, "");
+  if (!options) return base::fail(options.error());
+  return with_client(*options, release_work, std::bind_front(print_sentence, *options));
+}
+
 }  // namespace
 
 runs::Command crashes_list_command() {
   return {.name = "crashes list",
           .arguments = "",
-          .summary = "show what a service's crashed handlers have caused",
+          .summary = "show a service's crashed handlers and unfinished work",
           .description =
-              "Shows which of the endpoints are blocked by a log entry and why, the handlers that have crashed, and the last hundred "
-              "that were skipped. It needs an administrator, but no quorum.",
+              "Shows which of the endpoints are blocked by a log entry and why, the handlers that have crashed, the last hundred "
+              "that were skipped, and the work that has failed or waits. Only the leader reports outboxes. "
+              "It needs an administrator, but no quorum.",
           .flags = admin_flags(),
           .example = "crashes list --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
           .exit_codes = "0 success; 1 no endpoint responded; 2 invalid command line.",
@@ -283,16 +407,61 @@ runs::Command crashes_trust_command() {
 }
 
 runs::Command crashes_enable_command() {
-  return {.name = "crashes enable",
-          .arguments = "HANDLER",
-          .summary = "enable a handler that has crashed twice",
-          .description =
-              "Forgets the crashes of a method, a table of timers or tasks, an outbox or a gauge, so that it runs again. A new build on "
-              "all members does so by itself.",
-          .flags = admin_flags(),
-          .example = "crashes enable Put --endpoints 10.0.0.1:2379",
+  return {
+      .name = "crashes enable",
+      .arguments = "HANDLER",
+      .summary = "enable a handler that has crashed twice",
+      .description =
+          "Forgets the crashes of a method, a table of timers or tasks, an outbox, a hook or a gauge, so that it runs again. A new build on "
+          "all members does so by itself.",
+      .flags = admin_flags(),
+      .example = "crashes enable Put --endpoints 10.0.0.1:2379",
+      .exit_codes = kChangeExitCodes,
+      .run = run_crashes_enable};
+}
+
+runs::Command crashes_retry_work_command() {
+  return {
+      .name = "crashes retry-work",
+      .arguments = "[ID]",
+      .summary = "run a failed timer, task, hook or outbox result again",
+      .description =
+          "Runs failed work once more, on the current state. It stays in the list unless it succeeds. Deploy a fix to all members first, "
+          "because a handler that still crashes ends all members again.",
+      .flags =
+          admin_flags({{"all", "", "retry all failed work, oldest first, instead of one ID"},
+                       {"allow-other-builds", "", "go on if a member is down or runs another build; it diverges if that lacks the fix"}}),
+      .example = "crashes retry-work 42 --endpoints 10.0.0.1:2379",
+      .exit_codes = kChangeExitCodes,
+      .run = [](const runs::Flags& flags) {
+        return run_on_work(flags.has("allow-other-builds") ? WorkAction::retry_with_any_builds : WorkAction::retry, flags);
+      }};
+}
+
+runs::Command crashes_discard_work_command() {
+  return {.name = "crashes discard-work",
+          .arguments = "[ID] --accept-data-loss",
+          .summary = "remove failed work without running it",
+          .description = "Removes a timer, a task, a hook or an outbox result from the list of failed work. It can never run again.",
+          .flags = admin_flags({{"all", "", "discard all failed work instead of one ID, except hooks that only wait"},
+                                {"lost", "", "only reset the count of the work that did not fit into the list"},
+                                {"accept-data-loss", "", "confirm that the work will never be done"}}),
+          .example = "crashes discard-work 42 --accept-data-loss --endpoints 10.0.0.1:2379",
           .exit_codes = kChangeExitCodes,
-          .run = run_crashes_enable};
+          .run = [](const runs::Flags& flags) { return run_on_work(WorkAction::discard, flags); }};
+}
+
+runs::Command snapshot_release_command() {
+  return {.name = "snapshot release",
+          .arguments = "",
+          .summary = "start the timers, tasks and outboxes that a restore holds",
+          .description =
+              "Ends the hold of `snapshot restore --hold` on all members, for good. The cluster then repeats whatever was pending in the "
+              "backup, so never release a copy of a cluster that still runs. Without a hold it has no effect.",
+          .flags = admin_flags(),
+          .example = "snapshot release --endpoints 10.0.0.1:2379",
+          .exit_codes = kChangeExitCodes,
+          .run = run_snapshot_release};
 }
 
 }  // namespace lockstep

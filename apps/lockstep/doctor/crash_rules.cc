@@ -38,15 +38,6 @@ void judge_blocked(const ClusterFacts& facts, Findings& findings) {
   findings.push_back(std::move(finding));
 }
 
-// Null if no member responds.
-const ProbeResult* most_applied(const ClusterFacts& facts) {
-  const ProbeResult* found = nullptr;
-  for (const MemberFacts& member : facts.members) {
-    if (member.answer && (found == nullptr || member.answer->status.applied > found->status.applied)) found = &*member.answer;
-  }
-  return found;
-}
-
 }  // namespace
 
 void judge_crashes(const ClusterFacts& facts, Findings& findings) {
@@ -75,12 +66,15 @@ void judge_crashes(const ClusterFacts& facts, Findings& findings) {
   }
   for (const Metrics::Sample& last : newest->metrics.all("lockstep_service_last_skipped_entry")) {
     const std::string count = integer_text(newest->metrics.sum("lockstep_service_skipped_entries_total"));
-    findings.push_back({.cause = Cause::entry_skipped,
-                        .what = "The cluster has skipped handlers that crashed (" + count + " so far)",
-                        .seen = "the last was " + std::string(last.label("method")) + " in log entry " + integer_text(last.value) +
-                                ", as the " + std::string(last.label("decided_by")) + " decided",
-                        .todo = "Fix the handler, and make up for any timer, task or outbox result that was dropped",
-                        .commands = {command(facts, "crashes list")}});
+    const std::string place = last.value == 0 ? " before a restore" : " in log entry " + integer_text(last.value);
+    findings.push_back(
+        {.cause = Cause::entry_skipped,
+         .what = "The cluster has skipped handlers that crashed (" + count + " so far)",
+         .seen =
+             "the last was " + std::string(last.label("method")) + place + ", as the " + std::string(last.label("decided_by")) + " decided",
+         .todo =
+             "Fix the handler, and then retry its failed work. Work that was skipped below feature level 17 is not kept, so make up for it",
+         .commands = {command(facts, "crashes list")}});
   }
 }
 

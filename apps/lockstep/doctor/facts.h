@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "apps/lockstep/doctor/metrics.h"
@@ -62,6 +64,8 @@ struct ProbeResult {
   std::vector<ListedMember> members;
   std::optional<bool> has_auth;  // whether authentication is enabled
   std::string login_failure;     // why the login failed
+  // Why a service's work is unfinished, by kind and name. Only an administrator gets these.
+  std::map<std::pair<std::string, std::string>, std::string> work_reasons;
 
   std::string pages_failure;  // why /metrics could not be read; empty on success
   std::string metrics_page;

@@ -24,6 +24,7 @@ enum class Cause : std::uint8_t {
   no_leader,
   crashed_entry,
   method_disabled,
+  not_serving,
   two_services,
   two_clusters,
   corrupt,
@@ -35,6 +36,10 @@ enum class Cause : std::uint8_t {
   // at risk
   member_silent,
   member_blocked,
+  work_held,
+  work_stuck,
+  work_failed,
+  outbox_stuck,
   repairing,
   repaired,
   never_started,
@@ -60,6 +65,7 @@ enum class Cause : std::uint8_t {
   // advice
   out_of_reach,
   entry_skipped,
+  work_in_progress,
   standby,
   number_of_voters,
   earlier_level,

@@ -7,6 +7,7 @@
 #include "core/api/auth.pb.h"
 #include "core/api/cluster.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/service/crash/crashes.pb.h"
 #include "io/address.h"
 
 namespace lockstep {
@@ -100,6 +101,11 @@ void Probe::take_step() {
       take_users();
       stage_ = Stage::pages;
       return;
+    case Stage::work:
+      if (!work_.status) return;
+      take_work();
+      stage_ = Stage::pages;
+      return;
     case Stage::pages:
       // A member that is starting may have refused the HTTP requests, and then accepted the gRPC connection.
       if (is_connected_ && metrics_->is_over() && metrics_->page().status == 0 && !std::exchange(has_refetched_, true)) fetch_pages();
@@ -115,6 +121,7 @@ void Probe::on_asked() {
     take_members();
     stage_ = Stage::pages;
     if (answer_.status.leader != 0 && answer_.is_given && !answer_.service) ask_for_users();
+    if (answer_.service) ask_for_work();
     return;
   }
   if (!is_refused(*status_.status)) {
@@ -180,6 +187,18 @@ void Probe::take_users() {
   } else if (is_refused(*users_.status)) {
     answer_.has_auth = true;
   }
+}
+
+void Probe::ask_for_work() {
+  stage_ = Stage::work;
+  channel_.unary("/lockstep.Crashes/List", ListCrashesRequest().SerializeAsString(),
+                 {deadline_, has_token_ ? login_.options().metadata : decltype(rpc::CallOptions::metadata)()}, work_);
+}
+
+void Probe::take_work() {
+  const std::optional<ListCrashesResponse> response = work_.is_answered() ? parsed<ListCrashesResponse>(work_.message) : std::nullopt;
+  if (!response) return;
+  for (const ListCrashesResponse::Unfinished& one : response->unfinished()) answer_.work_reasons[{one.kind(), one.name()}] = one.reason();
 }
 
 void Probe::take_pages() {

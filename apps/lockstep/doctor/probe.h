@@ -1,6 +1,6 @@
 // apps/lockstep/doctor/probe.h: sends all of the doctor's requests to one endpoint.
 //
-//   asking (-> logging in -> asking) -> users -> pages -> over
+//   asking (-> logging in -> asking) -> users or work -> pages -> over
 //
 // The probe sends Status and MemberList first, and fetches three HTTP endpoints concurrently. Only the login and AuthStatus need a quorum.
 // A user's service has neither. No request modifies the cluster.
@@ -52,7 +52,7 @@ class Probe final : private rpc::ChannelListener {
     std::optional<base::Status> status;
   };
 
-  enum class Stage : std::uint8_t { asking, logging_in, users, pages, over };
+  enum class Stage : std::uint8_t { asking, logging_in, users, work, pages, over };
 
   void on_connected() override { is_connected_ = true; }
   void on_disconnected(const base::Error& why) override { disconnected_ = why.detail; }
@@ -64,6 +64,8 @@ class Probe final : private rpc::ChannelListener {
   void take_members();
   void ask_for_users();
   void take_users();
+  void ask_for_work();
+  void take_work();
   void take_pages();
   void finish();
   std::string why_not() const;
@@ -83,6 +85,7 @@ class Probe final : private rpc::ChannelListener {
   Call status_;
   Call members_;
   Call users_;
+  Call work_;
   Stage stage_ = Stage::asking;
   bool has_token_ = false;  // the requests carried a token
   bool has_refetched_ = false;

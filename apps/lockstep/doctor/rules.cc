@@ -12,7 +12,7 @@ namespace {
 
 constexpr void (*kRules[])(const ClusterFacts&, Findings&) = {
     &judge_members, &judge_membership,   &judge_addresses, &judge_store,   &judge_process, &judge_agreement,
-    &judge_speed,   &judge_certificates, &judge_listeners, &judge_standby, &judge_crashes,
+    &judge_speed,   &judge_certificates, &judge_listeners, &judge_standby, &judge_crashes, &judge_work,
 };
 
 }  // namespace
@@ -81,6 +81,14 @@ std::uint64_t newest_index(const ClusterFacts& facts) {
     if (member.answer) newest = std::max(newest, member.answer->status.committed);
   }
   return newest;
+}
+
+const ProbeResult* most_applied(const ClusterFacts& facts) {
+  const ProbeResult* found = nullptr;
+  for (const MemberFacts& member : facts.members) {
+    if (member.answer && (found == nullptr || member.answer->status.applied > found->status.applied)) found = &*member.answer;
+  }
+  return found;
 }
 
 }  // namespace lockstep

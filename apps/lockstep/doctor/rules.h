@@ -27,6 +27,7 @@ void judge_certificates(const ClusterFacts& facts, Findings& findings);  // expi
 void judge_listeners(const ClusterFacts& facts, Findings& findings);     // access control
 void judge_standby(const ClusterFacts& facts, Findings& findings);       // lag, agreement with the source, promotion
 void judge_crashes(const ClusterFacts& facts, Findings& findings);       // of a service's handlers
+void judge_work(const ClusterFacts& facts, Findings& findings);          // a service's hooks, fills, timers, tasks and outboxes
 
 // Helpers for the rules.
 
@@ -42,6 +43,10 @@ bool is_ours(const ProbeResult& answer);
 // The name of the members' program, which is taken to be that of their systemd unit too, as one shell word. It is PROGRAM if no
 // member has revealed it.
 std::string unit_of(const ClusterFacts& facts);
+// The response of the member that has applied most; null if no member responds.
+const ProbeResult* most_applied(const ClusterFacts& facts);
+// Whether this kind of unfinished work is an outbox's, which only the leader reports.
+inline bool is_outbox_kind(std::string_view kind) { return kind == "outbox" || kind == "retrying"; }
 // The highest commit index that any member reports.
 std::uint64_t newest_index(const ClusterFacts& facts);
 

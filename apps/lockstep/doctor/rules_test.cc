@@ -372,4 +372,50 @@ TEST_CASE("text from a server is quoted as one shell word") {
   CHECK_EQ(shell_word(""), "''");
 }
 
+TEST_CASE("each kind of unfinished work gives one finding") {
+  struct Case {
+    std::string kind;
+    std::string_view cause;
+    std::string_view last_command;  // empty: the finding is only advice
+  };
+  const Case cases[] = {
+      {"founding", "not-serving", "lockstep crashes list "},
+      {"held", "work-held", "lockstep snapshot release "},
+      {"filling", "work-in-progress", ""},
+      {"index", "work-stuck", "lockstep crashes enable '$x.fill' "},
+      {"hook", "work-stuck", "lockstep crashes list "},
+      {"failed", "work-failed", "lockstep crashes retry-work --all "},
+      {"lost", "work-failed", "lockstep crashes discard-work --lost --accept-data-loss "},
+      {"timers", "work-stuck", "lockstep crashes list "},
+      {"retrying", "work-in-progress", ""},
+      {"outbox", "outbox-stuck", "lockstep crashes list "},
+      {"of-a-later-release", "work-stuck", "lockstep crashes list "},
+  };
+  for (const Case& c : cases) {
+    CAPTURE(c.kind);
+    ClusterFacts facts = healthy_cluster(3);
+    make_service(facts);
+    for (std::size_t i = 0; i < 3; ++i) set_metrics(facts, i, "lockstep_service_unfinished_work{kind=\"" + c.kind + "\",name=\"x\"} 2\n");
+    REQUIRE_EQ(causes_of(facts), c.cause);
+    const Finding finding = judge(facts)[0];
+    CHECK_EQ(severity_of(finding.cause) == Severity::advice, c.last_command.empty());
+    if (!c.last_command.empty()) CHECK(finding.commands.back().starts_with(c.last_command));
+  }
+}
+
+TEST_CASE("the leader's outbox is reported with its error, even if a follower has applied more") {
+  ClusterFacts facts = healthy_cluster(3);
+  set_metrics(facts, 0, "lockstep_service_unfinished_work{kind=\"outbox\",name=\"charges\"} 2\n");
+  answer_of(facts, 0).work_reasons[{"outbox", "charges"}] = "HTTP status 400";
+  ++answer_of(facts, 1).status.applied;
+  REQUIRE_EQ(causes_of(facts), "outbox-stuck");
+  CHECK_EQ(judge(facts)[0].seen, "the last error: HTTP status 400");
+}
+
+TEST_CASE("a skipped entry from before a restore has no index") {
+  ClusterFacts facts = healthy_cluster(3);
+  set_metrics(facts, 0, "lockstep_service_last_skipped_entry{method=\"Put\",decided_by=\"cluster\"} 0\n");
+  CHECK_EQ(judge(facts).at(0).seen, "the last was Put before a restore, as the cluster decided");
+}
+
 }  // namespace lockstep

@@ -16,7 +16,7 @@ constexpr double kQuotaNearly = 0.8;
 constexpr double kRefusingBytes = 64e6;
 constexpr double kTightBytes = 512e6;
 constexpr std::string_view kShrinkService =
-    "Delete data through the service's own methods, or restart all members with a larger --quota-backend-bytes";
+    "Delete data through the service's own methods, discard any failed work, or restart all members with a larger --quota-backend-bytes";
 
 const MemberFacts* find_member(const ClusterFacts& facts, std::uint64_t id) {
   const auto found = std::find_if(facts.members.begin(), facts.members.end(), [id](const MemberFacts& one) { return one.listed.id == id; });

@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "apps/client/backup_source.h"
+#include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/snapshot/advertised_check.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/new_data_directory.h"
+#include "apps/lockstep/snapshot/pending_work.h"
 #include "apps/lockstep/snapshot/restore_options.h"
 #include "apps/runs/progress_line.h"
 #include "core/etcd/restore/checksum.h"
@@ -114,6 +116,15 @@ base::Status restore_etcd(const RestoreOptions& options, base::Result<BackupSour
   return {};
 }
 
+const char* hold_notice(bool was_held, bool holds) {
+  if (was_held) {
+    return "The backup is of a held cluster. With or without --hold, timers, tasks and outboxes wait for `lockstep snapshot release`.";
+  }
+  if (holds) return "Timers, tasks and outboxes wait for `lockstep snapshot release`. Restore every member with --hold.";
+  return "The restored cluster will run its timers and tasks, and deliver any pending outbox requests, even if the original has done so. "
+         "To prevent that, as for a copy, restore every member with --hold instead.";
+}
+
 // The file is verified before anything is created, because the defaults of the flags depend on the service that it names.
 base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
   const base::Result<service::BackupFile> file = service::BackupFile::open(source, flags.has("skip-hash-check"));
@@ -124,14 +135,22 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
   base::Result<NewDataDirectory> place = NewDataDirectory::create(options->data_directory, options->log_directory, summary.service);
   if (!place) return base::fail(place.error());
 
+  std::string pending_text;
+  const auto rows = [&](node::RowConsumer& consumer) {
+    PendingWork pending(consumer);
+    base::Status visited = flags.has("hold") ? file->visit_held(pending) : file->visit(pending);
+    pending_text = pending.summary();
+    return visited;
+  };
   const auto write = [&](const io::World& world, const node::RestoreTarget& target,
                          node::RestoreTimeouts& timeouts) -> base::Result<Fields> {
-    const auto rows = [&file](node::RowConsumer& consumer) { return file->visit(consumer); };
     if (base::Status restored = node::restore_rows(world.disk, world.random, rows, target, timeouts); !restored)
       return base::fail(restored.error());
     return Fields{{"service", summary.service}, {"version", summary.version}, {"rows", summary.row_count}};
   };
-  return restore_into(*place, *options, write);
+  if (base::Status restored = restore_into(*place, *options, write); !restored) return restored;
+  std::fprintf(stderr, "%s\n%s\n", printable(pending_text).c_str(), hold_notice(summary.is_held, flags.has("hold")));
+  return {};
 }
 
 int restore_snapshot(const runs::Flags& flags) {
@@ -144,6 +163,9 @@ int restore_snapshot(const runs::Flags& flags) {
   if (is_service && options->revision_bump > 0) {
     return snapshot_usage_error(options->file +
                                 " is the backup of a service, which has no revisions; remove --bump-revision and --mark-compacted");
+  }
+  if (source && !is_service && flags.has("hold")) {
+    return snapshot_usage_error(options->file + " is not the backup of a service, so it has no timers, tasks or outboxes; remove --hold");
   }
   const base::Status restored = is_service ? restore_service(flags, *source) : restore_etcd(*options, source);
   if (restored) return kSnapshotGood;

@@ -73,3 +73,10 @@ groups:
         annotations:
           summary: 'Clients of {{ $labels.instance }} are waiting for memory'
           description: Look for clients that request large ranges or read their responses slowly, or raise --memory-limit.
+      - alert: LockstepUnfinishedWork
+        expr: max by (job, kind, name) (lockstep_service_unfinished_work{job="lockstep",kind!~"filling|retrying"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A service has work that waits or has failed: {{ $labels.kind }} {{ $labels.name }}'
+          description: Run `lockstep doctor`, which gives the reason and the remedy.

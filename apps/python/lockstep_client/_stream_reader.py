@@ -1,7 +1,7 @@
 """Reads one stream on a thread, and resumes it on another member after a failure, by the rules of core/service/client/stream_client.cc.
 
 Invariant: the request continues behind the last message received. For a cursor it has that message's position. A live query begins again
-with a linearizable read, so it cannot go back.
+with a linearizable read, so it cannot go back. A member of a restored cluster refuses to resume either.
 
 A quiet stream looks like a member that hangs, so a second thread then calls the member's health service.
 """
@@ -57,6 +57,7 @@ class StreamReader:
         self._closed = threading.Event()
         self._call: Any = None  # grpcio's
         self._last_message: bytes | None = None  # of a live query
+        self._history = ''  # the last member's `lockstep-position`
         self._heard_at = 0.0
         self._is_silent = False  # The watchdog has cancelled the call.
 
@@ -101,7 +102,8 @@ class StreamReader:
             connection.close()
 
     def _read(self, connection: Connection) -> str:
-        call = self._call = connection.open_stream(self._path, self._request.SerializeToString(), self._metadata)
+        history = (('lockstep-position', self._history),) if self._history else ()
+        call = self._call = connection.open_stream(self._path, self._request.SerializeToString(), (*self._metadata, *history))
         if self._closed.is_set():
             return ''  # close() may have missed this call.
         self._heard_at, self._is_silent = time.monotonic(), False
@@ -116,6 +118,7 @@ class StreamReader:
         except Error:
             raise
         except grpc.RpcError as failed:
+            self._history = dict(call.initial_metadata() or ()).get('lockstep-position', self._history)
             if self._is_silent:
                 return 'no response'
             attempt = connection.stream_failed(failed)

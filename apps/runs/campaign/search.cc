@@ -100,9 +100,16 @@ void Search::on_batch_end() {
 std::vector<std::unique_ptr<Search>> searches_of(const Program& program, const std::vector<const sim::Scenario*>& scenarios,
                                                  Results& results) {
   std::vector<std::unique_ptr<Search>> searches;
-  for (const sim::Scenario* const scenario : scenarios) {
+  const auto weight_of = [&program](const sim::Scenario* scenario) -> double {
     const auto listed = program.weights.find(std::string(scenario->name()));
-    const double weight = listed == program.weights.end() ? kDefaultScenarioWeight : listed->second;
+    return listed == program.weights.end() ? kDefaultScenarioWeight : listed->second;
+  };
+  // The scenario `life` gets as much time as all others together.
+  double other_weights = 0;
+  for (const sim::Scenario* const scenario : scenarios) other_weights += scenario->name() == sim::kLifeScenario ? 0 : weight_of(scenario);
+
+  for (const sim::Scenario* const scenario : scenarios) {
+    const double weight = scenario->name() == sim::kLifeScenario && other_weights > 0 ? other_weights : weight_of(scenario);
     const bool has_focused_runs = scenario->draw_focused_plan(1).is_focused;
     searches.push_back(std::make_unique<Search>(*scenario, Search::Strategy::seeds, weight * (has_focused_runs ? 0.55 : 0.8), results));
     if (has_focused_runs) searches.push_back(std::make_unique<Search>(*scenario, Search::Strategy::focused, weight * 0.25, results));

@@ -49,6 +49,7 @@ void Founding::on_timer() {
   if (status.leader == base::MemberId::none) return;
   // Until a leader has applied an entry of its own term, its state may lack a publication that is committed.
   if (status.role != raft::Role::leader || status.applied_term != status.term) return poll_later();
+  if (status.term == target_term_) return advance();
   round_.follow(peers_of(context_.replica.configuration(), context_.replica.identity().member));
   if (round_count_ == 0) first_round_at_ = context_.world.clock.now();
   round_count_ = std::min(round_count_ + 1, kFoundingRoundsMax);
@@ -64,15 +65,26 @@ void Founding::on_round_over(std::vector<PeerResponse> responses) {
     }
     lowest = std::min(lowest, understood_level(response.answer));
   }
-  if (lowest <= level_.current()) return finish();
+  target_ = lowest;
+  target_term_ = context_.replica.status().term;
+  round_count_ = 0;
+  advance();
+}
+
+void Founding::advance() {
+  const bool is_reached = target_ <= level_.current();
+  if (level_.is_usable(is_reached)) return finish();
+
   // A proposal that waits for another leader would be based on what a former leader has seen.
-  if (context_.replica.status().role != raft::Role::leader) return poll_later();
-  if (!reconciler_.propose_in_term(level_.raise_command(lowest))) poll_later();
+  const replica::Status status = context_.replica.status();
+  if (is_reached || status.role != raft::Role::leader || status.term != target_term_) return poll_later();
+  const std::optional<std::uint32_t> step = level_.step(target_);
+  if (!step || !reconciler_.propose_in_term(level_.raise_command(*step))) poll_later();
 }
 
 void Founding::on_raised() {
   level_.log_raised();
-  finish();
+  advance();
 }
 
 }  // namespace node

@@ -43,6 +43,7 @@ class Founding final : private io::Timer, private PeerRoundListener {
   void on_timer() override;
   void on_round_over(std::vector<PeerResponse> responses) override;
   void on_raised();
+  void advance();
   void cancel();
   void poll_later();
   void finish();
@@ -55,6 +56,8 @@ class Founding final : private io::Timer, private PeerRoundListener {
   Reconciler reconciler_{context_, [this](const Reconciler::Result& result) { result ? on_raised() : poll_later(); }};
   std::uint32_t round_count_ = 0;
   base::Instant first_round_at_;  // valid once a round has begun
+  std::uint32_t target_ = 0;      // the level that the members support
+  base::Term target_term_;        // in which this member has polled them for it
   bool is_over_ = false;
 };
 

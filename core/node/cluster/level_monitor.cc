@@ -36,8 +36,18 @@ std::optional<std::string> LevelMonitor::next(const std::vector<std::optional<st
   for (const std::optional<std::string>& answer : answers) {
     lowest = std::min(lowest, understood_level(answer));
   }
-  if (lowest <= level_.current()) return std::nullopt;
-  return level_.raise_command(lowest);
+  if (lowest <= level_.current()) {
+    ++futile_poll_count_;
+    awaited_polls_.reset();
+    return std::nullopt;
+  }
+  if (first_ != nullptr && !first_->is_reached()) {
+    // Its current poll may have begun before the last member was upgraded.
+    if (!awaited_polls_) awaited_polls_ = first_->futile_poll_count_ + 2;
+    if (first_->futile_poll_count_ < *awaited_polls_) return std::nullopt;
+  }
+  const std::optional<std::uint32_t> step = level_.step(lowest);
+  return step ? std::optional(level_.raise_command(*step)) : std::nullopt;
 }
 
 }  // namespace node

@@ -21,6 +21,10 @@ struct AgreedLevel {
   std::function<std::uint32_t()> current;
   std::function<std::string(std::uint32_t level)> raise_command;
   std::function<void()> log_raised;
+  // The next level on the way to `target`, which is above the current one; nullopt if the cluster must wait.
+  std::function<std::optional<std::uint32_t>(std::uint32_t target)> step = [](std::uint32_t target) { return target; };
+  // Whether a new cluster may begin to serve clients.
+  std::function<bool(bool has_target)> is_usable = [](bool has_target) { return has_target; };
 };
 // `context` outlives the result.
 AgreedLevel feature_level(const Context& context);
@@ -30,7 +34,9 @@ std::uint32_t understood_level(const std::optional<std::string>& response);
 
 class LevelMonitor final : public Agreement {
  public:
-  LevelMonitor(Context& context, AgreedLevel level) : Agreement(context, level.path), machine_(context.machine), level_(std::move(level)) {}
+  // If an upgrade raises the level of `first` too, that one rises first. It outlives stop().
+  LevelMonitor(Context& context, AgreedLevel level, const LevelMonitor* first = nullptr)
+      : Agreement(context, level.path), machine_(context.machine), level_(std::move(level)), first_(first) {}
 
  private:
   bool is_reached() const override;
@@ -39,6 +45,9 @@ class LevelMonitor final : public Agreement {
 
   const Machine& machine_;
   const AgreedLevel level_;
+  const LevelMonitor* const first_;
+  std::uint64_t futile_poll_count_ = 0;         // those that have found a member without a higher level
+  std::optional<std::uint64_t> awaited_polls_;  // of `first_`, while all members support a higher level
 };
 
 }  // namespace node

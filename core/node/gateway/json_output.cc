@@ -46,7 +46,7 @@ void JsonOutput::start(rpc::HttpCall& call, const google::protobuf::MethodDescri
   is_stream_ = method.server_streaming();
   suffix_ = !is_stream_ ? "" : call.delimits_parts() ? "}" : "}\n";
   has_begun_ = waits_for_client_ = wants_drained_ = wants_headers_ = false;
-  header_.reset();
+  headers_.clear();
 }
 
 void JsonOutput::push(std::vector<std::string> parts) {
@@ -178,7 +178,7 @@ void JsonOutput::forget_conversion() {
 }
 
 void JsonOutput::respond(rpc::HttpResponse response) {
-  if (header_) response.headers.push_back(*header_);
+  for (const auto& [name, value] : headers_) response.headers.push_back({std::string(name), value});
   listener_.release_call().respond(std::move(response));
 }
 
@@ -213,7 +213,7 @@ void JsonOutput::begin_response(int status) {
   if (std::exchange(has_begun_, true)) return;
   rpc::HttpResponse head = gateway_answer("");
   head.status = status;
-  if (header_) head.headers.push_back(*header_);
+  for (const auto& [name, value] : headers_) head.headers.push_back({std::string(name), value});
   if (is_stream_) head.headers.push_back({"X-Accel-Buffering", "no"});  // nginx would hold the messages back
   call_->begin(std::move(head));
 }

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -42,7 +43,7 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   // `call` and `method` outlive the output, or stop() comes first.
   void start(rpc::HttpCall& call, const google::protobuf::MethodDescriptor& method);
   // Adds a header to the HTTP response. Requires: nothing was pushed yet.
-  void set_header(std::string_view name, std::string_view value) { header_ = {std::string(name), std::string(value)}; }
+  void set_header(std::string_view name, std::string_view value) { headers_[name] = value; }
   // One response: the concatenation of the parts.
   void push(std::vector<std::string> parts);
   void send_headers();
@@ -77,8 +78,8 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   rpc::HttpCall* call_ = nullptr;  // null: stopped
   const google::protobuf::Descriptor* type_ = nullptr;
   bool is_stream_ = false;
-  std::string suffix_;  // of each message
-  std::optional<rpc::HttpHeader> header_;
+  std::string suffix_;                               // of each message
+  std::map<std::string_view, std::string> headers_;  // the names are literals
   std::deque<std::vector<std::string>> messages_;
   rpc::HttpBacklog backlog_;  // of them
   std::optional<rpc::Status> status_;

@@ -61,6 +61,9 @@ void SnapshotOperation::on_half_close() {
 
 void SnapshotOperation::begin() {
   if (const std::optional<ErrorId> refused = context_.callers.refused_as_admin(*call_)) return finish(to_status(*refused));
+  if (content_ == SnapshotContent::backup && !context_.application->has_data_for_backup()) {
+    return finish({rpc::StatusCode::unavailable, "lockstep: this new cluster has no data for a backup yet; try again when it serves"});
+  }
   is_measured_ = false;
   began_at_ = context_.world.clock.now();
   sent_ = 0;

@@ -53,6 +53,8 @@ struct Context : MemberParts {
   Quota* quota = nullptr;                     // null: there is none, not even a default
   bool is_serving = false;                    // the client listeners have been opened
   Repairs* repairs = nullptr;                 // null only in tests
+  bool is_restored = false;                   // the cluster has begun with data; valid once it has its feature level
+  bool has_feature_level = false;             // this member knows that the cluster has set its first one (cluster/founding.h)
 };
 
 // The gates before a request is looked at (behaviour reference §2.1, gate 2), and whether there is a member to

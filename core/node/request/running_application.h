@@ -45,6 +45,8 @@ class RunningApplication {
   virtual void on_state_difference(base::MemberId /*member*/, base::LogIndex /*last_equal*/) {}
   virtual void add_metrics(MetricsText& text) = 0;
   virtual void add_status(etcdserverpb::StatusResponse& /*response*/) {}
+  // False while a new cluster serves only administrators.
+  virtual bool has_data_for_backup() const { return true; }
   // For the store's rows as they are after the entry `applied`.
   virtual std::unique_ptr<BackupSource> make_backup(base::EntryId applied) = 0;
 

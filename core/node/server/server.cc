@@ -309,6 +309,8 @@ void Server::Impl::found(AgreedLevel level) {
 }
 
 void Server::Impl::on_founded() {
+  running_->context().has_feature_level = true;
+  running_->context().is_restored = lineage_.is_restored();
   const AgreedLevel* const own_level = running_->application().own_level();
   if (own_level != nullptr && foundings_.size() == 1) return found(*own_level);
   lineage_.prepare_publication();

@@ -103,7 +103,7 @@ class StoreCheck {
         std::max({header_->next_row, header_->write_count, now}) > kRestoredCounterMax) {
       return damaged_backup("has a header row with an impossible counter");
     }
-    return BackupSummary{header_->name, header_->version, row_count_};
+    return BackupSummary{.service = header_->name, .version = header_->version, .row_count = row_count_, .is_held = header_->is_held};
   }
 
  private:
@@ -170,6 +170,20 @@ base::Result<BackupSummary> BackupFile::read_rows(node::RowConsumer* consumer) c
   base::Result<BackupSummary> summary = check.finish(parser.header()->rows);
   if (summary) summary->applied = parser.header()->applied.index;
   return summary;
+}
+
+base::Status BackupFile::visit_held(node::RowConsumer& consumer) const {
+  struct Holder final : node::RowConsumer {
+    explicit Holder(node::RowConsumer& its_next) : next(its_next) {}
+    base::Status take(const sqlite::RowView& row) override {
+      std::optional<Header> header = row.bucket == Header::kBucket ? decode_header(row.value) : std::nullopt;
+      if (!header) return next.take(row);
+      header->is_held = true;
+      return next.take(sqlite::Row{Header::kBucket, Header::kRow, 0, 0, encode(*header)}.view());
+    }
+    node::RowConsumer& next;
+  } holder(consumer);
+  return visit(holder);
 }
 
 }  // namespace service

@@ -22,6 +22,7 @@ struct BackupSummary {
   std::uint64_t row_count = 0;  // of the store, so it includes sessions, timers and superseded rows that are not yet deleted
   std::uint64_t file_bytes = 0;
   base::LogIndex applied = {};  // the last log entry whose changes it has
+  bool is_held = false;         // Header::is_held
 };
 
 class BackupFile {
@@ -33,6 +34,8 @@ class BackupFile {
   const BackupSummary& summary() const { return summary_; }
   // Reads the rows again, for node::restore_rows(). It repeats the checks of the rows, in case the file has changed.
   base::Status visit(node::RowConsumer& consumer) const;
+  // Likewise, but the restored cluster holds its timers, tasks and outboxes (Header::is_held).
+  base::Status visit_held(node::RowConsumer& consumer) const;
 
  private:
   BackupFile(base::Source& source, std::uint64_t snapshot_bytes) : source_(&source), snapshot_bytes_(snapshot_bytes) {}

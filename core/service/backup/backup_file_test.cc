@@ -132,7 +132,7 @@ TEST_CASE("a damaged backup gets an error that names the cause") {
   std::string utf16 = "\xFF\xFE";
   for (const char byte : good) utf16 += {byte, '\0'};
   const auto later_header = [](MadeBackup& b) {
-    b.rows.push_back({Header::kBucket, Header::kRow, 0, 0, "\2" + encode(*b.header).substr(1)});
+    b.rows.push_back({Header::kBucket, Header::kRow, 0, 0, "\4" + encode(*b.header).substr(1)});
     b.header.reset();
   };
   const std::pair<std::string, std::string_view> cases[] = {

@@ -49,7 +49,9 @@ void StreamClient::on_timer() {
 
 void StreamClient::on_connected() {
   origin_.on_sent();
-  channel_->open_stream(options_.path, {std::nullopt, options_.metadata}, *this);
+  rpc::CallOptions call{std::nullopt, options_.metadata};
+  if (!history_.empty()) call.metadata.emplace_back(kPositionHeader, history_);
+  channel_->open_stream(options_.path, call, *this);
   channel_->send(*this, lockstep::detail::encode(*request_));
   channel_->half_close(*this);
   if (buffered_bytes_ >= options_.window_bytes) channel_->pause_receiving(*this, true);
@@ -70,6 +72,7 @@ void StreamClient::on_probed(const rpc::Status& status) {
 void StreamClient::on_metadata(std::string_view name, std::string_view value) {
   origin_.on_metadata(name, value);
   if (name == kCursorHeader) position_field_ = value;
+  if (name == kPositionHeader) history_ = value;
 }
 
 void StreamClient::on_message(std::string_view message) {

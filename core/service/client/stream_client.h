@@ -3,7 +3,7 @@
 //   pausing -> connecting -> open -> ended      After a failure that another member may not have: -> pausing
 //
 // Invariant: the request is one that continues behind the last message received. For a cursor it has that message's position. A live query
-// begins again with a linearizable read, so it cannot go back.
+// begins again with a linearizable read, so it cannot go back. A member of a restored cluster refuses to resume either.
 //
 // A quiet stream looks like a member that hangs, so the client then calls the member's health service.
 #pragma once
@@ -86,6 +86,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   const std::unique_ptr<google::protobuf::Message> request_;
   const std::unique_ptr<google::protobuf::Message> response_;  // reused
   std::string position_field_;                                 // empty unless the member has said that this is a cursor
+  std::string history_;                                        // the last member's kPositionHeader
   std::optional<base::Hash128> last_hash_;                     // of a live query's last message
   std::deque<std::string> messages_;
   std::size_t buffered_bytes_ = 0;

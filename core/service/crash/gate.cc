@@ -34,9 +34,15 @@ base::Result<bool> CrashGate::load() {
       records_.push_back(record);
       continue;
     }
-    if (record.build == build_ && std::find(uncounted_.begin(), uncounted_.end(), record) == uncounted_.end()) uncounted_.push_back(record);
+    if (record.step == static_cast<std::uint64_t>(HandlerRole::lost_row)) {
+      // A start may have found the damage too, and replaced that store.
+      has_lost_row_ = has_lost_row_ || record.request_id == machine_.generation().value();
+    } else if (record.build == build_ && std::find(uncounted_.begin(), uncounted_.end(), record) == uncounted_.end()) {
+      uncounted_.push_back(record);
+    }
     if (const base::Status removed = remove(record); !removed) return later_or_failed(removed.error());
   }
+  if (has_lost_row_) return base::fail(base::Code::damaged, "the previous process has ended at a damaged row of this store");
   is_loaded_ = true;
   check_invariants();
   return true;

@@ -27,6 +27,7 @@ enum class HandlerRole : std::uint8_t {
   uncalled = 2,  // of a timer, a task, a version, or an outbox's result
   delivery = 3,
   gauge = 4,
+  lost_row = 5,  // only in a record, whose `request_id` is the generation of the damaged store. The handler is not to blame
 };
 
 // Identifies a request among the crashes of its handler. It is never 0, which stands for a handler without requests.

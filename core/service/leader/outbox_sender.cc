@@ -67,7 +67,7 @@ bool OutboxSender::may_deliver() {
   const Machine& machine = context_.machine;
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
-  if (!machine.may_run_outside_log(name(), HandlerRole::delivery)) return false;
+  if (machine.holds_work() || !machine.may_run_outside_log(name(), HandlerRole::delivery)) return false;
   if (machine.crash_tables().is_disabled(name(), HandlerRole::uncalled)) return false;  // no result could be applied
   if (machine.members().level() >= node::Level::outboxes) return true;
   warn("an outbox waits for the cluster's feature level; upgrade, start or remove the members that hold it back", {{"outbox", name()}});
@@ -109,7 +109,7 @@ std::optional<OutboxSender::Request> OutboxSender::take_request() {
   if (has_retry && (prefers_retry_ || !row)) return std::move(retries_.extract(retries_.begin()).mapped());
   if (!row) return std::nullopt;
   newest_ = *row;
-  return Request{newest_};
+  return Request{newest_, 1, now()};
 }
 
 void OutboxSender::on_timer() {
@@ -144,6 +144,7 @@ base::Status OutboxSender::start(Request request) {
   if (must_wait(request)) {
     warn("an outbox request waits, because its earlier attempts have crashed or have not returned",
          {{"outbox", name()}, {"key", row->key}});
+    note_trouble(request, "its earlier attempts have crashed or have not returned");
     retries_.insert({now() + kHeldRequestDelay, std::move(request)});
     return {};
   }
@@ -197,6 +198,7 @@ void OutboxSender::on_returned(Attempt& attempt, std::string_view result) {
 void OutboxSender::fail(Attempt& attempt, Stage next, std::string_view why) {
   const lockstep::OutboxOptions& options = outbox_.options;
   ++failure_count_;
+  note_trouble(attempt.request, why);
   warn("an outbox request was not delivered, and will be tried again",
        {{"outbox", name()}, {"key", attempt.key}, {"attempt", std::int64_t{attempt.request.attempt}}, {"error", why}});
   base::Duration backoff = options.backoff_min;
@@ -205,7 +207,8 @@ void OutboxSender::fail(Attempt& attempt, Stage next, std::string_view why) {
   // Requests that have failed together should not return together.
   const std::uint64_t draw = context_.world.random.draw("outbox backoff", {outbox_.table, failure_count_});
   backoff -= base::Duration(io::below(draw, static_cast<std::uint64_t>(backoff.count()) / 4 + 1));
-  retries_.emplace(now() + std::max(backoff, options.backoff_min), Request{attempt.request.row, attempt.request.attempt + 1});
+  retries_.emplace(now() + std::max(backoff, options.backoff_min),
+                   Request{attempt.request.row, attempt.request.attempt + 1, attempt.request.since});
   attempt.stage = next;
   const bool is_retry = attempt.request.attempt > 1;
   attempt.until = now() + (is_retry ? std::min(options.backoff_min, context_.config.heartbeat_interval) : base::Duration());
@@ -218,12 +221,14 @@ void OutboxSender::propose(Attempt& attempt) {
                          context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
   const bool may_grow = context_.quota->has_reserve();
   if (attempt.lacks_space && !may_grow) context_.quota->begin_alarm();  // an operator may have disarmed it without making space
-  if (is_paused || (attempt.lacks_space && !may_grow)) return defer(attempt);
+  const bool lacks_index = attempt.lacks_index && !context_.machine.work_tables().incomplete_indexes().empty();
+  if (is_paused || lacks_index || (attempt.lacks_space && !may_grow)) return defer(attempt);
   if (!context_.replica.propose(encode_result(name(), {attempt.request.row, attempt.response, may_grow}), {}, 0, attempt)) defer(attempt);
 }
 
 void OutboxSender::on_applied(Attempt& attempt, std::string_view answer) {
   if (answer.front() == 0) return remove(attempt);
+  attempt.lacks_index = answer.front() == kWaitAnswer;
   attempt.lacks_space = answer == answer_of(status_of(node::ErrorId::no_space));
   if (attempt.lacks_space) warn("an outbox's result waits, because the store is full", {{"outbox", name()}, {"key", attempt.key}});
   defer(attempt);
@@ -231,6 +236,7 @@ void OutboxSender::on_applied(Attempt& attempt, std::string_view answer) {
 
 void OutboxSender::defer(Attempt& attempt) {
   attempt.stage = Stage::deferred;
+  note_trouble(attempt.request, "its result cannot be applied yet");
   attempt.until = now() + context_.config.heartbeat_interval;
   wake_at(attempt.until);
 }
@@ -244,6 +250,25 @@ void OutboxSender::warn(std::string_view message, std::initializer_list<io::LogF
   if (warned_at_ && now() < *warned_at_ + kWarningInterval) return;
   warned_at_ = now();
   context_.world.observer.log(io::Level::warn, message, fields);
+}
+
+void OutboxSender::note_trouble(const Request& request, std::string_view error) {
+  last_error_ = error;
+  if (now() - request.since >= std::chrono::minutes(1)) lasting_row_ = request.row;
+}
+
+OutboxSender::Trouble OutboxSender::trouble() const {
+  const Tables& tables = context_.machine.tables();
+  const std::size_t size = tables.size(outbox_.table);
+  if (!term_ || size == 0) return {};
+  if (context_.machine.members().level() < node::Level::outboxes) return {size, "the cluster lacks feature level 13", true};
+  if (count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; }) >= kOverdueAttemptsMax) {
+    return {size, "too many calls of its function have not returned", true};
+  }
+  const auto is_late = [](const Attempt& one) {
+    return one.stage == Stage::deferred || (one.stage == Stage::calling && one.request.attempt > 1);
+  };
+  return {std::min(size, retries_.size() + count_attempts(is_late)), last_error_, tables.contains(outbox_.table, lasting_row_)};
 }
 
 void OutboxSender::add_metrics(node::MetricsText& text) const {

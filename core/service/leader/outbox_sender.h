@@ -41,6 +41,15 @@ class OutboxSender final : private io::Timer {
   void on_leader(base::MemberId leader);
   void stop();
   void add_metrics(node::MetricsText& text) const;
+  const std::string& name() const { return context_.machine.schema().definition().tables[outbox_.table].name; }
+
+  // The requests that have failed or must wait. Only the leader knows them.
+  struct Trouble {
+    std::size_t count = 0;
+    std::string last_error;
+    bool is_lasting = false;  // one of them has not succeeded for a minute, or the outbox cannot go on
+  };
+  Trouble trouble() const;
 
  private:
   enum class Stage : std::uint8_t { calling, overdue, resting, proposed, deferred };
@@ -48,6 +57,7 @@ class OutboxSender final : private io::Timer {
   struct Request {
     std::string row;            // its key in the table
     std::uint32_t attempt = 1;  // the number of the next or the current one
+    base::Instant since = {};   // its first attempt in this term
   };
 
   struct Attempt final : io::ExternalCallListener, replica::Proposal {
@@ -64,6 +74,7 @@ class OutboxSender final : private io::Timer {
     std::unique_ptr<io::ExternalCall> call;
     std::string response;
     bool is_suspect = false;   // an earlier process has died during this request
+    bool lacks_index = false;  // its result has waited for one
     bool lacks_space = false;  // its result would make a full store grow
   };
 
@@ -87,7 +98,7 @@ class OutboxSender final : private io::Timer {
   void wake_at(base::Instant at);
   void warn(std::string_view message, std::initializer_list<io::LogField> fields);
   base::Instant now() const { return context_.world.clock.now(); }
-  const std::string& name() const { return context_.machine.schema().definition().tables[outbox_.table].name; }
+  void note_trouble(const Request& request, std::string_view error);
 
   CallContext& context_;
   const lockstep::detail::OutboxDefinition& outbox_;
@@ -99,6 +110,8 @@ class OutboxSender final : private io::Timer {
   bool prefers_retry_ = false;  // new requests and retries take turns
   base::Instant armed_for_;
   std::optional<base::Instant> warned_at_;
+  std::string last_error_;
+  std::string lasting_row_;  // the last request that has not succeeded for a minute
   std::uint64_t response_count_ = 0;
   std::uint64_t failure_count_ = 0;
 };

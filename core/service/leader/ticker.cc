@@ -33,14 +33,23 @@ void Ticker::stop() {
   on_leader(base::MemberId::none);
 }
 
+// Whether the timers that wait for space may run. It is called for every entry, and mostly there are none.
+bool Ticker::may_unpark() const {
+  return context_.machine.tables().size(context_.machine.schema().parked()) > 0 && context_.quota->has_reserve();
+}
+
 std::optional<base::Instant> Ticker::next_tick() const {
   // Before the first entry of its term is applied, the last stamp is another leader's.
   if (is_proposed_ || term_ != context_.machine.backend().applied_term()) return std::nullopt;
-  const std::optional<lockstep::Time> deadline = context_.machine.next_deadline();
-  if (!deadline) return std::nullopt;
+  // A restored cluster has timers before it has its feature level, below which it could not skip one that crashes. It needs no tick
+  // before it serves, and a new cluster needs only those that fill its indexes.
+  const bool may_fill = context_.has_feature_level && !context_.is_restored;
+  if (!may_fill && !context_.machine.is_founded()) return std::nullopt;
+  const std::optional<Deadline> timer = context_.machine.next_timer(may_unpark());
+  if (!timer) return std::nullopt;
   const Header& header = context_.machine.header();
-  if (!header.last_stamp || *deadline <= header.now) return std::max(context_.world.clock.now(), rests_until_);
-  const base::Duration remaining = *deadline - header.now;
+  if (!header.last_stamp || timer->at <= header.now) return std::max(context_.world.clock.now(), rests_until_);
+  const base::Duration remaining = timer->at - header.now;
   return *header.last_stamp +
          std::min(remaining, std::clamp<base::Duration>(remaining / 10, std::chrono::seconds(1), std::chrono::hours(1)));
 }
@@ -64,12 +73,12 @@ std::uint64_t Ticker::plan_round() {
   const lockstep::Time cluster_now = header.now + (now - header.last_stamp.value_or(now));
   std::uint64_t count = 0;
   round_cost_ = {};
-  std::optional<Deadline> next = first_deadline(machine.schema(), machine.tables());
+  std::optional<Deadline> next = machine.next_timer(may_unpark());
   for (; next && next->at <= cluster_now && count < kTimersPerTick * (extra_ticks_.size() + 1); ++count) {
     const base::Duration cost = machine.timer_cost(next->table);
     if (count > 0 && round_cost_ + cost > io::kTurnShare) break;
     round_cost_ += cost;
-    next = first_deadline(machine.schema(), machine.tables(), &*next);
+    next = machine.next_timer(may_unpark(), &*next);
   }
   return std::max<std::uint64_t>(count, 1);
 }

@@ -37,6 +37,7 @@ class Ticker final : private io::Timer, private replica::Proposal {
   void on_timer() override;
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
+  bool may_unpark() const;
   std::optional<base::Instant> next_tick() const;
   // Returns the number of timers, and sets `round_cost_`.
   std::uint64_t plan_round();

@@ -10,15 +10,6 @@ namespace {
 
 constexpr std::size_t kSkippedListedMax = 100;
 
-// Empty unless it is a timer or a task.
-std::string skipped_key_text(const Machine& machine, const SkippedHandler& skipped) {
-  for (const lockstep::detail::TableDefinition& table : machine.schema().definition().tables) {
-    if (table.name == skipped.handler && table.on_timer && table.key_text != nullptr)
-      return base::to_valid_utf8(table.key_text(skipped.key));
-  }
-  return {};
-}
-
 }  // namespace
 
 void CrashService::add_to(rpc::Server& server) {
@@ -27,6 +18,9 @@ void CrashService::add_to(rpc::Server& server) {
   server.add_unary("/lockstep.Crashes/Retry", retry_);
   server.add_unary("/lockstep.Crashes/Trust", trust_);
   server.add_unary("/lockstep.Crashes/Enable", enable_);
+  server.add_unary("/lockstep.Crashes/RetryWork", retry_work_);
+  server.add_unary("/lockstep.Crashes/DiscardWork", discard_work_);
+  server.add_unary("/lockstep.Crashes/Release", release_);
 }
 
 void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest& /*request*/) {
@@ -45,7 +39,7 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     lockstep::ListCrashesResponse::Skipped& skipped = *response.add_skipped();
     skipped.set_entry(one.entry.value());
     skipped.set_handler(base::to_valid_utf8(one.handler));
-    skipped.set_key(skipped_key_text(machine, one));
+    skipped.set_key(machine.timer_key_text(one.handler, one.key));
     skipped.set_by_operator(one.is_by_operator);
   }
   for (const CrashedHandler& one : machine.crash_tables().all_crashed()) {
@@ -55,6 +49,14 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     handler.set_disabled(one.is_disabled());
     handler.set_refused_requests(static_cast<std::uint32_t>(one.refused_request_count()));
   }
+  for (const FailedWork& one : machine.work_tables().failed()) {
+    lockstep::ListCrashesResponse::Failed& failed = *response.add_failed();
+    failed.set_id(one.id);
+    failed.set_handler(base::to_valid_utf8(one.handler));
+    failed.set_key(one.kind == WorkKind::timer ? machine.timer_key_text(one.handler, one.key_start) : one.key_start);
+    failed.set_cause(one.cause == FailureCause::error ? "error" : one.cause == FailureCause::crash ? "crash" : "wait");
+  }
+  for (UnfinishedWork& one : unfinished_work(context_, senders_)) *response.add_unfinished() = std::move(one);
   call.respond(response.SerializeAsString());
 }
 
@@ -89,6 +91,30 @@ void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerReq
     return call.fail(failure(rpc::StatusCode::not_found, "no crash of that handler is counted; `lockstep crashes list` shows the names"));
   }
   writes_.take(context_, writes_).start(call, encode_crash_command({CommandKind::enable, {}, request.name()}));
+}
+
+void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
+  const std::optional<FailedWork> failed = context_.machine.work_tables().find(request.id());
+  if (!failed) return call.fail(no_such_work());
+  const std::string command = encode({CommandKind::retry_work, 0, failed->id, failed->handler});
+  if (!context_.machine.is_applicable(command)) {
+    return call.fail(failure(rpc::StatusCode::failed_precondition, "this build lacks that handler, so the work can only be discarded"));
+  }
+  if (context_.machine.header().is_held && failed->kind != WorkKind::hook) {
+    return call.fail(failure(rpc::StatusCode::failed_precondition, "a restore holds this work; see `lockstep snapshot release --help`"));
+  }
+  if (!context_.quota->has_reserve()) {
+    return call.fail(failure(rpc::StatusCode::failed_precondition, "the store is full; erase rows, raise the quota, or discard the work"));
+  }
+  request.allow_other_builds() ? writes_.take(context_, writes_).start(call, command) : work_retry_.start(call, command);
+}
+
+void CrashService::discard_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
+  writes_.take(context_, writes_).start(call, encode({CommandKind::discard_work, 0, request.id()}));
+}
+
+void CrashService::release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {
+  writes_.take(context_, writes_).start(call, encode({CommandKind::release}));
 }
 
 void add_crash_metrics(Machine& machine, node::MetricsText& text) {

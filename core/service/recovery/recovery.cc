@@ -132,11 +132,14 @@ lockstep::CrashReport CrashRecovery::own_report() const {
   return report;
 }
 
+void CrashRecovery::serve_administrators() {
+  if (context_.is_serving) return;
+  port_->health().set_serving(false);
+  static_cast<void>(port_->listen());  // the addresses are bound already
+}
+
 void CrashRecovery::begin_round() {
-  if (!context_.is_serving) {
-    port_->health().set_serving(false);
-    static_cast<void>(port_->listen());  // the addresses are bound already
-  }
+  serve_administrators();
   log_wait();
   update_sources();
   own_poll_.refresh(gate().pending()->entry);

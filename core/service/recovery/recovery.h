@@ -45,6 +45,8 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
   void use(node::ClientPort& port) { port_ = &port; }
   // As node::RunningApplication::begin_initial_check().
   bool delay_serving(io::Completion& done);
+  // Opens that port now.
+  void serve_administrators();
   void on_serving();
   // For kPeerCrashPath. nullopt: the member cannot respond now.
   std::optional<std::string> respond(std::string_view request);

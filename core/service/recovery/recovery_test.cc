@@ -295,7 +295,7 @@ TEST_CASE("below the feature level nothing is skipped, and a fixed build runs th
   expect_rows(cluster, "b=2 ", 0);
 }
 
-TEST_CASE("a new cluster survives a crash in its first version's handler") {
+TEST_CASE("a new cluster whose hook crashes serves only administrators, until another build has run that hook") {
   struct WithHook : Script {
     WithHook() { on_version(1, &WithHook::begin); }
     void begin(lockstep::Write& /*at*/) { rows.put("root", "1"); }
@@ -303,9 +303,15 @@ TEST_CASE("a new cluster survives a crash in its first version's handler") {
   CrashingCluster cluster(3);
   for (const auto& member : cluster.members) member->make_service = [] { return std::make_unique<WithHook>(); };
   cluster.has_bug = [](std::size_t, const RunningHandler& handler) { return handler.kind == "version"; };
-  cluster.start();
-  expect_rows(cluster, "", 1);
-  CHECK(cluster.list(0).skipped(0).handler() == "on_version(1)");
+  for (const auto& member : cluster.members) member->start();
+  cluster.sim.run_for(20s);
+  CHECK_FALSE(cluster[0].is_ready);
+  CHECK(cluster.list(0).failed(0).handler() == "on_version(1)");
+
+  cluster.has_bug = [](std::size_t, const RunningHandler&) { return false; };
+  for (std::size_t member = 0; member < 3; ++member) cluster.deploy(member, "fixed");
+  cluster.wait_until_ready();
+  CHECK(cluster.read(0).starts_with("root"));
 }
 
 TEST_CASE("crashes add up only within an hour, and only for one handler") {

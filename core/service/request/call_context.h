@@ -26,6 +26,9 @@ struct CallContext : node::Context {
   // The error for a method that the cluster does not have yet.
   std::optional<rpc::Status> check_version(const Method& method) const;
   Position position() const { return {machine.members().lineage().id(), machine.applied().value()}; }
+  bool has_reached(const Position& seen) const { return position().lineage == seen.lineage && position().index >= seen.index; }
+  // After a read index this member has every state of its history that a client can have seen. A position without a lineage may be of any.
+  bool is_foreign(const Position& seen) const { return seen.lineage != 0 && !has_reached(seen); }
   // Adds the position of this member's state to the response, if the service has any use for it.
   void send_position(rpc::CallContext& call) const;
 

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/release.h"
 #include "core/base/utf8.h"
 #include "core/node/level_list.h"
 #include "core/service/fingerprint.h"
@@ -45,16 +46,17 @@ std::optional<rpc::Status> read_staleness(const rpc::CallContext& call, const Me
   if (!position || position->empty()) return std::nullopt;
   staleness.oldest = parse_position(*position);
   if (staleness.oldest) return std::nullopt;
-  return failure(rpc::StatusCode::invalid_argument, "lockstep-position must be the unchanged value from an earlier response");
+  return invalid_position();
 }
 
 // Returns the caller's name, or why the call is refused.
 template <typename Call>
 tl::expected<std::string, rpc::Status> admit(CallContext& context, const Call& call, bool is_for_learners) {
   if (context.is_learner && !is_for_learners) return tl::unexpected(status_of(node::ErrorId::not_supported_for_learner));
-  // Only a member that a crashed entry blocks listens before it serves.
+  // A member listens before it serves only if it may need its operator.
   if (!context.is_serving) {
-    return tl::unexpected(failure(rpc::StatusCode::unavailable, "this member is recovering from a crashed handler; try another"));
+    return tl::unexpected(failure(rpc::StatusCode::unavailable,
+                                  "this member is recovering from a crashed handler, or runs the hooks of a new cluster; try another"));
   }
   if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return tl::unexpected(status_of(*refused));
   return context.callers.identify(call);
@@ -97,11 +99,35 @@ rpc::StreamReceiver* Methods::open_stream(std::size_t position, rpc::StreamCall&
 
 void Methods::serve_method(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request) {
   const Method& method = context_.machine.schema().definition().methods[position];
-  if (const std::optional<rpc::Status> refused = context_.check_version(method)) return call.fail(*refused);
+  if (context_.check_version(method)) return early_calls_.take(*this).start(position, call, std::move(caller), request);
   ReadCall::Staleness staleness;
   if (const std::optional<rpc::Status> wrong = read_staleness(call, method, staleness)) return call.fail(*wrong);
   if (method.is_write) return serve_write(position, call, std::move(caller), request);
   reads_.take(context_, reads_).start(call, std::move(caller), position, request, staleness);
+}
+
+void Methods::EarlyCall::start(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request) {
+  position_ = position;
+  caller_ = std::move(caller);
+  request_ = request;
+  call_ = &call;
+  call.on_cancel(*this);
+  begin_waiting();
+}
+
+void Methods::EarlyCall::on_read_allowed() {
+  const CallContext& context = methods_.context_;
+  const std::optional<rpc::Status> refused = context.check_version(context.machine.schema().definition().methods[position_]);
+  const std::string request = std::move(request_);
+  rpc::UnaryCall& call = finish();
+  refused ? call.fail(*refused) : methods_.serve_method(position_, call, std::move(caller_), request);
+}
+
+rpc::UnaryCall& Methods::EarlyCall::finish() {
+  stop_waiting();
+  base::release(request_);
+  methods_.early_calls_.give_back(*this);
+  return *std::exchange(call_, nullptr);
 }
 
 void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request) {

@@ -39,6 +39,25 @@ class Methods {
     const std::size_t method;
   };
 
+  // A call of a method that this member's state does not have yet. The member may only lag, so it catches up before it refuses the call.
+  class EarlyCall final : private node::ReadIndexWait, private rpc::CallCancelled {
+   public:
+    explicit EarlyCall(Methods& methods) : ReadIndexWait(methods.context_), methods_(methods) {}
+    void start(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request);
+
+   private:
+    void on_read_allowed() override;
+    void on_read_refused(node::ErrorId why) override { finish().fail(status_of(why)); }
+    void on_cancelled() override { finish(); }
+    rpc::UnaryCall& finish();  // returns to the pool
+
+    Methods& methods_;
+    rpc::UnaryCall* call_ = nullptr;  // null: idle
+    std::size_t position_ = 0;
+    std::string caller_;
+    std::string request_;
+  };
+
   void serve_method(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request);
   void serve_write(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request);
   rpc::StreamReceiver* open_stream(std::size_t position, rpc::StreamCall& call);
@@ -50,6 +69,7 @@ class Methods {
   std::deque<StreamHandler> stream_handlers_;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
   std::uint64_t opened_count_ = 0;
+  node::Pool<EarlyCall> early_calls_;
   node::Pool<WriteCall> writes_;
   node::Pool<ReadCall> reads_;
   node::Pool<CursorStream> cursors_;

@@ -17,20 +17,14 @@ void ReadCall::start(rpc::UnaryCall& call, std::string caller, std::size_t metho
   request_ = request;
   oldest_ = staleness.oldest;
   call.on_cancel(*this);
-  if (staleness.is_allowed && (!oldest_ || has_reached(*oldest_))) return context_.slices.begin(*this);
+  if (staleness.is_allowed && (!oldest_ || context_.has_reached(*oldest_))) return context_.slices.begin(*this);
   // Another member may be able to serve it at once.
   if (staleness.is_allowed && context_.leadership.leader() == base::MemberId::none) return on_read_refused(node::ErrorId::no_leader);
   begin_waiting();
 }
 
-bool ReadCall::has_reached(const Position& position) const {
-  const Position own = context_.position();
-  return own.lineage == position.lineage && own.index >= position.index;
-}
-
 void ReadCall::on_read_allowed() {
-  // Now this member has every state of its history that a client can have seen. A position without a lineage may be of any history.
-  if (oldest_ && oldest_->lineage != 0 && !has_reached(*oldest_)) return finish().fail(foreign_position());
+  if (oldest_ && context_.is_foreign(*oldest_)) return finish().fail(foreign_position());
   if (rpc::CallSteps* const steps = call_->steps(); steps != nullptr) steps->agreed = context_.world.clock.now();
   context_.slices.begin(*this);
 }

@@ -38,7 +38,6 @@ class ReadCall final : private node::ReadIndexWait, private node::Sliced, privat
   void on_cancelled() override { finish(); }
   void on_woken() override { context_.slices.add(*this); }
   void on_cut_off(const rpc::Status& status) override { finish().fail(status); }
-  bool has_reached(const Position& position) const;
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   CallContext& context_;

@@ -1,5 +1,6 @@
 #include "core/service/server/application.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/node/level_list.h"
@@ -32,6 +33,12 @@ class ServiceApplication final : public node::Application {
                   {{"version", std::int64_t{schema_.definition().version}}, {"name", options_.config.name}});
     if (schema_.definition().authenticator && options_.admins.empty()) {
       observer_.log(io::Level::warn, "no client may change the cluster or take a backup; name the administrators with --admin-names");
+    }
+    const auto& indexes = schema_.definition().indexes;
+    if (!schema_.definition().reads_may_throw &&
+        std::any_of(indexes.begin(), indexes.end(), [](const auto& one) { return one.since > 1; })) {
+      observer_.log(io::Level::warn,
+                    "while an index is being filled, it looks empty to a handler that must wait for it; see reads_may_throw()");
     }
     machine_.reports().warn_of_renamed();
     for (int i = 0; i < schema_.descriptor().method_count(); ++i) {

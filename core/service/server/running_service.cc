@@ -8,8 +8,10 @@
 #include "core/node/request/quota.h"
 #include "core/node/server/client_port.h"
 #include "core/service/backup/backup.h"
+#include "core/service/leader/versions.h"
 #include "core/service/recovery/build_monitor.h"
 #include "core/service/recovery/crash_service.h"
+#include "core/service/recovery/unfinished_work.h"
 #include "core/service/reflection/reflection.h"
 #include "core/service/request/methods.h"
 #include "core/service/ui/ui.h"
@@ -17,27 +19,6 @@
 namespace service::inline lockstep_internal {
 
 namespace {
-
-std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definition, std::uint32_t version) {
-  std::vector<NamedHook> hooks;
-  for (const lockstep::detail::Hook* const hook : hooks_in_order(definition)) {
-    if (hook->version <= version) hooks.push_back({hook->version, hook->name});
-  }
-  return hooks;
-}
-
-node::AgreedLevel service_version(const CallContext& context, std::string_view path) {
-  const lockstep::detail::Definition& definition = context.machine.schema().definition();
-  const auto current = [&context] { return static_cast<std::uint32_t>(context.machine.header().version); };
-  const auto raise_command = [&definition](std::uint32_t version) {
-    return encode({CommandKind::set_version, 0, version, definition.name, encode_hooks(hooks_up_to(definition, version))});
-  };
-  const auto log_raised = [&context, current] {
-    context.world.observer.log(io::Level::info, "set the service's version: earlier builds cannot run in this cluster",
-                               {{"version", std::int64_t{current()}}});
-  };
-  return {path, definition.version, current, raise_command, log_raised};
-}
 
 // Serves `POST /package.Service/Method`.
 void add_json(node::ClientPort& port, CallContext& context, const google::protobuf::ServiceDescriptor& service) {
@@ -68,6 +49,30 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       crash_recovery_(context_, options.skips_crashed_entries) {
   for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
   machine.set_listener(this);
+  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+}
+
+RunningService::~RunningService() {
+  context_.world.clock.disarm(*this);
+  context_.machine.set_listener(nullptr);
+}
+
+// Looks after the work whose wait can end without an entry.
+void RunningService::on_timer() {
+  if (context_.is_stopped) return;
+  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+  ticker_.look();
+
+  // A new cluster may need its operator to finish its hooks and fills.
+  const Machine& machine = context_.machine;
+  if (!machine.is_founded() && !version_.step(version_.supported)) crash_recovery_.serve_administrators();
+
+  const replica::Status status = context_.replica.status();
+  if (status.role != raft::Role::leader || status.applied_term != status.term || context_.machine.crash_gate().pending() != nullptr ||
+      upgrade_.is_pending())
+    return;
+  const std::optional<std::string> command = next_upgrade_command(machine);
+  if (command) static_cast<void>(upgrade_.propose_in_term(*command));
 }
 
 std::vector<std::unique_ptr<node::BackgroundTask>> RunningService::make_tasks() {
@@ -99,7 +104,7 @@ void RunningService::on_applied() {
 void RunningService::add_to(node::ClientPort& port) {
   crash_recovery_.use(port);
   port.add<Methods>(context_);
-  port.add<CrashService>(context_, crash_recovery_);
+  port.add<CrashService>(context_, crash_recovery_, senders_);
   if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
   port.add<Reflection>(context_.world.loop.budget());
   port.health().add_names_of(port.server());
@@ -129,6 +134,7 @@ void RunningService::add_metrics(node::MetricsText& text) {
   }
   for (const OutboxSender& sender : senders_) sender.add_metrics(text);
   add_crash_metrics(machine, text);
+  add_work_metrics(unfinished_work(context_, senders_), text);
   machine.reports().add_to(text);
   for (const lockstep::detail::Gauge& gauge : definition.gauges) {
     if (context_.is_stopped) return;
@@ -141,6 +147,8 @@ void RunningService::add_metrics(node::MetricsText& text) {
 std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId applied) { return make_backup_source(applied); }
 
 void RunningService::stop() {
+  context_.world.clock.disarm(*this);
+  upgrade_.cancel();
   ticker_.stop();
   search_.stop();
   crash_recovery_.stop();

@@ -21,11 +21,11 @@ namespace service::inline lockstep_internal {
 // () -> the version of the service that this member runs, in digits.
 std::string version_path(const Schema& schema);
 
-class RunningService final : public node::RunningApplication, private MachineListener {
+class RunningService final : public node::RunningApplication, private MachineListener, private io::Timer {
  public:
   // `machine` outlives it.
   RunningService(const node::MemberParts& parts, Machine& machine, const Options& options);
-  ~RunningService() override { context_.machine.set_listener(nullptr); }
+  ~RunningService() override;
 
   CrashRecovery& crash_recovery() { return crash_recovery_; }
 
@@ -53,8 +53,10 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void add_status(etcdserverpb::StatusResponse& response) override;
   void on_state_difference(base::MemberId member, base::LogIndex last_equal) override { search_.start(member, last_equal); }
   void add_metrics(node::MetricsText& text) override;
+  bool has_data_for_backup() const override { return context_.machine.is_founded(); }
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
+  void on_timer() override;
   void on_leader(base::MemberId leader) override;
 
   void on_changed(TableId table, std::string_view key, bool is_put) override { context_.waiters.on_changed(table, key, is_put); }
@@ -73,6 +75,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   std::list<OutboxSender> senders_;  // one for each outbox
   DivergenceSearch search_;
   CrashRecovery crash_recovery_;
+  node::Reconciler upgrade_{context_, [](const node::Reconciler::Result& /*result*/) {}};  // on_timer() looks again
 };
 
 }  // namespace service

@@ -123,6 +123,18 @@ void CrashTables::add_skipped(Transaction& rows, const CrashCommand& skip, std::
   rows.put(schema_.skipped(), lockstep::detail::encode(parts), {});
 }
 
+void CrashTables::forget_entries(Transaction& rows) const {
+  std::uint64_t position = 0;  // it keeps their order, in the place of the step
+  for (const std::string& key : keys_with_prefix(schema_.skipped(), {})) {
+    SkippedKey parts;
+    if (!lockstep::detail::decode(key, parts)) continue;
+    std::get<0>(parts) = 0;
+    std::get<1>(parts) = position++;
+    rows.erase(schema_.skipped(), key);
+    rows.put(schema_.skipped(), lockstep::detail::encode(parts), {});
+  }
+}
+
 void CrashTables::add_crash(Transaction& rows, const CrashCommand& command, const Crash& crash) const {
   using lockstep::detail::encode;
   if (crash.role == HandlerRole::unknown) {

@@ -20,7 +20,7 @@ namespace service::inline lockstep_internal {
 
 // Two crashes add up only within this much cluster time. What they have caused lasts until the handler is enabled.
 inline constexpr lockstep::Duration kCrashLifetime = std::chrono::hours(1);
-// The timers and tasks of a disabled handler are set again, this much later.
+// Below feature level 17, the timers and tasks of a disabled handler are set again, this much later.
 inline constexpr lockstep::Duration kDisabledTimerDelay = std::chrono::seconds(10);
 inline constexpr std::size_t kSkippedKeyBytesMax = 256;
 
@@ -67,6 +67,8 @@ class CrashTables {
 
   // `rows` is a transaction on the same tables. Repeating one of these changes nothing.
   void add_skipped(Transaction& rows, const CrashCommand& skip, std::string_view key) const;
+  // Gives all skipped handlers the entry 0, because their log indexes are those of an earlier history.
+  void forget_entries(Transaction& rows) const;
   // It also erases the crashes of that name that have expired without any effect.
   void add_crash(Transaction& rows, const CrashCommand& command, const Crash& crash) const;
   void forget_crashes(Transaction& rows, std::string_view handler) const;

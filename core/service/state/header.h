@@ -28,6 +28,9 @@ struct Header {
   lockstep::Time now;
   std::optional<base::Instant> last_stamp;  // of the current leader's newest entry
 
+  bool is_held = false;        // a restore has held the timers, tasks and outboxes, and no operator has released them yet
+  bool has_kept_work = false;  // a timer is parked, or the list of failed work is not empty
+
   void advance(base::Instant stamp);
 };
 

@@ -22,7 +22,7 @@ namespace {
 // Also nullopt for a malformed CrashCommand.
 std::optional<Command> decode_checked(std::string_view bytes) {
   const std::optional<Command> command = decode(bytes);
-  return command && command->kind >= CommandKind::skip && !decode_crash_command(bytes) ? std::nullopt : command;
+  return command && is_about_crash(command->kind) && !decode_crash_command(bytes) ? std::nullopt : command;
 }
 
 }  // namespace
@@ -40,7 +40,8 @@ Machine::Machine(const io::World& world, sqlite::BackendOptions options, const S
 
 node::Level Machine::level_of_command(std::uint8_t kind) const {
   if (CommandKind{kind} == CommandKind::outbox_result) return node::Level::outboxes;
-  if (CommandKind{kind} >= CommandKind::skip) return node::Level::crashes;
+  if (CommandKind{kind} >= CommandKind::retry_work) return node::Level::kept_work;
+  if (is_about_crash(CommandKind{kind})) return node::Level::crashes;
   return kind == node::kAlarmCommand ? node::Level::alarms : node::Level::first;
 }
 
@@ -56,6 +57,10 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::retry: return "CrashRetry";
     case CommandKind::count_crash: return "CrashCount";
     case CommandKind::enable: return "HandlerEnable";
+    case CommandKind::retry_work: return "WorkRetry";
+    case CommandKind::discard_work: return "WorkDiscard";
+    case CommandKind::resume_fill: return "FillResume";
+    case CommandKind::release: return "HoldRelease";
   }
   return kind == node::kPublishCommand ? "ClusterMemberAttrSet" : kind == node::kAlarmCommand ? "Alarm" : "FeatureLevelSet";
 }
@@ -64,12 +69,6 @@ base::Result<std::optional<node::ErrorId>> Machine::check_read() {
   const base::Result<std::optional<std::string_view>> row = backend().read(Header::kBucket, Header::kRow);
   if (!row) return base::fail(row.error());
   return std::nullopt;
-}
-
-std::optional<lockstep::Time> Machine::next_deadline() const {
-  if (alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
-  const std::optional<Deadline> first = first_deadline(schema_, tables());
-  return first ? std::optional(first->at) : std::nullopt;
 }
 
 void Machine::on_store_replaced() {
@@ -101,7 +100,7 @@ void Machine::commit(std::uint16_t method) {
 base::Status Machine::execute(const Command& command, std::string_view caller, std::string& answer) {
   schema_.definition().field_order = members().level() >= node::Level::canonical_bytes ? FieldOrder::by_number : FieldOrder::unknown_last;
   if (members().level() >= node::Level::superseded_rows) store().tables().allow_several_garbage_rows();
-  Transaction rows(schema_, store().tables(), world_.loop.budget());
+  Transaction rows = begin();
   Sessions sessions(schema_, rows, caller, header().now);
   std::uint16_t method = ChangeHistory::kNoMethod;
   if (command.kind != CommandKind::call) node::begin_ok(answer);
@@ -138,6 +137,12 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
       break;
     }
     case CommandKind::enable: enable(rows, command.name); break;
+    case CommandKind::retry_work:
+      if (base::Status retried = retry_work(rows, command, answer); !retried) return retried;
+      break;
+    case CommandKind::discard_work: discard_work(rows, command.number, answer); break;
+    case CommandKind::resume_fill: resume_fill(rows, command.name); break;
+    case CommandKind::release: store().header().is_held = false; break;
   }
   add_skips(rows);
   if (!rows.status()) return rows.status();
@@ -160,6 +165,11 @@ base::Status Machine::check(const std::optional<Command>& command) const {
     return base::fail(base::Code::invalid, "the log holds a result for the outbox \"" + std::string(command->name) +
                                                "\", which this build lacks; run the build that wrote it, and raise the service's "
                                                "version when you add an outbox");
+  }
+  const bool names_handler = command->kind == CommandKind::retry_work || command->kind == CommandKind::resume_fill;
+  if (names_handler && !has_work_handler(command->name)) {
+    return base::fail(base::Code::invalid, "the log runs `" + std::string(command->name) + "` of " + name +
+                                               ", which this build lacks; declare it as in the build that wrote the log");
   }
   if (command->kind != CommandKind::call) return {};
   const std::optional<std::size_t> method = schema_.find_method(command->name);
@@ -196,9 +206,18 @@ base::Status Machine::apply_for_node(std::string_view command, std::string* resp
   const node::ClusterChangeLog changes(world_.observer, store(), cluster(), member());
   etcdserverpb::ResponseHeader response_header;
   node::fill_header(*this, response_header);
+  const node::Level level_before = members().level();
   if (!node::apply_node_command(store(), kind, command.substr(1), response_header, response)) return check(std::nullopt);
   changes.log_members();
   if (kind == node::kAlarmCommand) changes.log_alarm(command.substr(1));
+
+  // No cluster skips an entry below that level, so these rows come from a backup.
+  if (level_before < node::Level::crashes && keeps_work() && crash_tables().skipped_count() > 0) {
+    Transaction rows = begin();
+    crash_tables().forget_entries(rows);
+    commit(ChangeHistory::kNoMethod);
+    store().write_header();
+  }
   return {};
 }
 

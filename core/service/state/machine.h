@@ -1,7 +1,7 @@
 // core/service/state/machine.h: a service as a node's state machine.
 //
-// machine.cc applies the entries, machine_handlers.cc runs the user's handlers, and machine_crashes.cc keeps those from running that the
-// cluster has skipped or disabled.
+// machine.cc applies the entries, machine_handlers.cc runs the handlers of calls, machine_work.cc runs all others, and machine_crashes.cc
+// keeps those from running that the cluster has skipped or disabled.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,7 @@
 #include "core/service/state/read_set.h"
 #include "core/service/state/store.h"
 #include "core/service/state/transaction.h"
+#include "core/service/state/work_tables.h"
 
 namespace service::inline lockstep_internal {
 
@@ -47,7 +48,7 @@ class MachineListener {
   ~MachineListener() = default;
 };
 
-class Machine final : public node::Machine, private node::CommitWait {
+class Machine final : public node::Machine, private node::CommitWait, private RowLossListener {
  public:
   // `schema` outlives it.
   Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
@@ -59,6 +60,16 @@ class Machine final : public node::Machine, private node::CommitWait {
   const std::shared_ptr<HandlerWatch>& handler_watch() const { return watch_; }
   CrashGate& crash_gate() { return crash_gate_; }
   CrashTables crash_tables() const { return {schema_, tables()}; }
+  WorkTables work_tables() const { return {schema_, tables()}; }
+  bool has_work_handler(std::string_view name) const;
+  // The cluster has feature level 17.
+  bool keeps_work() const;
+  // Some member has begun to serve clients.
+  bool is_founded() const;
+  // No timer, task or outbox may run: a restore holds them, or a new cluster still lacks the rows and indexes of its last version.
+  bool holds_work() const { return header().is_held || (keeps_work() && !is_founded()); }
+  // A new version would forbid the rollback that may end a CORRUPT alarm.
+  bool is_version_frozen() const;
   // False if the handler is disabled, or if this member has died in it and the log does not have that yet.
   bool may_run_outside_log(std::string_view handler, HandlerRole role) const;
   // The handlers of this term's entries write their log lines and metrics on this member. A term has one leader, and a restarted member
@@ -68,8 +79,11 @@ class Machine final : public node::Machine, private node::CommitWait {
   const Schema& schema() const { return schema_; }
   const Header& header() const { return store().header(); }
   const Tables& tables() const { return store().tables(); }
-  // nullopt if no timer is set, or if an alarm keeps timers from firing.
-  std::optional<lockstep::Time> next_deadline() const;
+  // The timer that a tick would fire first, or the one behind `after`. nullopt if all are parked, or if an alarm keeps them from firing.
+  std::optional<Deadline> next_timer(bool may_grow, const Deadline* after = nullptr) const;
+  bool still_waits(const Deadline& parked, bool may_grow) const;
+  // Empty unless the handler is that of timers or tasks.
+  std::string timer_key_text(std::string_view handler, std::string_view key) const;
   // The work that the table's timers have taken lately, each. Until one has fired on this member, it is a whole share of a turn.
   base::Duration timer_cost(std::string_view table) const;
   std::string recent_changes(base::LogIndex after) const { return history_.excerpt(after, applied(), schema_, tables()); }
@@ -114,6 +128,7 @@ class Machine final : public node::Machine, private node::CommitWait {
   const Store& store() const { return static_cast<const Store&>(stores_.current()); }
   std::unique_ptr<node::Store> make_store() override { return std::make_unique<Store>(world_, options_, *queue_, schema_); }
   void on_store_replaced() override;
+  Transaction begin() { return {schema_, store().tables(), world_.loop.budget(), this}; }
 
   base::Status apply_for_node(std::string_view command, std::string* response);
   base::Status check(const std::optional<Command>& command) const;
@@ -124,17 +139,20 @@ class Machine final : public node::Machine, private node::CommitWait {
   // These leave their last changes in `rows`.
   base::Status call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer);
   base::Status fire_timers(Transaction& rows, const Command& command);
-  base::Status fire_timer(Transaction& rows, const Command& command, TableId table, const std::string& key);
+  base::Status fire_timer(Transaction& rows, const Command& command, Deadline timer);
   base::Status set_version(Transaction& rows, const Command& command);
   base::Status take_result(Transaction& rows, const Command& command, std::string& answer);
+  base::Status retry_work(Transaction& rows, const Command& command, std::string& answer);
+  void discard_work(Transaction& rows, std::uint64_t id, std::string& answer);
+  void resume_fill(Transaction& rows, std::string_view task);
+  void keep_failed(Transaction& rows, const Work& work, const lockstep::detail::Outcome& outcome, std::uint64_t id);
   base::Status run_method(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at, std::string& answer);
   // Runs a handler that no client has called, and logs its failure. Returns whether it has succeeded, failed or must wait.
-  base::Result<lockstep::detail::Outcome> run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view whose,
-                                                       const RunningHandler& which, const std::function<void(lockstep::Write&)>& handler);
-
+  base::Result<lockstep::detail::Outcome> run_work(Transaction& rows, const Stamp& stamp, const Work& work);
   // Runs a handler under the watch, unless the cluster has skipped this step. A disabled handler has the outcome `if_disabled`.
   lockstep::detail::Outcome run_watched(RunningHandler which, const std::function<lockstep::detail::Outcome()>& handler,
                                         lockstep::detail::Outcome (*if_disabled)());
+  void on_row_lost(const base::Error& error) override;
   void watch_large_write(const CrashRecord& place);
   void on_committed() override;
   bool is_disabled_now(std::string_view handler, HandlerRole role) const;
@@ -169,6 +187,7 @@ class Machine final : public node::Machine, private node::CommitWait {
   bool has_history_ = false;
   std::optional<base::Instant> warned_at_;
   std::shared_ptr<HandlerWatch> watch_;
+  std::optional<WatchedHandler> watched_;  // the running handler
   ChangeObserver on_change_;
   std::size_t storing_bytes_ = 0;  // of the large write that the watch knows; 0: none
   CrashGate crash_gate_;

@@ -53,11 +53,20 @@ lockstep::detail::Outcome Machine::run_watched(RunningHandler which, const std::
   which.record = is_in_log ? crash_gate_.record_in_log(which.name, *applying_command_, step_)
                            : crash_gate_.record_outside_log(which.name, which.role, request());
   which.entry = which.record->entry;
-  const WatchedHandler watched(watch_.get(), which);
+  watched_.emplace(watch_.get(), which);
   // An exception that ends the process must do so while the watch knows the handler.
   lockstep::detail::Outcome outcome = lockstep::detail::catch_exceptions(handler, is_in_log ? nullptr : &lacked_memory_);
   if (is_in_log) watch_large_write(*which.record);
+  watched_.reset();
   return outcome;
+}
+
+// Leaving the handler ends the process if that reads under `noexcept`. The next process must then blame the store, and not the handler.
+void Machine::on_row_lost(const base::Error& error) {
+  if (!watched_) return;
+  RunningHandler reader{.kind = "unreadable row", .name = "(the store)", .role = HandlerRole::lost_row};
+  if (error.code == base::Code::damaged) reader.record = crash_gate_.record_outside_log(reader.name, reader.role, generation().value());
+  watched_.emplace(watch_.get(), reader);
 }
 
 // Storing many rows needs more memory than their handler did, so the process may be killed only then. Of several writes the largest counts.

@@ -1,4 +1,4 @@
-// The part of the machine (machine.h) that runs the user's handlers.
+// The part of the machine (machine.h) that runs the handlers of calls and gauges.
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -21,7 +21,6 @@ namespace {
 
 // What a disabled handler does.
 Outcome refuse_call() { return lockstep::Error{lockstep::Code::failed_precondition, handler_disabled().message}; }
-Outcome wait_until_enabled() { return lockstep::Wait{}; }
 
 }  // namespace
 
@@ -102,7 +101,7 @@ base::Status Machine::run_method(Transaction& rows, std::size_t method, std::str
 }
 
 base::Result<std::string> Machine::read(std::size_t method, std::string& request, std::string_view caller) {
-  Transaction rows(schema_, store().tables(), world_.loop.budget());
+  Transaction rows = begin();
   lockstep::Write at(effects_);
   describe(at, caller, {});
   effects_.is_reported = true;
@@ -116,7 +115,7 @@ base::Result<std::string> Machine::read(std::size_t method, std::string& request
 }
 
 base::Result<Outcome> Machine::inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader) {
-  Transaction rows(schema_, store().tables(), world_.loop.budget());
+  Transaction rows = begin();
   lockstep::Write at(effects_);
   describe(at, {}, {});
   const auto read = [&]() -> Outcome {
@@ -167,7 +166,7 @@ base::Status Machine::call(Transaction& rows, const Command& command, std::strin
 }
 
 base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::string_view caller, bool measures_growth) {
-  Transaction rows(schema_, store().tables(), world_.loop.budget());
+  Transaction rows = begin();
   Command decoded = *decode(command);
   decoded.stamp.wall = world_.clock.wall_now();
   const bool renews = decoded.session != 0 && Sessions(schema_, rows, caller, header().now).needs_renewal(decoded.session);
@@ -182,139 +181,6 @@ base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::st
   const base::Result<Growth> grown = measures_growth ? growth() : Growth::none;
   if (!grown) return base::fail(grown.error());
   return Trial{std::nullopt, *grown};
-}
-
-// --- handlers that no client has called -------------------------------------------------------------
-
-base::Result<Outcome> Machine::run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view whose, const RunningHandler& which,
-                                            const std::function<void(lockstep::Write&)>& handler) {
-  lockstep::Write at(effects_);
-  describe(at, {}, stamp);
-  const base::Duration spent_before = world_.loop.budget().spent();
-  const auto run = [&]() -> Outcome {
-    handler(at);
-    return {};
-  };
-  const auto watched_run = [&] { return run_watched(which, std::cref(run), wait_until_enabled); };
-  base::Result<Outcome> outcome = rows.run(std::cref(watched_run), at, true);
-  if (!outcome) return outcome;
-  if (outcome->index() != 0) drop_effects();
-  if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
-    world_.observer.log(io::Level::error, std::string(whose) + " handler failed, and its changes were dropped",
-                        {{"table", which.name}, {"error", error->message}});
-  }
-  warn_if_slow(which.name, spent_before);
-  return outcome;
-}
-
-base::Duration Machine::timer_cost(std::string_view table) const {
-  const std::optional<TableId> id = tables().find(table);
-  return id && *id < timer_costs_.size() ? timer_costs_[*id] : base::Duration();  // this build has no handler for the others
-}
-
-// Requires: the timer's removal is committed.
-base::Status Machine::fire_timer(Transaction& rows, const Command& command, TableId table, const std::string& key) {
-  const lockstep::detail::TableDefinition& timers = schema_.definition().tables[table];
-  const RunningHandler which{.kind = timers.has_tasks ? "task" : "timer", .name = timers.name, .key = key, .key_text = timers.key_text};
-  const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, timers.has_tasks ? "a task's" : "a timer's", which,
-                                                     [&](lockstep::Write& at) { timers.on_timer(at, key); });
-  if (!outcome) return base::fail(outcome.error());
-  if (std::holds_alternative<lockstep::Wait>(*outcome)) {
-    const bool is_disabled = is_disabled_now(timers.name, HandlerRole::uncalled);
-    rows.set_timer(table, key, header().now + (is_disabled ? kDisabledTimerDelay : lockstep::detail::kTimerRetryDelay));
-    return {};
-  }
-
-  if (command.name != kTickWithoutGrowth || !has_precise_limits()) return {};
-
-  const base::Result<bool> is_dropped = drop_if_growing(key.size() + sizeof(lockstep::Time));
-  if (!is_dropped) return base::fail(is_dropped.error());
-  if (*is_dropped) rows.set_timer(table, key, header().now + kDisabledTimerDelay);
-  return {};
-}
-
-base::Result<bool> Machine::drop_if_growing(std::size_t allowed_bytes) {
-  const base::Result<std::size_t> added = store().tables().added_bytes([this](TableId one) { return one < schema_.own_table_count(); });
-  if (!added) return base::fail(added.error());
-  if (*added <= allowed_bytes) return false;
-
-  store().tables().roll_back();
-  drop_effects();
-  return true;
-}
-
-// Each timer is atomic by itself. One whose handler fails is gone all the same, or it would hold up all later ones.
-base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
-  for (std::uint64_t fired = 0; fired < command.number && !alarms().is_active(etcdserverpb::CORRUPT); ++fired) {
-    const std::optional<Deadline> due = first_deadline(schema_, tables());
-    if (!due || due->at > header().now) break;
-    const base::Duration spent_before = world_.loop.budget().spent();
-    rows.remove(*due);
-    commit(ChangeHistory::kNoMethod);
-    const std::optional<TableId> table = tables().find(due->table);
-    if (table == schema_.session_timeouts()) {
-      const std::optional<std::uint64_t> expired = Sessions(schema_, rows, {}, header().now).on_timer(due->key);
-      if (expired && listener_ != nullptr) listener_->on_session_changed(*expired);
-    } else if (table && *table < schema_.own_table_count() && schema_.definition().tables[*table].on_timer) {
-      step_ = fired;
-      if (base::Status ran = fire_timer(rows, command, *table, due->key); !ran) return ran;
-    }
-    commit(ChangeHistory::kNoMethod);
-    // The estimate rises at once, and halves with each cheaper timer.
-    if (table && *table < timer_costs_.size()) {
-      timer_costs_[*table] = std::max(world_.loop.budget().spent() - spent_before, timer_costs_[*table] / 2);
-    }
-  }
-  return {};
-}
-
-base::Status Machine::set_version(Transaction& rows, const Command& command) {
-  const std::uint64_t before = header().version;
-  store().header().name = command.name;
-  if (command.number <= before) return {};  // two leaders may have proposed it
-  const std::vector<NamedHook> hooks = *decode_hooks(command.payload);
-  for (const NamedHook& hook : hooks) {
-    if (hook.version <= before) continue;
-    store().header().version = hook.version;
-    const base::Result<Outcome> outcome =
-        run_uncalled(rows, command.stamp, "a version's", {"version", hook.name}, find_hook(schema_.definition(), hook.name)->run);
-    if (!outcome) return base::fail(outcome.error());
-    if (std::holds_alternative<lockstep::Wait>(*outcome)) {
-      world_.observer.log(io::Level::error,
-                          "a version's handler used an index that is being filled, and its changes were dropped; start a task instead",
-                          {{"handler", hook.name}});
-    }
-    ++step_;
-    commit(ChangeHistory::kNoMethod);
-  }
-  store().header().version = command.number;
-  if (listener_ != nullptr) listener_->on_all_changed();
-  return {};
-}
-
-// Only the first result of a request finds its row. The request is gone even if its handler fails, or it would be delivered for ever.
-base::Status Machine::take_result(Transaction& rows, const Command& command, std::string& answer) {
-  if (alarms().is_active(etcdserverpb::CORRUPT)) {
-    answer = answer_of(status_of(node::ErrorId::corrupt));
-    return {};
-  }
-  const lockstep::detail::OutboxDefinition& outbox = *find_outbox(schema_.definition(), command.name);
-  const OutboxResult result = *decode_result(command);
-  const std::optional<std::string_view> value = rows.get(outbox.table, result.row);
-  const std::optional<lockstep::detail::OutboxRow> request = value ? lockstep::detail::decode_outbox_row(*value) : std::nullopt;
-  if (!request) return {};
-  rows.erase(outbox.table, result.row);
-  const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, "an outbox's result", {"result", command.name},
-                                                     [&](lockstep::Write& at) { outbox.on_result(at, request->request, result.response); });
-  if (!outcome) return base::fail(outcome.error());
-  if (std::holds_alternative<lockstep::Wait>(*outcome)) answer = kWaitAnswer;  // the leader proposes the result again
-  else if (outcome->index() != 0) rows.erase(outbox.table, result.row);
-  if (result.may_grow || !has_precise_limits()) return {};
-
-  const base::Result<bool> is_dropped = drop_if_growing(0);
-  if (!is_dropped) return base::fail(is_dropped.error());
-  if (*is_dropped) answer = answer_of(status_of(node::ErrorId::no_space));
-  return {};
 }
 
 }  // namespace service

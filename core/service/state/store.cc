@@ -33,6 +33,7 @@ base::Status Store::adopt() {
 
 void Store::write_header() {
   header_.next_row = tables_.next_row();
+  header_.has_kept_work = tables_.size(schema_.parked()) > 0 || tables_.size(schema_.failed()) > 0;
   sqlite::Row row{Header::kBucket, Header::kRow, 0, 0, encode(header_)};
   const std::optional<base::Hash128> replaced = std::exchange(header_hash_, hash(row));
   backend().put(std::move(row), replaced ? &*replaced : nullptr);

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/utf8.h"
+#include "core/service/state/work_tables.h"
 #include "io/work_list.h"
 #include "lockstep/encoding.h"
 
@@ -13,26 +14,14 @@ namespace service::inline lockstep_internal {
 namespace {
 
 using lockstep::detail::Outcome;
-using DeadlineKey = std::tuple<lockstep::Time, std::string, std::string>;
 
 constexpr std::size_t kRowBytesMax = 64U << 20U;
 constexpr std::size_t kErrorBytesMax = 2000;  // gRPC clients reject trailers above 8 KiB, and a byte may take three there
 
-std::string deadline_key(lockstep::Time at, std::string_view table, std::string_view key) {
-  return lockstep::detail::encode(DeadlineKey(at, table, key));
-}
-
 }  // namespace
 
-std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const Deadline* after) {
-  const std::string passed = after != nullptr ? deadline_key(after->at, after->table, after->key) : std::string();
-  const std::optional<std::string> first = tables.seek(schema.deadlines(), passed, lockstep::detail::Seek::after);
-  DeadlineKey key;
-  if (!first || !lockstep::detail::decode(*first, key)) return std::nullopt;
-  return Deadline{std::get<0>(key), std::move(std::get<1>(key)), std::move(std::get<2>(key))};
-}
-
-Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budget) : schema_(schema), tables_(tables), budget_(budget) {
+Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener)
+    : schema_(schema), tables_(tables), budget_(budget), loss_listener_(loss_listener) {
   ASSERT(schema.definition().rows == nullptr);
   schema.definition().rows = this;
 }
@@ -79,7 +68,9 @@ std::optional<std::string_view> Transaction::get(TableId table, std::string_view
   const base::Result<std::optional<std::string_view>> value = tables_.get(table, key);
   if (value) return *value;
   status_ = base::fail(value.error());
-  return std::string_view();  // the handler may rely on the row, and its result is dropped anyway
+  has_lost_row = true;
+  if (loss_listener_ != nullptr) loss_listener_->on_row_lost(value.error());
+  return std::string_view();
 }
 
 std::optional<std::string_view> Transaction::seek(TableId table, std::string_view key, lockstep::detail::Seek where) {
@@ -106,18 +97,32 @@ bool Transaction::erase(TableId table, std::string_view key) noexcept {
 }
 
 bool Transaction::set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) {
+  WorkTables(schema_, tables_).erase_timer(*this, tables_.name(table), key);
   const std::optional<std::string_view> before = get(table, key);
-  if (lockstep::Time old; before && lockstep::detail::decode(*before, old))
-    erase(schema_.deadlines(), deadline_key(old, tables_.name(table), key));
+  if (lockstep::Time old; before && lockstep::detail::decode(*before, old)) {
+    Deadline timer{old, tables_.name(table), std::string(key)};
+    if (!erase(schema_.deadlines(), key_of(timer))) {
+      for (Deadline& first : first_parked(schema_, tables_)) {
+        timer.reason = std::move(first.reason);
+        if (first.table == timer.table) erase(schema_.parked(), key_of(timer));
+      }
+    }
+  }
   if (!deadline) return erase(table, key);
   put(table, key, lockstep::detail::encode(*deadline));
-  put(schema_.deadlines(), deadline_key(*deadline, tables_.name(table), key), {});
+  put(schema_.deadlines(), key_of({*deadline, tables_.name(table), std::string(key)}), {});
   return before.has_value();
 }
 
 void Transaction::remove(const Deadline& deadline) {
-  erase(schema_.deadlines(), deadline_key(deadline.at, deadline.table, deadline.key));
+  erase(deadline.reason.empty() ? schema_.deadlines() : schema_.parked(), key_of(deadline));
   if (const std::optional<TableId> table = tables_.find(deadline.table)) erase(*table, deadline.key);
+}
+
+void Transaction::park(const Deadline& deadline) {
+  ASSERT(!deadline.reason.empty());
+  put(*tables_.find(deadline.table), deadline.key, lockstep::detail::encode(deadline.at));
+  put(schema_.parked(), key_of(deadline), {});
 }
 
 void Transaction::on_undecodable(TableId table) {

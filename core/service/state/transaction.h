@@ -7,24 +7,25 @@
 #include <vector>
 
 #include "core/service/schema.h"
+#include "core/service/state/deadlines.h"
 #include "core/service/state/read_set.h"
 #include "core/service/state/store.h"
 
 namespace service::inline lockstep_internal {
 
-// A timer, from the table of deadlines.
-struct Deadline {
-  lockstep::Time at;
-  std::string table;
-  std::string key;
+class RowLossListener {
+ public:
+  // A row cannot be read. The running handler, if there is one, has not been left yet.
+  virtual void on_row_lost(const base::Error& error) = 0;
+
+ protected:
+  ~RowLossListener() = default;
 };
-// With `after`, the first one behind that.
-std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const Deadline* after = nullptr);
 
 class Transaction final : public lockstep::detail::Rows {
  public:
   // The service's tables use it until it is destroyed, which drops the changes that were not committed.
-  Transaction(const Schema& schema, Tables& tables, io::Budget& budget);
+  Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener = nullptr);
   ~Transaction();
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
@@ -51,6 +52,8 @@ class Transaction final : public lockstep::detail::Rows {
   }
   // Removes a timer that is due, without reading the disk.
   void remove(const Deadline& deadline);
+  // Sets that timer again, with its deadline. Requires: it has a reason to wait.
+  void park(const Deadline& deadline);
 
  private:
   void refuse(lockstep::Code code, TableId table, std::string_view why);
@@ -61,6 +64,7 @@ class Transaction final : public lockstep::detail::Rows {
   bool may_write_ = true;
   base::Status status_;
   ReadSet* reads_ = nullptr;
+  RowLossListener* const loss_listener_;
   std::optional<std::string> sought_key_;                  // the result of the last seek()
   std::optional<lockstep::detail::Outcome> interruption_;  // replaces the handler's result
 };

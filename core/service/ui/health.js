@@ -1,6 +1,25 @@
 // A service's part of the health summary.
 'use strict';
 
+// Returns [what, help] for a kind of unfinished work (core/service/crash/crashes.proto).
+function describeWork({kind, name}, count) {
+  const see = '`lockstep crashes list` gives the reason, and `lockstep doctor` the remedy.';
+  const error = '`lockstep crashes list` shows the last error.';
+  switch (kind) {
+    case 'founding': return ['The cluster is new, and serves no clients until it has run its hooks', see];
+    case 'held': return ['A restore holds all timers, tasks and outboxes', 'Unless this is a side copy, run `lockstep snapshot release`.'];
+    case 'filling': return [`The index ${name} is being filled`, 'The handlers that need it wait until it is complete.'];
+    case 'index': return [`The index ${name} is incomplete, and nothing fills it`, see];
+    case 'hook': return [`The hook ${name} has not finished, so the version cannot rise`, see];
+    case 'failed': return [`${counted(count, 'run')} of ${name} failed`, 'Remove the cause, and run `lockstep crashes retry-work --all`.'];
+    case 'lost': return [`${counted(count, 'run')} did not fit into the list of failed work`, see];
+    case 'timers': return [`Timers or tasks of ${name} are due, but cannot run`, see];
+    case 'retrying': return [`The outbox ${name} is retrying ${counted(count, 'request')}`, error];
+    case 'outbox': return [`The outbox ${name} cannot finish ${counted(count, 'request')}`, error];
+    default: return [`The service has unfinished work of the kind ${kind}`, see];
+  }
+}
+
 function serviceCauses(metrics) {
   const causes = [];
   const add = (level, what, help) => causes.push({level, what, help});
@@ -14,10 +33,14 @@ function serviceCauses(metrics) {
       add('bad', `Calls of ${labels.method} are refused, because its handler crashed`, 'The log has the stack trace. Deploy a build that fixes it.');
     }
   }
+  for (const {labels, value} of metrics.samples('lockstep_service_unfinished_work')) {
+    if (value > 0) add(['filling', 'retrying', 'held'].includes(labels.kind) ? 'open' : 'bad', ...describeWork(labels, value));
+  }
   const skipped = metrics.sum('lockstep_service_skipped_entries_total');
   if (skipped > 0) {
+    const isOld = metrics.samples('lockstep_service_last_skipped_entry').some((last) => last.value === 0);
     add('open', `${skipped === 1 ? '1 log entry was' : `${grouped(skipped)} log entries were`} skipped after a handler crashed`,
-        '`lockstep crashes list` names the entries and their handlers.');
+        `${isOld ? 'That was before a restore. ' : ''}\`lockstep crashes list\` names the entries and their handlers.`);
   }
   if (metrics.sum('lockstep_repair_in_progress') > 0) add('bad', 'This member is repairing itself', 'It serves no clients meanwhile.');
   return causes;

@@ -68,7 +68,8 @@ void BackupOracle::on_saved(std::string bytes, std::int64_t floor, Subject subje
 void BackupOracle::at_end() {
   if (!last_) return;
   findings_.on_feature(sim::Feature::restore);
-  const std::string wrong = difference_when_restored(last_->pages, answers_, last_->applied, last_->applied.value());
+  std::string wrong = difference_when_restored(last_->pages, answers_, last_->applied, last_->applied.value());
+  if (wrong.empty() && restores_twice_) wrong = fault_in_second_restore(last_->pages, answers_, last_->applied, findings_);
   if (!wrong.empty()) findings_.safety(kName, "a backup is unusable: " + wrong, last_->subject);
 }
 

@@ -26,6 +26,9 @@ class BackupOracle final : public BackupChecker {
   // `stale`: whether a member may lack a write that another has acknowledged. `answers` must replay each entry before this oracle sees it.
   BackupOracle(const KvOracle& answers, StaleReads stale, Findings& findings) : answers_(answers), stale_(stale), findings_(findings) {}
 
+  // The last backup is also restored under a running archiver.
+  void restore_twice() { restores_twice_ = true; }
+
   void on_committed(const base::Entry& entry) override { log_.on_committed(entry, answers_.newest_refusal().has_value()); }
 
   // The lowest revision that a backup requested now may have. The client passes it to on_saved().
@@ -52,6 +55,7 @@ class BackupOracle final : public BackupChecker {
   const KvOracle& answers_;
   const StaleReads stale_;
   Findings& findings_;
+  bool restores_twice_ = false;
   BackupLog log_;
   std::uint64_t count_ = 0;
   std::optional<Restorable> last_;

@@ -6,6 +6,7 @@
 #include "core/etcd/restore/restore.h"
 #include "core/etcd/server/server.h"
 #include "sim/node/backup/restored_cluster.h"
+#include "sim/node/backup/second_restore.h"
 #include "storage/bbolt/page.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -17,7 +18,9 @@ class RestoredKeys final : public RestoredRows {
   RestoredKeys(const KvOracle& answers, base::LogIndex applied) : answers_(answers), applied_(applied) {}
   void on_row(const sqlite::RowView& row) override { rows_.on_row(row); }
   // The member removes the backup's compacted rows in the background, so some may remain.
-  std::string difference() const override { return answers_.fault_in(rows_, applied_, StoredRows::Removal::under_way); }
+  std::string difference(base::LogIndex /*applied*/) const override {
+    return answers_.fault_in(rows_, applied_, StoredRows::Removal::under_way);
+  }
 
  private:
   const KvOracle& answers_;
@@ -61,6 +64,14 @@ std::string difference_when_restored(std::string bytes, const KvOracle& answers,
     bytes[damaged * bbolt::kPageBytes + bbolt::kHeaderBytes] ^= 1;
   }
   return sim::difference_when_restored(EtcdRestoration(bytes, answers, applied), seed);
+}
+
+std::string fault_in_second_restore(const std::string& bytes, const KvOracle& answers, base::LogIndex applied, Findings& findings) {
+  const EtcdRestoration backup(bytes, answers, applied);
+  RestoredCluster cluster(backup, applied.value());
+  std::string wrong = cluster.restore();
+  if (wrong.empty()) wrong = cluster.wait_until_ready();
+  return wrong.empty() ? restore_again(cluster, backup, findings) : wrong;
 }
 
 }  // namespace sim::etcd

@@ -45,6 +45,12 @@ std::string_view words_of(ModelRefusal why) {
 
 using node::parse;
 
+bool is_move_error(const rpc::Status& status) {
+  using ::etcd::ErrorId;
+  return status == ::etcd::to_status(ErrorId::not_leader) || status == ::etcd::to_status(ErrorId::bad_leader_transferee) ||
+         status == ::etcd::to_status(ErrorId::leader_transfer_too_long);
+}
+
 }  // namespace
 
 // --- the log ----------------------------------------------------------------------------------------
@@ -455,6 +461,7 @@ void KvOracle::on_hash(const Request& request, std::string_view response) {
   }
   const std::uint32_t expected = hash_kv(model_, at, compacted);
   if (hash.hash() != expected) {
+    if (has_damaged_store_() && findings_.exempt(Exemption::hash_of_damaged_store)) return;
     accuse(request, "the " + what + " is " + std::to_string(hash.hash()) + " instead of " + std::to_string(expected) +
                         ": the stored rows differ from what was written");
   }
@@ -628,7 +635,7 @@ void KvOracle::judge_error(const Request& request, const rpc::Status& status) {
   const std::string text = rpc::to_text(status);
   const auto known = request.wire.is_write ? writes_.find(request.wire.first_value) : writes_.end();
   check_beginning(request);
-  if (request.operation.kind == OperationKind::move && findings_.exempt(Exemption::move_leader_error)) {
+  if (request.operation.kind == OperationKind::move && is_move_error(status) && findings_.exempt(Exemption::move_leader_error)) {
     ++counts_.refused;
     return;
   }

@@ -24,6 +24,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -100,6 +101,7 @@ class KvOracle final : public CommittedListener {
       : findings_(findings), stale_reads_(stale_reads), writers_(writers) {}
 
   void on_committed(const base::Entry& entry) override;
+  void watch_damage(std::function<bool()> has_damaged_store) { has_damaged_store_ = std::move(has_damaged_store); }
 
   // The request to send now, and what was known when it was sent.
   Request send(std::uint32_t client, std::uint32_t number, const KvOperation& operation);
@@ -195,6 +197,7 @@ class KvOracle final : public CommittedListener {
   void accuse(const Request& request, const std::string& what, std::optional<OperationName> witness = {});
 
   Findings& findings_;
+  std::function<bool()> has_damaged_store_ = [] { return false; };
   const StaleReads stale_reads_;
   const Writers writers_;
   OperationListener* listener_ = nullptr;  // null: nobody wants to know

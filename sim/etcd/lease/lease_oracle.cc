@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/base/assert.h"
+#include "core/etcd/errors.h"
 #include "sim/exemptions.h"
 #include "sim/node/client/outcome.h"
 #include "sim/report/words.h"
@@ -325,6 +326,7 @@ void LeaseOracle::on_error(const LeaseQuestion& question, const rpc::Status& sta
   if (meaning == ErrorMeaning::unknown) return;
   on_refused(question);
   if (meaning == ErrorMeaning::refused || meaning == ErrorMeaning::forbidden) return;
+  if (status == ::etcd::to_status(::etcd::ErrorId::corrupt) && log_.alarms().was_active(etcdserverpb::CORRUPT)) return;
   const bool is_gone = question.what == LeaseAsked::revoke && status.code == rpc::StatusCode::not_found;
   const bool is_taken = question.what == LeaseAsked::grant && question.lease != 0 && status.code == rpc::StatusCode::failed_precondition;
   if (!is_gone && !is_taken) return accuse(question, LeaseGuarantee::answered, "the member returned an error that is impossible for this request: " + rpc::to_text(status));

@@ -43,7 +43,7 @@ void draw_quota_clients(Decisions& decisions, base::Duration last, Plan& plan) {
   draw_own_compactions(decisions, plan);
   const bool has_users =
       std::any_of(plan.operations.begin(), plan.operations.end(), [](const Operation& one) { return one.what.starts_with("as "); });
-  if (has_users || (!plan.is_focused && !has_quota(decisions))) return;
+  if ((has_users && plan.scenario != kLifeScenario) || (!plan.is_focused && !has_quota(decisions))) return;
   draw_quota(decisions, plan);
   draw_placeholder(decisions, last, plan);
   draw_quota_operator(decisions, last, true, plan);

@@ -102,7 +102,7 @@ LevelUse level_use_of(std::string_view bytes) {
 }  // namespace
 
 Levels feature_levels() {
-  return {node::to_number(node::Level::first), node::to_number(node::kNewestLevel), level_use_of, "use the version that wrote it"};
+  return {node::to_number(node::Level::first), node::to_number(node::kNewestLevel), level_use_of, "use the version that wrote it", true};
 }
 
 std::unique_ptr<MemberSetup> set_up_etcd(::etcd::ServerConfig config, std::uint32_t machine, RunningServers& running, AuthClients* users) {

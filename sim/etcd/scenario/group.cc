@@ -46,6 +46,7 @@ class Group final : public NodeRun {
         config_(config),
         oracle_(findings, options.stale_reads, options.application != nullptr ? Writers::foreign : Writers::workload),
         backups_(oracle_, options.stale_reads, findings) {
+    if (plan.scenario == kLifeScenario) backups_.restore_twice();
     add_kind<WatchClients>(plan, oracle_, findings);
     LeaseClients& leases = add_kind<LeaseClients>(plan, config_, oracle_, findings);
     users_ = &add_kind<AuthClients>(plan, config_, oracle_, leases.oracle(), findings);
@@ -66,6 +67,12 @@ class Group final : public NodeRun {
 
   void use(Machines& machines) override {
     NodeRun::use(machines);
+    oracle_.watch_damage([this, &machines] {
+      for (std::uint32_t machine = 0; machine < machines_of(plan_); ++machine) {
+        if (!machines.has_intact_store(machine)) return true;
+      }
+      return false;
+    });
     if (application_ != nullptr) application_->use(machines);
   }
   void host(std::unique_ptr<ApplicationRun> application) { application_ = std::move(application); }
@@ -125,11 +132,10 @@ class Group final : public NodeRun {
   }
 
  private:
-  std::unique_ptr<MemberSetup> set_up(std::uint32_t member, const node::Config& own, std::uint32_t level) override {
+  std::unique_ptr<MemberSetup> set_up(std::uint32_t member, const node::Config& own, std::uint32_t /*level*/) override {
     ::etcd::ServerConfig config = config_;
     static_cast<node::Config&>(config) = own;
     config.tuning.peer.further_fields = further_fields_of(plan_, member);
-    config.understood_level = node::Level{level};
     config.tracing = spans_->tracing_of(member);
     config.has_profiles = true;
     if (users_->has_any()) {

@@ -62,6 +62,19 @@ bool is_restorable(const archive::Point& point) {
 
 }  // namespace
 
+base::Result<ArchivedState> state_at_end(const std::map<std::string, std::string>& files, std::optional<std::uint64_t> history,
+                                         const MakeApplication& make) {
+  SimulatedReplayHost host(1, files, make);
+  const base::Result<std::vector<archive::History>> histories = archive::read_catalog(host.archive());
+  if (!histories) return base::fail(histories.error());
+  const base::Result<archive::Point> point = find_point(host.archive(), *histories, {.history = history});
+  if (!point) return base::fail(point.error());
+  archive::Warnings warnings;
+  const base::Result<std::unique_ptr<archive::Replay>> replay = replay_to(host, *point, warnings);
+  if (!replay) return base::fail(replay.error());
+  return ArchivedState{(*replay)->index(), (*replay)->machine().state_hash()};
+}
+
 void ArchiveOracle::on_applied(base::LogIndex index, const base::Hash128& state) {
   if (index.value() == states_.size() + 1) states_.push_back(state);
 }

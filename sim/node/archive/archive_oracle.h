@@ -27,6 +27,14 @@ namespace sim::inline lockstep_internal {
 
 using MakeApplication = std::function<std::unique_ptr<node::Application>(const io::World&)>;
 
+struct ArchivedState {
+  base::LogIndex index;
+  base::Hash128 hash;
+};
+// Restores the end of a history from these files, as `archive restore --latest` does.
+base::Result<ArchivedState> state_at_end(const std::map<std::string, std::string>& files, std::optional<std::uint64_t> history,
+                                         const MakeApplication& make);
+
 // An archive at one moment.
 struct ArchiveCopy {
   std::map<std::string, std::string> files;  // by name

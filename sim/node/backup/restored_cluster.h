@@ -1,16 +1,22 @@
 // sim/node/backup/restored_cluster.h: restores a backup to a cluster of one to three members, in a separate simulated world.
 //
-// The members are restored and all lose power. They then start, elect a leader, serve and shut down. Each store must match the backup.
+// The members are restored and all lose power. They then start, elect a leader, serve and shut down. Each store must match the backup, and what
+// the restored cluster has committed since.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "core/base/log_entry.h"
 #include "core/base/result.h"
 #include "core/node/config.h"
 #include "core/node/restore/restore.h"
 #include "core/node/server/application.h"
+#include "core/rpc/status.h"
+#include "io/sim/simulation.h"
 #include "io/world.h"
 #include "storage/sqlite/backend.h"
 
@@ -20,8 +26,8 @@ namespace sim::inline lockstep_internal {
 class RestoredRows : public sqlite::RowVisitor {
  public:
   virtual ~RestoredRows() = default;
-  // Returns how they differ from the backup's, or an empty string.
-  virtual std::string difference() const = 0;
+  // Returns how they differ from the backup's after this entry of the restored cluster, or an empty string.
+  virtual std::string difference(base::LogIndex applied) const = 0;
 };
 
 // One backup of an application.
@@ -39,7 +45,52 @@ class Restoration {
 
 inline constexpr std::uint64_t kRestoredMax = 3;  // members
 
-// Returns what is wrong, or an empty string.
+class RestoredMember;
+
+// A function that returns a string returns what is wrong, or an empty one.
+class RestoredCluster {
+ public:
+  // `backup` outlives it.
+  RestoredCluster(const Restoration& backup, std::uint64_t seed);
+  ~RestoredCluster();
+
+  // Replaces the disks of all members, and starts them.
+  std::string restore();
+  // One member loses power while the cluster forms.
+  void interrupt_start();
+  // One member starts late, so the leader waits before it sets the feature level.
+  void delay_last_member();
+  std::string wait_until_ready();
+  bool is_ready() const;
+  std::string stop();
+  // Requires: stop() has succeeded.
+  std::string compare_stores();
+
+  io::sim::Simulation& simulation() { return simulation_; }
+  std::vector<io::Address> addresses() const;
+  // Runs the world until the first member has responded, or a timeout has passed.
+  rpc::Status call(std::string_view path, const std::string& request, std::string& response);
+  // As Machines::crash_handler().
+  void crash_handler(const std::string& member);
+
+  // What any member has applied since the last restore.
+  struct Applied {
+    base::Entry entry;
+    base::Hash128 state;
+  };
+  using Log = std::map<base::LogIndex, Applied>;
+  const Log& log() const { return log_; }
+
+ private:
+  bool wait_for(bool (RestoredMember::*holds)() const);
+
+  io::sim::Simulation simulation_;
+  io::sim::Node& client_ = simulation_.add_node("operator");
+  Log log_;
+  std::vector<std::unique_ptr<RestoredMember>> members_;
+};
+
+// Restores the backup, and compares the stores as soon as all members serve.
 std::string difference_when_restored(const Restoration& backup, std::uint64_t seed);
 
 }  // namespace sim

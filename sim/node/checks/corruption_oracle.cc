@@ -6,6 +6,7 @@
 #include "core/node/command.h"
 #include "core/node/parse.h"
 #include "sim/node/checks/node_command.h"
+#include "sim/node/quota/alarm_log.h"
 #include "sim/node/sizes/check_sizes.h"
 
 namespace sim::inline lockstep_internal {
@@ -35,6 +36,7 @@ std::optional<base::Duration> CorruptionOracle::corrupted_at(std::uint32_t machi
 }
 
 void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now) {
+  if (request.memberid() == kManualAlarmId) return;
   const base::MemberId member(request.memberid());
   if (self_repair_of(plan_) > 0) {
     unrepaired_ = member;  // judged at the end, because it is correct if too many members are damaged

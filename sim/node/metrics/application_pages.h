@@ -29,6 +29,8 @@ class ApplicationPages {
   virtual std::string_view missing_family(std::string_view /*text*/) const { return {}; }
   // Checks the response of an endpoint that only this application has.
   virtual std::string fault_in_page(const EndpointResponse& /*answer*/) const { return {}; }
+  // Whether a member may serve administrators before it serves clients.
+  virtual bool listens_while_starting() const { return false; }
 
  protected:
   ~ApplicationPages() = default;

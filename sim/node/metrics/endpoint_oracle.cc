@@ -59,8 +59,10 @@ void EndpointOracle::on_page(const EndpointResponse& answer, const Subject& subj
 std::string EndpointOracle::fault_in(const EndpointResponse& answer) const {
   const std::string_view path = without_query(answer.path);
   if (path == "/livez") return fault_in_checks(answer, 1);
-  // A client can only reach the client port of a member that has started.
-  if (path == "/readyz") return fault_in_checks(answer, answer.body.ends_with("[-]serving failed: the member is stopping\n\n") ? 5 : 4);
+  // A member that is stopping, or that serves only administrators, has one more check.
+  const bool is_starting = own_.listens_while_starting() && answer.body.ends_with("[-]serving failed: the member is still starting\n\n");
+  const bool is_stopping = answer.body.ends_with("[-]serving failed: the member is stopping\n\n");
+  if (path == "/readyz") return fault_in_checks(answer, is_starting || is_stopping ? 5 : 4);
   if (path == "/health") return fault_in_health(answer);
   if (path == "/ui/figures" && (answer.status == kNotFound || (answer.status == kOk && !Json::accept(answer.body)))) {
     return "its status is " + std::to_string(answer.status) + ", and its body is " + std::string(answer.body);

@@ -13,7 +13,12 @@ class MetricsClients final : public ClientKind, private EndpointChecker {
  public:
   // All references must outlive this object.
   MetricsClients(const Plan& plan, const AlarmLog& alarms, const ApplicationPages& own, const Roster& roster, Findings& findings)
-      : own_(own), findings_(findings), oracle_(own, findings), others_(alarms, own, roster, findings), lines_(plan.clients) {}
+      : has_repairs_(self_repair_of(plan) > 0),
+        own_(own),
+        findings_(findings),
+        oracle_(own, findings),
+        others_(alarms, own, roster, findings),
+        lines_(plan.clients) {}
 
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
@@ -29,6 +34,7 @@ class MetricsClients final : public ClientKind, private EndpointChecker {
   std::uint64_t life(std::uint32_t machine) const override { return oracle_.life(machine); }
   void on_page(const EndpointResponse& answer, const Subject& subject) override;
 
+  const bool has_repairs_;
   const ApplicationPages& own_;
   Findings& findings_;
   MetricsOracle oracle_;

@@ -18,6 +18,9 @@ namespace sim::inline lockstep_internal {
 using ModelAlarm = std::pair<etcdserverpb::AlarmType, std::uint64_t>;
 using ModelAlarms = std::set<ModelAlarm>;
 
+// An operator raises the CORRUPT alarm by hand for this ID, which no member has.
+inline constexpr std::uint64_t kManualAlarmId = 1;
+
 class AlarmLog {
  public:
   // Applies the message of an alarm command. Returns false if it cannot be parsed.

@@ -113,7 +113,9 @@ std::unique_ptr<io::sim::Program> NodeRun::start_member(io::sim::Node& node, std
   for (const node::InitialMember& one : config.initial_cluster) {
     if (one.name == config.name) config.initial_advertise_peer_urls = one.peer_urls;
   }
-  return std::make_unique<MemberProgram>(node, member, set_up(member, config, upgrades_.start(member)), context_, host);
+  const Build build = upgrades_.start(member, now());
+  config.understood_level = build.feature_level;
+  return std::make_unique<MemberProgram>(node, member, set_up(member, config, build.level), context_, host);
 }
 
 bool NodeRun::stop_member(io::sim::Program& program) {
@@ -173,6 +175,7 @@ std::vector<std::string> NodeRun::store_files(base::StoreGeneration generation) 
 
 void NodeRun::at_end(Findings& /*findings*/) {
   for (const auto& kind : kinds_) kind->at_end(now());
+  if (!may_postpone_upgrade()) upgrades_.check_finished(roster_, now());
 }
 
 std::map<std::string, std::uint64_t> NodeRun::counts() const {

@@ -68,6 +68,8 @@ class NodeRun : public Tenant, protected CommittedListener {
   // `config` is that of this member, and `level` is what its process supports (upgrades.h).
   virtual std::unique_ptr<MemberSetup> set_up(std::uint32_t member, const node::Config& config, std::uint32_t level) = 0;
   virtual std::unique_ptr<io::sim::Program> start_with(io::sim::Node& node, ClientSetting setting);
+  // The application has a reason not to adopt its members' version yet.
+  virtual bool may_postpone_upgrade() { return false; }
   // The application's model replays the entry, before any kind of client sees it.
   virtual void replay(const base::Entry& entry) = 0;
 

@@ -54,7 +54,8 @@ void draw_rot_in_stores(io::sim::Decisions& decisions, Plan& plan) {
             [](const Action& a, const Action& b) { return a.at != b.at ? a.at < b.at : a.id < b.id; });
 }
 
-// Each member in turn gets one to three faults. They wait for each other (sim/repair_run.h).
+}  // namespace
+
 void draw_damage_in_turn(io::sim::Decisions& decisions, Plan& plan) {
   using std::chrono::milliseconds;
   const bool replaces_ids = self_repair_of(plan) > 1;
@@ -85,8 +86,6 @@ void draw_damage_in_turn(io::sim::Decisions& decisions, Plan& plan) {
   std::erase_if(plan.actions, [&plan](const Action& action) { return action.at >= plan.faults_until; });
   sort_by_time(plan.actions);
 }
-
-}  // namespace
 
 void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   constexpr std::uint32_t kOperations = 300;

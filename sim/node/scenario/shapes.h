@@ -27,4 +27,7 @@ void draw_sparse(io::sim::Decisions& decisions, const DrawWorkload& workload, Pl
 // `cluster`, or in one seed of four `membership`, with members that restart themselves to renew their flight recordings.
 void draw_renewal(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
 
+// Adds the disk faults of `repair`. Each member in turn gets one to three faults. They wait for each other (sim/repair_run.h).
+void draw_damage_in_turn(io::sim::Decisions& decisions, Plan& plan);
+
 }  // namespace sim

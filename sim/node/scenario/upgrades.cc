@@ -4,27 +4,45 @@
 #include <optional>
 #include <string>
 
+#include "core/api/level.pb.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "sim/exemptions.h"
 #include "sim/features.h"
 #include "sim/node/checks/node_command.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/report/words.h"
 
 namespace sim::inline lockstep_internal {
 
-std::uint32_t Upgrades::start(std::uint32_t machine) {
-  const bool is_mixed = !plan_.speaks_later.empty();
-  const bool is_of_later = std::binary_search(plan_.speaks_later.begin(), plan_.speaks_later.end(), machine);
-  const bool was_upgraded = understood_.count(machine) > 0 || level_ > levels_.oldest;
-  const std::uint32_t understood = is_mixed && !is_of_later && !was_upgraded ? levels_.oldest : levels_.newest;
-  if (understood_.contains(machine) && understood_[machine] < understood) findings_.on_feature(Feature::upgrade);
-  understood_[machine] = understood;
-  late_founders_.erase(machine);
-  return understood;
+bool Upgrades::installs_old_build(std::uint32_t machine, base::Duration now) const {
+  if (size_or(plan_, kOldLevelSize, 0) == 0) {
+    const bool is_of_later = std::binary_search(plan_.speaks_later.begin(), plan_.speaks_later.end(), machine);
+    return !plan_.speaks_later.empty() && !is_of_later && !understood_.contains(machine) && level_ <= levels_.oldest;
+  }
+  const auto is_past = [&](std::string_view size) { return now >= std::chrono::milliseconds(size_or(plan_, size, UINT32_MAX)); };
+  return !forbids_old_build_ && !is_past(kUpgradeAtSize) && (!is_past(kTrialAtSize) || is_past(kRollbackAtSize));
+}
+
+Build Upgrades::start(std::uint32_t machine, base::Duration now) {
+  const bool is_old = installs_old_build(machine, now);
+  const auto old_level = static_cast<std::uint32_t>(size_or(plan_, kOldLevelSize, 0));
+  Build build{is_old ? levels_.oldest : levels_.newest, is_old && old_level > 0 ? node::Level{old_level} : node::kNewestLevel};
+  if (levels_.are_feature_levels && old_level > 0) build.level = node::to_number(build.feature_level);
+  else if (levels_.are_feature_levels) build.feature_level = node::Level{build.level};
+
+  const bool is_other_build = is_old_.contains(machine) && is_old_[machine] != is_old && (old_level > 0 || levels_.oldest < levels_.newest);
+  if (is_other_build) findings_.on_feature(is_old ? Feature::rollback : Feature::upgrade);
+  if (!is_old) late_founders_.erase(machine);
+  else if (is_other_build || (old_level > 0 && plan_.spares > 0)) late_founders_.insert(machine);
+  is_old_[machine] = is_old;
+  understood_[machine] = build.level;
+  return build;
 }
 
 bool Upgrades::is_too_old(std::uint32_t machine, const base::Error& error) const {
-  return late_founders_.contains(machine) && error.detail.find(levels_.too_old) != std::string::npos;
+  const auto says = [&error](std::string_view text) { return error.detail.find(text) != std::string::npos; };
+  return late_founders_.contains(machine) && (says(levels_.too_old) || says("use the version that wrote it"));
 }
 
 void Upgrades::set_serving(std::uint32_t machine, bool is_serving) {
@@ -65,7 +83,15 @@ void Upgrades::on_committed(const base::Entry& entry, base::Duration now) {
   const std::string_view command = command_of(entry);
   if (command.empty()) return;
   const auto [needed, raised] = levels_.use_of(command);
+  lockstep::FeatureLevel features;
+  if (const auto raise = message_of(entry, node::kRaiseLevelCommand); raise && node::parse(features, *raise)) {
+    forbids_old_build_ = forbids_old_build_ || features.level() > size_or(plan_, kOldLevelSize, 0);
+    for (const auto& [machine, is_old] : is_old_) {
+      if (!levels_.are_feature_levels && !is_founded_ && is_old && size_or(plan_, kOldLevelSize, 0) > 0) late_founders_.insert(machine);
+    }
+  }
   if (raised) {
+    forbids_old_build_ = forbids_old_build_ || (!levels_.are_feature_levels && *raised > levels_.oldest);
     level_ = std::max(level_, *raised);
     if (!is_founded_) on_founding_level();
   } else if (message_of(entry, node::kPublishCommand)) {

@@ -3,8 +3,12 @@
 // In mixed-version runs (plan.speaks_later), the older members start with the oldest level, and a restart upgrades them. No member starts
 // the older version once the cluster's level has risen.
 //
+// A plan with the size kOldLevelSize has a schedule instead. All members begin with an old build of that feature level. The new build is
+// installed from kUpgradeAtSize on, and perhaps on trial between kTrialAtSize and kRollbackAtSize.
+//
 // This is also an oracle: the log must contain nothing that a running member does not support. The exception is an initial member that was
-// absent when a majority set the level of the new cluster (core/node/cluster/founding.h). It stops, and is upgraded.
+// absent when a majority set the level of the new cluster (core/node/cluster/founding.h). It stops, and is upgraded. So does a member whose
+// rollback or first start races with the rise of the level.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +21,7 @@
 
 #include "core/base/log_entry.h"
 #include "core/base/result.h"
+#include "core/node/level.h"
 #include "core/raft/configuration.h"
 #include "sim/node/members/roster.h"
 #include "sim/plan/plan.h"
@@ -34,6 +39,12 @@ struct Levels {
   std::uint32_t newest = 1;
   std::function<LevelUse(std::string_view command)> use_of;
   std::string_view too_old;  // in the error of a member that finds a higher level
+  bool are_feature_levels = false;
+};
+
+struct Build {
+  std::uint32_t level = 1;  // of Levels
+  node::Level feature_level{};
 };
 
 class Upgrades {
@@ -42,8 +53,8 @@ class Upgrades {
   Upgrades(const Plan& plan, Levels levels, Findings& findings)
       : plan_(plan), levels_(std::move(levels)), findings_(findings), level_(levels_.oldest) {}
 
-  // Returns the level of the process that is about to start on this machine.
-  std::uint32_t start(std::uint32_t machine);
+  // Returns the build of the process that is about to start on this machine.
+  Build start(std::uint32_t machine, base::Duration now);
   // Whether the process has rightly stopped, and must be upgraded.
   bool is_too_old(std::uint32_t machine, const base::Error& error) const;
   void set_serving(std::uint32_t machine, bool is_serving);
@@ -52,6 +63,7 @@ class Upgrades {
   void check_finished(const Roster& roster, base::Duration now) const;
 
  private:
+  bool installs_old_build(std::uint32_t machine, base::Duration now) const;
   void on_founding_level();
 
   const Plan& plan_;
@@ -59,6 +71,8 @@ class Upgrades {
   Findings& findings_;
   std::map<std::uint32_t, std::uint32_t> understood_;  // for the newest process of each machine
   std::uint32_t level_;                                // the cluster's level in the committed log
+  std::map<std::uint32_t, bool> is_old_;               // for the newest process of each machine
+  bool forbids_old_build_ = false;                     // the committed log
   bool is_founded_ = false;                            // a member has published itself
   std::set<std::uint32_t> late_founders_;              // until their next start
   std::set<std::uint32_t> serving_;

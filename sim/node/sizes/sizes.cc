@@ -196,6 +196,14 @@ void draw_short_log(Decisions& decisions, Plan& plan) {
 
 base::Duration election_timeout_of(const Plan& plan) { return duration_of(plan.sizes.at(std::string(kElection))); }
 
+void use_default_sizes(Plan& plan) {
+  const node::Config defaults;
+  plan.sizes = {{"log_segment_bytes", 256U << 10U},
+                {std::string(kHeartbeat), static_cast<std::uint64_t>(defaults.heartbeat_interval.count())},
+                {std::string(kElection), static_cast<std::uint64_t>(defaults.election_timeout.count())},
+                {std::string(kClientTimeout), plan.sizes.at(std::string(kClientTimeout))}};
+}
+
 void draw_change_rules(Decisions& decisions, Plan& plan) {
   plan.sizes[std::string(kStrict)] = decisions.happens("plan-strict", {}, kStrictPerMillion) ? 1 : 0;
   plan.sizes[std::string(kLearners)] = 1 + decisions.below("plan-max-learners", {}, kLearnersMax);
@@ -220,6 +228,7 @@ std::optional<base::Duration> client_timeout(const Plan& plan) {
 
 base::Status use_node_sizes(const Plan& plan, node::Config& config, Tuning& tuning, const UseOwnSize& use_own) {
   for (const auto& size : plan.sizes) {
+    if (size.first == kOldLevelSize || size.first == kTrialAtSize || size.first == kRollbackAtSize || size.first == kUpgradeAtSize) continue;
     if (!use(size.first, size.second, config, tuning) && !use_own(size.first, size.second)) {
       return base::fail(base::Code::invalid, "unknown size `" + size.first + "`");
     }

@@ -16,6 +16,12 @@ namespace sim::inline lockstep_internal {
 
 inline constexpr std::string_view kQuotaSize = "quota_backend_bytes";  // the application draws it
 
+// Of an upgrade (sim/node/scenario/upgrades.h). The times are in milliseconds.
+inline constexpr std::string_view kOldLevelSize = "old_build_level";
+inline constexpr std::string_view kTrialAtSize = "trial_at_ms";
+inline constexpr std::string_view kRollbackAtSize = "rollback_at_ms";
+inline constexpr std::string_view kUpgradeAtSize = "upgrade_at_ms";
+
 // Fills plan.sizes.
 void draw_node_sizes(io::sim::Decisions& decisions, Plan& plan);
 
@@ -25,6 +31,8 @@ void draw_group_sizes(io::sim::Decisions& decisions, Plan& plan);
 void draw_quick_elections(io::sim::Decisions& decisions, Plan& plan);
 // Also for such a run: its few writes fill segments, and a member that misses a round or two needs a snapshot.
 void draw_short_log(io::sim::Decisions& decisions, Plan& plan);
+// Replaces the sizes so far with the defaults. WAL segments stay small, because the simulator would fill each with zeros.
+void use_default_sizes(Plan& plan);
 base::Duration election_timeout_of(const Plan& plan);  // requires: draw_group_sizes()
 
 // Adds the rules for membership changes: which ones members accept, and how many voters operators leave.

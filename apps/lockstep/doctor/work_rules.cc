@@ -1,0 +1,116 @@
+// Rules for a service's unfinished work. core/service/crash/crashes.proto lists its kinds.
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "apps/lockstep/doctor/rules.h"
+#include "apps/runs/shell_word.h"
+
+namespace lockstep {
+
+namespace {
+
+Finding work_finding(const ClusterFacts& facts, const std::string& kind, const std::string& name, const std::string& count) {
+  const std::string list = command(facts, "crashes list");
+  const std::string deploy = "Run a fixed build of " + unit_of(facts) + " on all members";
+  if (kind == "founding") {
+    return {.cause = Cause::not_serving,
+            .what = "The cluster is new, and serves no clients yet",
+            .todo = "It serves once it has run its hooks and filled its indexes. Another finding names any of them that is stuck",
+            .commands = {list}};
+  }
+  if (kind == "held") {
+    return {.cause = Cause::work_held,
+            .what = "A restore holds all timers, tasks and outboxes",
+            .todo = "If this is a copy of a cluster that still runs, leave it so. Otherwise release them, which repeats what was pending",
+            .commands = {command(facts, "snapshot release")}};
+  }
+  if (kind == "filling") {
+    return {.cause = Cause::work_in_progress,
+            .what = "The index " + name + " is being filled",
+            .todo = "Wait. The handlers that need it, and the next version, go on when it is complete"};
+  }
+  if (kind == "index") {
+    return {.cause = Cause::work_stuck,
+            .what = "The index " + name + " is incomplete, and nothing fills it",
+            .todo = deploy + ", which resumes the filling. If the cause is gone, resume it now",
+            .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
+  }
+  if (kind == "hook") {
+    return {.cause = Cause::work_stuck,
+            .what = "The hook " + name + " has not finished, so the service's version cannot rise",
+            .todo =
+                "A hook that waits runs after the indexes and hooks before it. One that has crashed runs once all members have a "
+                "fixed build, or with `lockstep crashes retry-work ID`",
+            .commands = {list}};
+  }
+  if (kind == "failed") {
+    return {.cause = Cause::work_failed,
+            .what = "The handler " + name + " has failed work (" + count + " in the list)",
+            .todo = deploy + ", or remove the cause, and then retry the work. `lockstep crashes discard-work` gives it up",
+            .commands = {list, command(facts, "crashes retry-work --all")}};
+  }
+  if (kind == "lost") {
+    return {.cause = Cause::work_failed,
+            .what = "Failed work did not fit into its list, and is lost (" + count + " so far)",
+            .todo = "The members' logs name handlers and keys. Make up for their work, and then reset the count",
+            .commands = {command(facts, "crashes discard-work --lost --accept-data-loss")}};
+  }
+  if (kind == "timers") {
+    return {.cause = Cause::work_stuck,
+            .what = "Timers or tasks of " + name + " are due, but cannot run",
+            .todo = "They run by themselves once their handler is enabled, their index is complete and the store has space",
+            .commands = {list}};
+  }
+  if (kind == "retrying") {
+    return {.cause = Cause::work_in_progress,
+            .what = "The outbox " + name + " is retrying " + count + " of its requests",
+            .todo = "If this lasts, check the system that receives them"};
+  }
+  if (kind == "outbox") {
+    return {.cause = Cause::outbox_stuck,
+            .what = "The outbox " + name + " cannot finish " + count + " of its requests",
+            .todo =
+                "Repair the system that receives them; the leader keeps retrying. If that refuses them for good, run a build whose "
+                "function returns the refusal as a response. If calls of the function hang, restart the leader",
+            .commands = {list}};
+  }
+  return {.cause = Cause::work_stuck,
+          .what = "The service has unfinished work of the kind " + kind + (name.empty() ? "" : " in " + name),
+          .todo = "For advice, run the `lockstep doctor` of the members' release",
+          .commands = {list}};
+}
+
+// The leader of the highest term, if it responds.
+const ProbeResult* leading_member(const ClusterFacts& facts) {
+  const ProbeResult* found = nullptr;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer || member.answer->status.leader != member.answer->status.member) continue;
+    if (found == nullptr || member.answer->status.term > found->status.term) found = &*member.answer;
+  }
+  return found;
+}
+
+void add_work_findings(const ClusterFacts& facts, const ProbeResult& source, bool of_outboxes, Findings& findings) {
+  for (const Metrics::Sample& sample : source.metrics.all("lockstep_service_unfinished_work")) {
+    const std::string kind(sample.label("kind"));
+    const std::string name(sample.label("name"));
+    if (sample.value <= 0 || is_outbox_kind(kind) != of_outboxes) continue;
+
+    Finding finding = work_finding(facts, kind, name, std::to_string(static_cast<std::uint64_t>(sample.value)));
+    const auto reason = source.work_reasons.find({kind, name});
+    if (reason == source.work_reasons.end()) finding.seen = "`lockstep crashes list` shows the reason to an administrator";
+    else finding.seen = (of_outboxes ? "the last error: " : "") + reason->second;
+    findings.push_back(std::move(finding));
+  }
+}
+
+}  // namespace
+
+void judge_work(const ClusterFacts& facts, Findings& findings) {
+  if (const ProbeResult* const newest = most_applied(facts)) add_work_findings(facts, *newest, false, findings);
+  if (const ProbeResult* const leader = leading_member(facts)) add_work_findings(facts, *leader, true, findings);
+}
+
+}  // namespace lockstep

@@ -1,0 +1,86 @@
+#include "core/service/recovery/unfinished_work.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "core/base/utf8.h"
+#include "core/node/request/quota.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+void add_unfinished(std::vector<UnfinishedWork>& all, const std::string& kind, const std::string& name, std::uint64_t count,
+                    std::string_view reason) {
+  if (count == 0) return;
+  const std::string text = base::to_valid_utf8(name);
+  const auto same =
+      std::find_if(all.begin(), all.end(), [&](const UnfinishedWork& one) { return one.kind() == kind && one.name() == text; });
+  if (same != all.end()) return same->set_count(same->count() + count);
+
+  UnfinishedWork& work = all.emplace_back();
+  work.set_kind(kind);
+  work.set_name(text);
+  work.set_count(count);
+  work.set_reason(base::to_valid_utf8(reason));
+}
+
+std::string_view cause_text(FailureCause cause) {
+  switch (cause) {
+    case FailureCause::error: break;
+    case FailureCause::crash: return "its handler has crashed";
+    case FailureCause::wait: return "it waits for an index or for an earlier hook";
+  }
+  return "its handler has failed, and the members have logged the error";
+}
+
+std::string parked_text(const std::string& reason) {
+  if (reason == kParkedWhileDisabled) return "their handler is disabled";
+  return reason == kParkedWhileFull ? "the store is full" : "the index " + reason.substr(1) + " is not complete";
+}
+
+}  // namespace
+
+std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const std::list<OutboxSender>& senders) {
+  const Machine& machine = context.machine;
+  const Tables& tables = machine.tables();
+  std::vector<UnfinishedWork> all;
+  if (!machine.is_founded()) add_unfinished(all, "founding", "", 1, "a new cluster runs all hooks before any call");
+  if (machine.header().is_held) add_unfinished(all, "held", "", 1, "a restore holds all timers, tasks and outboxes");
+
+  for (const lockstep::detail::IndexDefinition* const index : machine.work_tables().incomplete_indexes()) {
+    const std::string& name = tables.name(index->entries);
+    if (tables.size(index->fill) > 0) add_unfinished(all, "filling", name, 1, "it is being filled");
+    else if (machine.keeps_work()) add_unfinished(all, "index", name, 1, "a step of its filling has crashed");
+    else add_unfinished(all, "index", name, 1, "a step of its filling has crashed, and the cluster lacks feature level 17");
+  }
+
+  for (const FailedWork& failed : machine.work_tables().failed()) {
+    const std::string_view reason = machine.has_work_handler(failed.handler)
+                                        ? cause_text(failed.cause)
+                                        : "this build lacks its handler; declare that again, or use `lockstep crashes discard-work`";
+    add_unfinished(all, failed.is_pending_hook() ? "hook" : "failed", failed.handler, 1, reason);
+  }
+  add_unfinished(all, "lost", "", machine.work_tables().lost_count(), "the list of failed work had no space for it");
+
+  for (const Deadline& first : first_parked(machine.schema(), tables)) {
+    if (first.reason == kParkedWhileHeld || !machine.still_waits(first, context.quota->has_reserve())) continue;
+    add_unfinished(all, "timers", first.table, 1, parked_text(first.reason));
+  }
+
+  for (const OutboxSender& sender : senders) {
+    const OutboxSender::Trouble trouble = sender.trouble();
+    add_unfinished(all, trouble.is_lasting ? "outbox" : "retrying", sender.name(), trouble.count, trouble.last_error);
+  }
+  return all;
+}
+
+void add_work_metrics(const std::vector<UnfinishedWork>& work, node::MetricsText& text) {
+  for (const UnfinishedWork& one : work) {
+    text.gauge("lockstep_service_unfinished_work", "Hooks, fills, timers, tasks and outbox requests that wait or have failed.", one.count(),
+               {{"kind", one.kind()}, {"name", one.name()}});
+  }
+}
+
+}  // namespace service

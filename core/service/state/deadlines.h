@@ -1,0 +1,44 @@
+// core/service/state/deadlines.h: the order in which a service's timers fire. The steps of tasks are timers too.
+//
+// From feature level 17 on, a timer that is due but cannot run is *parked* with the reason. It keeps its deadline, and costs nothing until
+// that reason has ended. It then fires before all timers with later deadlines.
+//
+// Invariant: each row of a table of timers has exactly one row in `$deadlines` or in `$parked`.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/service/schema.h"
+#include "core/service/state/tables.h"
+
+namespace service::inline lockstep_internal {
+
+// The reasons are stored. Any other one is `$` and the name of an index that is being filled.
+inline constexpr std::string_view kParkedWhileDisabled = "disabled";
+inline constexpr std::string_view kParkedWhileFull = "full";
+inline constexpr std::string_view kParkedWhileHeld = "held";
+
+struct Deadline {
+  lockstep::Time at;
+  std::string table;
+  std::string key;
+  std::string reason = {};  // empty unless it is parked
+
+  friend auto operator<=>(const Deadline&, const Deadline&) = default;
+};
+
+// Of its row in `$deadlines` or `$parked`.
+std::string key_of(const Deadline& deadline);
+
+// The first parked timer of each table and reason.
+std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables);
+
+// The first timer that is not parked, or whose reason has ended. With `after`, the first one behind that.
+std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const std::function<bool(const Deadline&)>& still_waits,
+                                       const Deadline* after);
+
+}  // namespace service

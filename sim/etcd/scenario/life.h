@@ -1,0 +1,12 @@
+// sim/etcd/scenario/life.h: the scenario `life` (sim/node/scenario/life.h) with etcd's clients.
+#pragma once
+
+#include <memory>
+
+#include "sim/tenant.h"
+
+namespace sim::etcd::inline lockstep_internal {
+
+std::unique_ptr<Scenario> make_life();
+
+}  // namespace sim::etcd
