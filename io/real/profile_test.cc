@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <ctime>
 #include <string>
 
 #include "io/real/cpu_profiler.h"
@@ -13,11 +14,21 @@
 
 namespace io::real {
 
+namespace {
+
+std::chrono::nanoseconds profiled_thread_time() {
+  timespec used{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
+
+}  // namespace
+
 // Not static, so that every build has a name for it.
 __attribute__((noinline)) std::uint64_t burn_time_for_profile(std::chrono::milliseconds time) {
-  const auto end = std::chrono::steady_clock::now() + time;
+  const auto end = profiled_thread_time() + time;
   volatile std::uint64_t sum = 0;
-  while (std::chrono::steady_clock::now() < end) {
+  while (profiled_thread_time() < end) {
     for (std::uint64_t i = 0; i < 10'000; ++i) sum = sum + i * i;
   }
   return sum;
