@@ -154,6 +154,7 @@ class Server::Impl final : private io::EndOfTurn,
   std::unique_ptr<RunningMember> running_;            // from publishing on
   std::vector<std::unique_ptr<Founding>> foundings_;  // from publishing on, one per level
   std::optional<Reconciler> publisher_;               // from publishing on
+  base::StoreGeneration publishing_store_;            // with which the publisher has begun
   EarlyClientListener early_listener_;                // open from the start
   std::unique_ptr<StartingProbes> probes_;            // while a member without a WAL boots
   std::unique_ptr<ClientPort> clients_;               // from publishing on; only for metrics until the member serves
@@ -324,6 +325,7 @@ void Server::Impl::on_publication_allowed() {
   member.mutable_member_attributes()->set_name(config_.name);
   for (const std::string& url : config_.advertise_client_urls) member.mutable_member_attributes()->add_client_urls(url);
 
+  publishing_store_ = machine_.generation();
   publisher_.emplace(running_->context(), [this](const Reconciler::Result& /*result*/) { on_published(); });
   publisher_->propose_until_applied(encode_command(kPublishCommand, member));
 }
@@ -405,6 +407,8 @@ void Server::Impl::on_membership_changed() {
   if (!failed_ && !stopping_.is_asked()) repair_.on_cluster_changed();
   if (running_ == nullptr || running_->context().is_stopped || failed_) return;
   running_->on_group();
+  // A snapshot may cover the entry of the publication, which this member then never applies.
+  if (publisher_ && publisher_->is_pending() && publishing_store_ != machine_.generation()) on_publication_allowed();
   if (clients_ != nullptr) clients_->set_learner(running_->context().is_learner);
   if (machine_.members().is_removed(member_.replica().identity().member)) membership_notifier_.note_removal();
 }
