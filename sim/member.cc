@@ -70,8 +70,9 @@ void Member::start() {
   node_.run(*this);
 }
 
+// The oracles know members by their machines, so the machine of a member that has stopped for good gets no successor.
 void Member::start_anew() {
-  if (ailment_ == Ailment::down) return;
+  if (ailment_ == Ailment::down || (gone_ && course_.findings.exempt(Exemption::damaged_member_stops))) return;
   if (has_run_ && node_.is_up()) end_process();
   is_removed_ = has_served_ = false;
   failed_.reset();

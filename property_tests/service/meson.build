@@ -21,6 +21,7 @@ test('features_silent_voter', features_sim_exe, suite: 'sim',
 test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['replay', files('../../traces/service/pages-during-a-repair.trace.json')])
 # Failures that were fixed (traces/README.md).
 foreach name, program : {
+  'seed-4274687952968-successor-of-a-stopped-member': accounts_sim_exe,
   'seed-4274687950759-crash-in-the-start-of-an-index': accounts_sim_exe,
   'seed-2848106298520-new-member-hides-its-version': accounts_sim_exe,
   'seed-2848106297959-backup-of-a-new-cluster': accounts_sim_exe,
