@@ -33,9 +33,9 @@ class ProposalTicket {
   std::uint64_t connection_ = 0;  // whose place it holds
 };
 
-// A command on its way; embedded in whoever waits. After a successful Replica::propose() at most one of these is
-// called, on a later turn or at the end of this one, unless Replica::abandon() came first. Neither is called if a leader loses the command,
-// so every proposer needs a timeout, or must give up when the leader changes.
+// A pending command, which its proposer embeds. After a successful Replica::propose(), the replica calls at most one of these functions,
+// at the end of this turn or later, unless Replica::abandon() came first. It calls neither if a leader loses the command, so every
+// proposer needs a timeout, or must give up when the leader changes.
 class Proposal : public ProposalTicket {
  public:
   virtual void on_applied(std::string response) = 0;
