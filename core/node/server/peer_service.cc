@@ -27,16 +27,17 @@ void PeerService::add_to(rpc::Server& server) {
   server.add_http("/members", members_page_);
 }
 
-void PeerService::add_handler(std::string_view path, Method method) {
-  server_->add_unary(path, handlers_.emplace_back([this, path, handle = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+// The lineage admits the callers that it admits to the path `like`.
+void PeerService::add_handler(std::string_view path, std::string_view like, Method method) {
+  server_->add_unary(path, handlers_.emplace_back([this, like, handle = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
     // As unavailable, because a forwarded request ends with this status, and its client should try another member.
-    if (const std::optional<std::string> why = lineage_.refusal(path, call)) return call.fail({rpc::StatusCode::unavailable, *why});
+    if (const std::optional<std::string> why = lineage_.refusal(like, call)) return call.fail({rpc::StatusCode::unavailable, *why});
     handle(call, request);
   }));
 }
 
 void PeerService::add(std::string_view path, Method method) {
-  add_handler(path, [this, gated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+  add_handler(path, path, [this, gated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
     if (context_ != nullptr) return gated(call, request);
     call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
   });
@@ -44,15 +45,12 @@ void PeerService::add(std::string_view path, Method method) {
 
 // A constant says nothing about this member's state, so a member that has not joined yet responds too, as it does with its feature level.
 void PeerService::add_constant(std::string_view path, std::string_view text) {
-  const auto respond = [this, sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view /*request*/) {
-    const std::optional<std::string> why = lineage_.refusal(kPeerLevelPath, call);
-    why ? call.fail({rpc::StatusCode::unavailable, *why}) : call.respond(sealed);
-  };
-  server_->add_unary(path, handlers_.emplace_back(respond));
+  add_handler(path, kPeerLevelPath,
+              [sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view /*request*/) { call.respond(sealed); });
 }
 
 void PeerService::add_ungated(std::string_view path, UngatedMethod method) {
-  add_handler(path, [path, ungated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+  add_handler(path, path, [path, ungated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
     const std::optional<std::string_view> bytes = request.empty() ? request : peer::unseal(request, path);
     const std::optional<std::string> response = bytes ? ungated(*bytes) : std::nullopt;
     response ? call.respond(peer::seal(*response, path)) : call.fail({rpc::StatusCode::unavailable, "the member cannot respond now"});

@@ -65,7 +65,7 @@ class PeerService {
     const Method method;
   };
 
-  void add_handler(std::string_view path, Method method);
+  void add_handler(std::string_view path, std::string_view like, Method method);
   void list_members(rpc::UnaryCall& call, std::string_view request);
   void report_damage(rpc::UnaryCall& call, std::string_view request);
   void say_state(rpc::UnaryCall& call, std::string_view request);

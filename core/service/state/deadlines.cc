@@ -3,6 +3,8 @@
 #include <tuple>
 #include <utility>
 
+#include "core/service/schema.h"
+
 namespace service::inline lockstep_internal {
 
 namespace {
@@ -32,6 +34,12 @@ std::optional<Deadline> parked_after(const Schema& schema, const Tables& tables,
 std::string key_of(const Deadline& deadline) {
   if (deadline.reason.empty()) return lockstep::detail::encode(DeadlineKey(deadline.at, deadline.table, deadline.key));
   return lockstep::detail::encode(ParkedKey(deadline.table, deadline.reason, deadline.at, deadline.key));
+}
+
+std::string scheduled_table(const RowParts& row) {
+  if (DeadlineKey key; row.table == "$deadlines" && lockstep::detail::decode(row.key, key)) return std::get<1>(key);
+  if (ParkedKey key; row.table == "$parked" && lockstep::detail::decode(row.key, key)) return std::get<0>(key);
+  return {};
 }
 
 std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables) {

@@ -12,10 +12,11 @@
 #include <string_view>
 #include <vector>
 
-#include "core/service/schema.h"
 #include "core/service/state/tables.h"
 
 namespace service::inline lockstep_internal {
+
+class Schema;
 
 // The reasons are stored. Any other one is `$` and the name of an index that is being filled.
 inline constexpr std::string_view kParkedWhileDisabled = "disabled";
@@ -33,6 +34,8 @@ struct Deadline {
 
 // Of its row in `$deadlines` or `$parked`.
 std::string key_of(const Deadline& deadline);
+// The table of the timer that such a row schedules. Empty for any other row.
+std::string scheduled_table(const RowParts& row);
 
 // The first parked timer of each table and reason.
 std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables);
