@@ -71,6 +71,15 @@ const RepairReport* find_newest_report(const std::vector<RepairReport>& reports)
   return newest;
 }
 
+// A leader reports itself only once it has committed an entry. If its quorum needs the damaged member, as when a voter is being removed,
+// it may be unable to do so before it has sent its snapshot. A majority must confirm its state all the same.
+const RepairReport* find_waiting_leader(const DamagedMember& self, const std::vector<RepairReport>& reports) {
+  const auto found = std::find_if(reports.begin(), reports.end(), [&self](const RepairReport& report) {
+    return report.state().member_id() == self.followed.value() && report.condition() == RepairReport::SOUND && report.has_feature_level();
+  });
+  return found != reports.end() ? &*found : nullptr;
+}
+
 bool has_alarm(const std::vector<RepairReport>& reports, base::MemberId member) {
   return std::any_of(reports.begin(), reports.end(), [member](const RepairReport& report) {
     return std::count(report.alarmed().begin(), report.alarmed().end(), member.value()) > 0;
@@ -234,7 +243,8 @@ SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairRe
     for (const std::uint64_t member : newest->successors()) result.successors.emplace(member);
   }
 
-  const bool has_leader = newest != nullptr && newest->is_leader();
+  if (newest != nullptr && !newest->is_leader()) newest = find_waiting_leader(self, reports);
+  const bool has_leader = newest != nullptr;
   const Census census = take_census(self, result, reports, silent);
   result.refusal = refusal_for(census);
   if (result.refusal.empty()) result.refusal = refusal_if_joint(census, reports);

@@ -27,6 +27,7 @@ struct DamagedMember {
   base::MemberId member;    // if none, it is the member with one of these peer URLs
   std::vector<std::string> peer_urls = {};
   bool acknowledges_entries = false;  // it runs Raft, and its log is not full
+  base::MemberId followed = {};       // its leader, if it runs Raft
 };
 
 struct SurveyResult {

@@ -32,6 +32,7 @@ void StoreRepair::on_survey(const SurveyResult& result) {
   if (result.removed.contains(self)) return context_.host.on_removed_elsewhere();
   peers_->hear(result.members);
   survey_->set_acknowledges_entries(!is_log_full());
+  survey_->set_followed(replica_.status().leader);
   // The new store is complete, and the restart follows.
   if (replica_.is_installing()) return context_.world.observer.reached(base::Mark::repair_survey_during_install);
   if (!result.refusal.empty()) return context_.refuse(damage_, result.refusal);

@@ -45,6 +45,7 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
   // As of the last result.
   bool is_confirmed() const { return confirmation_.holds(); }
   void set_acknowledges_entries(bool acknowledges) { self_.acknowledges_entries = acknowledges; }
+  void set_followed(base::MemberId leader) { self_.followed = leader; }
   void stop();
 
  private:
