@@ -1,6 +1,7 @@
 #include "core/node/request/reconciler.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "core/base/assert.h"
 #include "core/node/request/context.h"
@@ -20,7 +21,7 @@ void Reconciler::propose_until_applied(std::string command) {
 
 base::Status Reconciler::propose_in_term(std::string_view command) {
   cancel();
-  base::Status proposed = replica_.propose(command, {}, 0, *this);
+  base::Status proposed = replica_.propose(command, {}, 0, attempts_.front());
   if (proposed) begin_waiting(config_.request_timeout());
   return proposed;
 }
@@ -34,7 +35,7 @@ void Reconciler::begin_waiting(base::Duration timeout) {
 void Reconciler::cancel() {
   if (!std::exchange(is_pending_, false)) return;
   repeated_.clear();
-  replica_.abandon(*this);
+  abandon_attempts();
   clock_.disarm(*this);
   LeaderWait::unlink();
 }
@@ -50,14 +51,21 @@ void Reconciler::on_refused(const base::Error& error) {
   if (repeated_.empty()) end(base::fail(base::Code::unavailable, error.detail));
 }
 
-// The timeout of a repeated command doubles while there is a leader, so a slow cluster gets few copies of it.
+void Reconciler::abandon_attempts() {
+  for (Attempt& attempt : attempts_) replica_.abandon(attempt);
+}
+
+// The timeout of a repeated command doubles while there is a leader, so a slow cluster gets few copies of it. It stays short enough for a
+// link that has returned, and the last few attempts keep waiting for a cluster that is slower still.
 void Reconciler::on_timer() {
+  constexpr base::Duration kRepeatedWithin = std::chrono::seconds(3);
   if (repeated_.empty()) return end(base::fail(base::Code::outcome_unknown, "the proposal has timed out"));
 
-  replica_.abandon(*this);
-  static_cast<void>(replica_.propose(repeated_, {}, 0, *this));  // the timer also repeats a refused one
   const bool is_retry = timeout_ != base::Duration() && leadership_.leader() != base::MemberId::none;
-  timeout_ = is_retry ? std::min(2 * timeout_, config_.request_timeout()) : config_.election_timeout;
+  Attempt& attempt = attempts_[attempt_count_++ % attempts_.size()];
+  is_retry ? replica_.abandon(attempt) : abandon_attempts();
+  static_cast<void>(replica_.propose(repeated_, {}, 0, attempt));  // the timer also repeats a refused one
+  timeout_ = is_retry ? std::min(2 * timeout_, std::max(kRepeatedWithin, config_.election_timeout)) : config_.election_timeout;
   begin_waiting(timeout_);
 }
 

@@ -8,6 +8,8 @@
 // Invariant: while a command is pending, the timer is armed and a new leader is awaited. So no wait is endless.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <functional>
 #include <string>
 #include <utility>
@@ -21,7 +23,7 @@ namespace node::inline lockstep_internal {
 
 struct MemberParts;
 
-class Reconciler final : private replica::Proposal, private io::Timer, private LeaderWait {
+class Reconciler final : private io::Timer, private LeaderWait {
  public:
   // The command's response. After an error it may still take effect; `not_leader` means that its term has ended.
   using Result = base::Result<std::string>;
@@ -45,8 +47,15 @@ class Reconciler final : private replica::Proposal, private io::Timer, private L
   void cancel();
 
  private:
-  void on_applied(std::string response) override { end(std::move(response)); }
-  void on_refused(const base::Error& error) override;
+  struct Attempt final : replica::Proposal {
+    explicit Attempt(Reconciler& its_owner) : owner(its_owner) {}
+    void on_applied(std::string response) override { owner.end(std::move(response)); }
+    void on_refused(const base::Error& error) override { owner.on_refused(error); }
+    Reconciler& owner;
+  };
+
+  void on_refused(const base::Error& error);
+  void abandon_attempts();
   void on_timer() override;
   void on_new_leader(base::MemberId leader) override;
 
@@ -58,6 +67,8 @@ class Reconciler final : private replica::Proposal, private io::Timer, private L
   replica::Replica& replica_;
   Leadership& leadership_;
   const OnEnd on_end_;
+  std::array<Attempt, 3> attempts_{Attempt(*this), Attempt(*this), Attempt(*this)};
+  std::size_t attempt_count_ = 0;
   bool is_pending_ = false;
   std::string repeated_;      // the pending command, if it is repeated
   base::Duration timeout_{};  // of its current attempt
