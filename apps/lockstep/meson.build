@@ -144,6 +144,9 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'membership/seed-180340-sole-voter-campaigns-at-once',
     'life/seed-2384355644569-added-voter-cannot-join',
     'life/seed-14364562955361-publication-within-a-snapshot',
+    'life/seed-13244693409995-leader-needs-its-damaged-voter',
+    'life/seed-8258627013053-late-publication-after-a-partition',
+    'life/seed-13244693408012-old-heartbeats-on-a-slow-link',
     'cluster/seed-9423772670957-hash-of-a-stale-page', 'repair/lease-under-a-corrupt-alarm']
   test('replay ' + trace, lockstep_exe, suite: 'sim', args: ['replay', files('../../traces' / trace + '.trace.json')])
 endforeach

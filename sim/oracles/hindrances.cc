@@ -57,6 +57,8 @@ void Hindrances::on_action(const Action& action, base::Duration now) {
       for (const auto& [from, to] : cut_by(action, kMembersMax)) hinder_link(from, to, until);
       return;
     case ActionKind::slow_links:
+      for (const std::uint32_t other : action.others) slow_until_[action.member][other] = std::max(slow_until(action.member, other), until);
+      [[fallthrough]];
     case ActionKind::reset_links:
     case ActionKind::one_way_dial:
       for (const std::uint32_t other : action.others) hinder_link(action.member, other, until);
@@ -79,9 +81,11 @@ void Hindrances::hinder_link(std::uint32_t one, std::uint32_t other, base::Durat
 }
 
 void Hindrances::prolong_links(base::Duration since, base::Duration until) {
-  for (auto& links : link_until_) {
-    for (base::Duration& link : links) {
-      if (link >= since) link = std::max(link, until);
+  for (std::uint32_t member = 0; member < kMembersMax; ++member) {
+    for (auto* const links : {&link_until_[member], &slow_until_[member]}) {
+      for (base::Duration& link : *links) {
+        if (link >= since) link = std::max(link, until);
+      }
     }
   }
 }

@@ -5,6 +5,7 @@
 // for long enough. An estimate here may be too long, which makes them miss a bug, but never too short.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -42,6 +43,10 @@ class Hindrances {
   bool is_up(std::uint32_t member) const { return up_since_[member].has_value(); }
   // The links that were hindered at `since` or later stay so, because delayed bytes are still on their way.
   void prolong_links(base::Duration since, base::Duration until);
+  // Until then, a slow link may still deliver what one of the two has sent long before.
+  base::Duration slow_until(std::uint32_t one, std::uint32_t other) const {
+    return std::max(slow_until_[one][other], slow_until_[other][one]);
+  }
 
   // Each returns the time from which its subject is free of hindrances. That may lie in the future.
   base::Duration member_free_from(std::uint32_t member) const;
@@ -67,6 +72,7 @@ class Hindrances {
   std::array<std::optional<base::Duration>, kMembersMax> up_since_{};
   std::array<base::Duration, kMembersMax> member_until_{};
   std::array<std::array<base::Duration, kMembersMax>, kMembersMax> link_until_{};  // symmetric
+  std::array<std::array<base::Duration, kMembersMax>, kMembersMax> slow_until_{};
 };
 
 }  // namespace sim

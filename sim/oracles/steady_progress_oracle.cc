@@ -41,6 +41,8 @@ void SteadyProgressOracle::check_election(base::Duration now) {
     // A hindered member may have reached a higher term that the quorum knows nothing of.
     const std::optional<std::uint32_t> followed = view_.number_of(view_[member].leader);
     if (followed && view_[*followed].is_leader) return;
+    // The heartbeats of a leader that has stepped down may still be arriving.
+    if (followed) since = std::max(since, hindrances_.slow_until(member, *followed));
     if (view_[member].leader == base::MemberId::none) since = std::max(since, view_[member].role_since);
   }
   if (now - since > kTimeoutsUntilLeader * rules_.election_timeout)
