@@ -25,6 +25,8 @@ namespace lockstep::detail {
 
 using TableId = std::size_t;  // the position in Definition::tables
 
+inline constexpr std::uint32_t kNoVersion = UINT32_MAX;  // no cluster reaches it
+
 enum class Seek : std::uint8_t { at_or_after, after, before, last };
 
 struct KeyRange;  // scan.h
@@ -74,6 +76,7 @@ struct Method {
   bool is_stream = false;                   // in the .proto file
   bool sees_caller = true;
   bool allows_stale = false;
+  std::uint32_t until = kNoVersion;  // the first version without it
 };
 
 struct TableDefinition {
@@ -87,6 +90,15 @@ struct TableDefinition {
   std::vector<std::size_t> indexes = {};  // of this table: positions in Definition::indexes
   Shape (*key_shape)() = shape_of<void>;
   Shape (*value_shape)() = shape_of<void>;  // of an outbox: that of its requests
+  std::uint32_t dropped_since = kNoVersion;
+  bool was_used_after_drop = false;  // in this process
+};
+
+struct Drop {
+  std::string name;
+  std::uint32_t since = kNoVersion;
+  bool discards_work = false;
+  std::vector<std::string> unrelated_tasks = {};
 };
 
 // Below feature level 17, a timer or a task that reads an index that is being filled runs again this much later.
@@ -110,6 +122,7 @@ struct OutboxDefinition {
   std::function<Result<std::string>(std::string_view request, const Delivery& delivery)> deliver;
   std::function<void(Write& at, std::string_view request, std::string_view response)> on_result;
   std::string (*response_text)(std::string_view bytes) = nullptr;
+  Shape (*response_shape)() = shape_of<void>;
 };
 
 // Runs once, when the cluster reaches `version`.
@@ -135,9 +148,11 @@ struct Gauge {
 struct Definition {
   std::string name;
   std::uint32_t version = 1;
+  std::uint32_t oldest_version = 1;
   Duration session_timeout = std::chrono::minutes(10);
   std::deque<Method> methods;
   std::vector<TableDefinition> tables;
+  std::deque<Drop> drops;
   std::vector<Gauge> gauges;
   std::vector<IndexDefinition> indexes;
   std::vector<OutboxDefinition> outboxes;
@@ -155,6 +170,8 @@ Definition& definition_of(Service& service);
 
 // Completes the method with what the .proto file declares.
 void add_method(Definition& definition, Method method);
+// Sets TableDefinition::dropped_since. A constructor may declare a table before or after it drops it.
+void mark_dropped_tables(Definition& definition);
 // Null if there is none.
 const OutboxDefinition* find_outbox(const Definition& definition, std::string_view name);
 const Hook* find_hook(const Definition& definition, std::string_view name);

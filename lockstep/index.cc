@@ -110,6 +110,7 @@ void update_indexes(const Definition& definition, TableId table, std::string_vie
   Rows& rows = *definition.rows;
   for (const std::size_t position : definition.tables[table].indexes) {
     const IndexDefinition& index = definition.indexes[position];
+    if (rows.at->version >= definition.tables[index.entries].dropped_since) continue;
     if (!rows.contains(index.state, kIndexActiveRow)) continue;
     const std::optional<std::string_view> stored = read_row(rows, table, key);
     const std::optional<std::string> before = stored ? stored_prefix(index, *stored) : std::nullopt;

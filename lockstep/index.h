@@ -4,7 +4,7 @@
 //   lockstep::Index<Id, Inode, std::string> by_owner{this, "by_owner", inodes, &Inode::owner, lockstep::since(2)};
 //
 // The function computes the *index key* from a row's value. If it returns an empty std::optional, the row is not in the index. It must
-// never change, and an index cannot be removed.
+// never change. Add another index instead, and retire this one with Service::drop().
 //
 // An index that a later release adds needs since() and a new version of the service. When the cluster reaches that version, a task fills
 // the index from the existing rows. A handler that reads it meanwhile waits until it is complete.
@@ -30,7 +30,7 @@ namespace lockstep {
 struct Since {
   std::uint32_t version = 1;
 };
-// The version of the service in which an index is new.
+// The version of the service in which an index is new, or from which a table is dropped.
 constexpr Since since(std::uint32_t version) { return {version}; }
 
 namespace detail {

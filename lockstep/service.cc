@@ -21,6 +21,14 @@ void detail::add_method(Definition& definition, Method method) {
   definition.methods.push_back(std::move(method));
 }
 
+void detail::mark_dropped_tables(Definition& definition) {
+  for (const Drop& drop : definition.drops) {
+    for (TableDefinition& table : definition.tables) {
+      if (table.name == drop.name) table.dropped_since = drop.since;
+    }
+  }
+}
+
 const detail::OutboxDefinition* detail::find_outbox(const Definition& definition, std::string_view name) {
   for (const OutboxDefinition& outbox : definition.outboxes) {
     if (definition.tables[outbox.table].name == name) return &outbox;

@@ -58,6 +58,11 @@ class Service {
       method_.since = version;
       return *this;
     }
+    // The method is retired: from this version on, calls fail with UNIMPLEMENTED. Keep the handler until oldest_version() has reached it.
+    MethodOptions& until(std::uint32_t version) {
+      method_.until = version;
+      return *this;
+    }
     // A call of this unary read may ask to be served from its member's own state, which needs no quorum and may be old.
     MethodOptions& allow_stale() {
       method_.allows_stale = true;
@@ -72,6 +77,25 @@ class Service {
 
    private:
     detail::Method& method_;
+  };
+
+  class DropOptions {
+   public:
+    explicit DropOptions(detail::Drop& drop) : drop_(drop) {}
+
+    // The timers, tasks or outbox requests that are pending never run. Without this, the version waits until there are none.
+    DropOptions& discard_pending_work() {
+      drop_.discards_work = true;
+      return *this;
+    }
+    // The version does not wait for the tasks of this name, because they do not need the dropped table.
+    DropOptions& despite_tasks(std::string name) {
+      drop_.unrelated_tasks.push_back(std::move(name));
+      return *this;
+    }
+
+   private:
+    detail::Drop& drop_;
   };
 
   // `name` is that of the service in the .proto file, with its package. Data directories and backups record it.
@@ -114,6 +138,20 @@ class Service {
       definition_.hooks.push_back({"on_version(" + std::to_string(version) + ")", version, run});
     }
   }
+
+  // Retires a table, an index, timers, tasks or an outbox (docs/changing-a-service.md). From that version on no handler may use it, and the
+  // leader erases its rows. A task may still be copying them, so that version waits until no task is running or has failed.
+  //
+  // Keep this call and the declaration until oldest_version() has reached that version. The name can never be used again.
+  DropOptions drop(std::string name, Since first) {
+    definition_.drops.push_back({std::move(name), first.version});
+    detail::mark_dropped_tables(definition_);
+    return DropOptions(definition_.drops.back());
+  }
+
+  // This build refuses a cluster of an earlier version, so it needs no code for those. Only the handlers of on_version() in a new cluster
+  // can see a lower Read::version.
+  void oldest_version(std::uint32_t version) { definition_.oldest_version = version; }
 
   // Every call must pass the authenticator, also those that administer the cluster (authentication.h). If the argument is an error, the
   // daemon prints it and refuses to start.

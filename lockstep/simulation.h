@@ -53,6 +53,7 @@ struct Workload {
   ServiceFactory make_service;
   ServiceFactory make_model = {};
   ServiceFactory make_previous = {};
+  std::vector<std::string> erasable_tables = {};
   std::vector<Action> actions = {};
   std::vector<Check> checks = {};
   std::vector<Fake> fakes = {};
@@ -127,6 +128,9 @@ class Simulation {
   void model() {
     workload_.make_model = detail::make_service<Model>;
   }
+
+  // In the scenario `life`, an operator erases rows of this table with `edit`. Your handlers and checks must cope with that.
+  void operator_may_erase(std::string table) { workload_.erasable_tables.push_back(std::move(table)); }
 
   // The service's previous release, with a lower version. Some runs begin with it on some members, and upgrade them. Until the cluster has
   // adopted the new version, both must do the same in every write.

@@ -29,9 +29,20 @@ Rows& running_rows(const Definition& definition, const char* kind, const std::st
 RawTable::RawTable(Service* service, TableDefinition definition) : definition_(definition_of(*service)), id_(definition_.tables.size()) {
   definition.object = this;
   definition_.tables.push_back(std::move(definition));
+  mark_dropped_tables(definition_);
 }
 
-Rows& RawTable::rows() const { return running_rows(definition_, "table", definition_.tables[id_].name); }
+Rows& RawTable::rows() const {
+  TableDefinition& table = definition_.tables[id_];
+  Rows& all = running_rows(definition_, "table", table.name);
+  if (table.dropped_since == kNoVersion || all.at->version < table.dropped_since) return all;
+
+  table.was_used_after_drop = true;
+  all.interrupt(Error{Code::internal, "lockstep: \"" + table.name + "\" is dropped since version " + std::to_string(table.dropped_since) +
+                                          "; test `at.version` before using it"});
+  if (definition_.reads_may_throw) leave_handler();
+  return all;
+}
 
 void RawTable::on_undecodable() const {
   rows().on_undecodable(id_);

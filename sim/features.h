@@ -32,6 +32,9 @@ enum class Feature : std::uint8_t {
   outboxes,
   streams,
   index_fills,
+  drops,
+  edits,
+  wrong_builds,  // a member refused one
 };
 
 std::string_view feature_name(Feature feature);

@@ -192,7 +192,7 @@ void Member::look_at_turn() {
 
 void Member::crash_handler() {
   dies_at_ = node_.die();
-  course_.oracles.on_handler_crash(name());
+  course_.oracles.on_entry_held(name());
   course_.oracles.calm().on_late_fault();
   const std::uint64_t incarnation = node_.incarnation();
   course_.sim.after(*dies_at_ - course_.sim.now(), [this, incarnation] {

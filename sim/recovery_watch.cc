@@ -90,6 +90,9 @@ void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
   // Forwarded writes reach only the second of these probes.
   const bool is_transfer = probe == base::Mark::proposal_while_handing_over || probe == base::Mark::transfer_given_up;
   if (is_transfer && course_.findings.exempt(Exemption::hindered_by_transfer)) hindrances_.hinder_clients(now());
+  // The member asks its peers again within this time.
+  if (probe == base::Mark::service_state_too_old && course_.findings.exempt(Exemption::hindered_by_old_state))
+    hindrances_.hinder_member(member, now() + 2 * rules_.election_timeout);
   needless_.on_probe(member, probe, now());
   if (probe == base::Mark::gate_kept) steady_.on_log_full(member, now());
 }

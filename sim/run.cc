@@ -267,6 +267,7 @@ class Engine final : private Truth, private Machines {
       std::vector<base::Mark>& marks = member->node().observation().new_marks;
       for (const base::Mark mark : marks) {
         if (!course_->is_calm) course_->aimed.on_event(member->number(), base::to_text(mark));
+        if (mark == base::Mark::service_state_too_old) course_->oracles.on_entry_held(member->name());
         if (recovery_) recovery_->on_probe(member->number(), mark);
       }
       marks.clear();

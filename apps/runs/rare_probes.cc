@@ -31,6 +31,7 @@ constexpr RareProbe kRareProbes[] = {
     {base::Mark::repair_promotion_outdated, "the leader changes during the one round trip in which a successor reports its state"},
     {base::Mark::service_wait_after_trial, "the service has a call that waits, and calls at two members compete for what it waits for"},
     {base::Mark::service_tick_abandoned, "the leader changes between the proposal of a tick and its commit"},
+    {base::Mark::service_state_too_old, "a member joins, or has missed an upgrade, and runs a build with oldest_version()"},
     {base::Mark::unary_range_lost_store, "a snapshot replaces the store between two slices of a serializable Range"},
     {base::Mark::txn_lost_store, "a snapshot replaces the store between two slices of a serializable transaction"},
     {base::Mark::hash_lost_store, "a snapshot replaces the store between two slices of HashKV"},

@@ -163,6 +163,7 @@ Described describe(Mark mark) {
     case Mark::service_call_proposed_again: return {"service_call_proposed_again", service};
     case Mark::service_wait_after_trial: return {"service_wait_after_trial", service};
     case Mark::service_tick_abandoned: return {"service_tick_abandoned", service};
+    case Mark::service_state_too_old: return {"service_state_too_old", service};
     case Mark::unary_range_lost_store: return {"unary_range_lost_store", group};
     case Mark::txn_lost_store: return {"txn_lost_store", group};
     case Mark::hash_lost_store: return {"hash_lost_store", group};

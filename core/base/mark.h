@@ -199,6 +199,7 @@ enum class Mark : std::uint8_t {
   service_call_proposed_again,  // a call in a session was proposed again after a leader change
   service_wait_after_trial,     // a call passed its trial, but had to wait when it was applied
   service_tick_abandoned,       // the leader changed while a tick was proposed
+  service_state_too_old,        // a member requested a snapshot because its state is below its build's oldest version
 
   // --- core/etcd: the state changed while work was in flight ---
   unary_range_lost_store,   // a snapshot replaced the store between two slices of a Range that is not streamed

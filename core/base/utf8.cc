@@ -1,6 +1,7 @@
 #include "core/base/utf8.h"
 
 #include <cstdint>
+#include <cstring>
 
 namespace base::inline lockstep_internal {
 
@@ -41,6 +42,11 @@ std::size_t utf8_length(std::string_view text) {
 }
 
 bool is_utf8(std::string_view text) {
+  // Every stored string passes through here, and most are ASCII.
+  for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
+    std::memcpy(&word, text.data(), sizeof word);
+    if ((word & 0x8080'8080'8080'8080U) != 0) break;
+  }
   while (const std::size_t length = utf8_length(text)) text.remove_prefix(length);
   return text.empty();
 }

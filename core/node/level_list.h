@@ -27,8 +27,9 @@ enum class Level : std::uint32_t {
   superseded_rows = 15,   // the store of a service keeps several superseded rows of a key
   precise_limits = 16,    // a service counts crashes by request and time, and its growth during a NOSPACE alarm in bytes
   kept_work = 17,         // a service keeps its failed work in a list, and its waiting timers keep their deadlines
+  stored_schema = 18,     // a service stores its schema, and has the commands that erase dropped tables and edit rows
 };
-inline constexpr Level kNewestLevel = Level::kept_work;
+inline constexpr Level kNewestLevel = Level::stored_schema;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

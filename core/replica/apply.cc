@@ -32,7 +32,8 @@ void Replica::apply_slice() {
   while (!stopped_ && !is_fenced_ && applied_.index < limit && entries < options_.apply_slice_entries &&
          bytes < options_.apply_slice_bytes) {
     // Full: the store has to write first, and calls on_room() when it has.
-    is_blocked = !machine_.is_within_entry() && machine_.unmaterialised_bytes() >= options_.unmaterialised_bytes_max;
+    is_blocked = !machine_.is_within_entry() && machine_.unmaterialised_bytes() >= options_.unmaterialised_bytes_max &&
+                 !machine_.withholds_changes();
     if (is_blocked) {
       world_.observer.reached(base::Mark::apply_waits_for_store);
       break;

@@ -355,7 +355,7 @@ bool Replica::has_room_for(const raft::Message& message) const {
   // Each election and each amendment adds an entry to the leader's log, however full it is. A held entry may wait for the last of them.
   const base::Entry& first = append->entries.front();
   if (is_held_ && (first.kind != base::EntryKind::command || entry_amended_by(first, *apply_gate_))) return true;
-  return !is_log_full();
+  return !is_log_full() || (!is_held_ && !is_fenced_ && machine_.withholds_changes());
 }
 
 // Only an amendment can release a held entry, and that may come after a whole log of the leader's.

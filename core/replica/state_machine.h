@@ -104,6 +104,8 @@ class StateMachine {
 
   // Bytes applied but not yet in the store's files. Apply pauses at Options::unmaterialised_bytes_max (replica.h).
   virtual std::uint64_t unmaterialised_bytes() const = 0;
+  // The store writes nothing until more entries are applied, so neither applying nor the log may wait for it.
+  virtual bool withholds_changes() const { return false; }
   // Asks the store to bring its durable mark forward when it is idle: the log wants to be truncated.
   virtual void want_durable() = 0;
   // The store's disk is nearly full: the log shall keep no more than it needs.

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/codec.h"
+#include "core/base/proto_wire.h"
 #include "core/base/varint.h"
 
 namespace service::inline lockstep_internal {
@@ -17,10 +18,20 @@ constexpr char kFingerprintMarker = '\0';
 constexpr std::uint64_t kByCluster = 1;
 constexpr std::uint64_t kByOperator = 2;
 
+// A schema precedes the hooks in the form of a hook of this version, at which earlier releases stop.
+constexpr std::uint64_t kSchemaMarker = std::uint64_t{1} << 32U;
+
+std::string_view take_schema(std::string_view& payload) {
+  std::string_view rest = payload;
+  const std::optional<std::string_view> schema = base::take_varint(rest) == kSchemaMarker ? base::wire::take_bytes(rest) : std::nullopt;
+  if (schema) payload = rest;
+  return schema.value_or(std::string_view());
+}
+
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::release;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::edit;
 }
 
 std::string encode(const Command& command) {
@@ -69,8 +80,13 @@ void write_stamp(std::span<char> bytes, const Stamp& stamp) {
 
 // Each of these payloads begins with a varint that is not zero, which is the marker of a fingerprint.
 
-std::string encode_hooks(const std::vector<NamedHook>& hooks) {
+std::string encode_hooks(const std::vector<NamedHook>& hooks, std::string_view schema) {
   std::string payload;
+  if (!schema.empty()) {
+    base::append_varint(payload, kSchemaMarker);
+    base::append_varint(payload, schema.size());
+    payload.append(schema);
+  }
   for (const NamedHook& hook : hooks) {
     ASSERT(hook.version > 0);
     base::append_varint(payload, hook.version);
@@ -80,7 +96,10 @@ std::string encode_hooks(const std::vector<NamedHook>& hooks) {
   return payload;
 }
 
+std::string_view schema_in(std::string_view payload) { return take_schema(payload); }
+
 std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload) {
+  take_schema(payload);
   std::vector<NamedHook> hooks;
   while (!payload.empty()) {
     const std::optional<std::uint64_t> version = base::take_varint(payload);

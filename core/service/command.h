@@ -32,6 +32,10 @@ enum class CommandKind : std::uint8_t {
   discard_work = 75,  // removes the failed work `number` from the list; 0 forgets the count of lost work
   resume_fill = 76,   // starts the task `name` again, if its index is incomplete
   release = 77,       // ends the hold of a restore
+
+  // From feature level 18 on.
+  erase_dropped = 78,  // erases the first `number` rows of the table `name`, if that is dropped
+  edit = 79,           // `payload` is a lockstep::EditRequest
 };
 
 constexpr bool is_about_crash(CommandKind kind) { return kind >= CommandKind::skip && kind <= CommandKind::enable; }
@@ -68,7 +72,10 @@ struct NamedHook {
   std::uint32_t version = 0;
   std::string_view name;
 };
-std::string encode_hooks(const std::vector<NamedHook>& hooks);
+// From feature level 18 on, the command may also have the schema to store (evolution/stored_schema.h).
+std::string encode_hooks(const std::vector<NamedHook>& hooks, std::string_view schema = {});
+// Empty if the payload has none.
+std::string_view schema_in(std::string_view payload);
 // The result points into `payload`. nullopt: malformed.
 std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload);
 

@@ -8,9 +8,10 @@ service_client_dep = declare_dependency(link_with: service_client_lib, include_d
 # The generated code is a library of its own, because apps/examples/planted replaces all other sources.
 subdir('reflection')
 subdir('crash')
-service_messages_lib = static_library('lockstep_service_messages', crashes_proto, reflection_proto, kwargs: library_settings,
+subdir('evolution')
+service_messages_lib = static_library('lockstep_service_messages', crashes_proto, edits_proto, reflection_proto, kwargs: library_settings,
   cpp_args: ['-w'], dependencies: protobuf_dep)
-service_messages_dep = declare_dependency(link_with: service_messages_lib, sources: [crashes_proto[1], reflection_proto[1]],
+service_messages_dep = declare_dependency(link_with: service_messages_lib, sources: [crashes_proto[1], edits_proto[1], reflection_proto[1]],
   dependencies: protobuf_dep)
 
 service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', command: ui_assemble + ['@OUTPUT@', 'service', '@INPUT@'],
@@ -19,11 +20,13 @@ service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_d
 service_lib = static_library('lockstep_service',
   'command.cc', 'fingerprint.cc', 'schema.cc', 'validation.cc',
   'backup/backup.cc', 'backup/backup_file.cc',
-  'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc', 'crash/running_note.cc',
+  'crash/applied_note.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc', 'crash/running_note.cc',
+  'evolution/comparison.cc', 'evolution/declared_schema.cc', 'evolution/merge.cc', 'evolution/row_check.cc', 'evolution/stored_schema.cc',
   'inspect/catalog.cc', 'inspect/datum.cc', 'inspect/key_prefix.cc', 'inspect/row_json.cc',
-  'leader/divergence_search.cc', 'leader/outbox_sender.cc', 'leader/ticker.cc', 'leader/versions.cc',
+  'leader/divergence_search.cc', 'leader/drop_eraser.cc', 'leader/outbox_sender.cc', 'leader/schema_monitor.cc',
+  'leader/ticker.cc', 'leader/versions.cc',
   'recovery/build_monitor.cc', 'recovery/crash_service.cc', 'recovery/recovery.cc', 'recovery/state_poll.cc', 'recovery/unfinished_work.cc',
-  'recovery/work_retry.cc',
+  'recovery/edit_service.cc', 'recovery/old_state.cc', 'recovery/start_check.cc', 'recovery/work_retry.cc',
   'reflection/reflection.cc', 'reflection/standard_services.cc',
   'request/call_context.cc', 'request/callers.cc', 'request/cursor_stream.cc', 'request/held_calls.cc', 'request/live_query.cc',
   'request/methods.cc', 'request/read_call.cc', 'request/stream.cc', 'request/waiters.cc', 'request/write_call.cc',
@@ -31,6 +34,7 @@ service_lib = static_library('lockstep_service',
   'state/change_history.cc', 'state/crash_tables.cc', 'state/growth.cc', 'state/handler_reports.cc', 'state/header.cc', 'state/machine.cc',
   'state/machine_crashes.cc', 'state/machine_handlers.cc', 'state/read_set.cc', 'state/sessions.cc', 'state/store.cc', 'state/tables.cc',
   'state/deadlines.cc', 'state/machine_work.cc', 'state/transaction.cc', 'state/work_tables.cc',
+  'state/build_check.cc', 'state/drops.cc', 'state/edits.cc', 'state/index_comparison.cc', 'state/machine_schema.cc',
   'ui/rows_endpoint.cc', 'ui/ui.cc',
   service_ui_assets, kwargs: library_settings + {'override_options': library_options + small_units}, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
@@ -50,12 +54,14 @@ test('service', executable('service_test',
   'backup/backup_file_test.cc',
   'client/client_test.cc',
   'crash/judgement_test.cc', 'crash/running_note_test.cc',
+  'evolution/comparison_test.cc', 'evolution/generated_schemas_test.cc',
   'inspect/inspect_test.cc',
   'leader/outbox_sender_test.cc',
-  'recovery/recovery_test.cc',
+  'recovery/recovery_test.cc', 'recovery/start_check_test.cc',
   'reflection/reflection_test.cc',
   'request/callers_test.cc', 'request/read_call_test.cc', 'request/stream_test.cc', 'request/write_call_test.cc',
-  'state/garbage_test.cc', 'state/growth_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
+  'state/drops_test.cc', 'state/garbage_test.cc',
+  'state/growth_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
   'state/timers_test.cc', 'state/work_test.cc',
   'ui/rows_endpoint_test.cc',
   proto_code.process('script.proto', 'releases.proto', 'tokens.proto'), override_options: 'unity_size=12',

@@ -37,6 +37,10 @@ rpc::Status session_expired() {
                  "the session has expired, or this client did not open it; call lockstep.Sessions/Open for a new one");
 }
 
+rpc::Status method_retired(std::string_view method) {
+  return failure(rpc::StatusCode::unimplemented, "the service has retired the method " + std::string(method) + "; upgrade the client");
+}
+
 rpc::Status no_such_work() {
   return failure(rpc::StatusCode::not_found, "no failed work has that ID; `lockstep crashes list` shows the IDs");
 }

@@ -46,6 +46,7 @@ rpc::Status session_expired();
 rpc::Status foreign_position();
 rpc::Status invalid_position();
 rpc::Status no_such_work();
+rpc::Status method_retired(std::string_view method);
 // These three are final, and the call has had no effect.
 rpc::Status handler_crashed();
 rpc::Status handler_disabled();

@@ -26,10 +26,10 @@ std::optional<std::size_t> Schema::find_method(std::string_view name) const {
 
 std::vector<std::string> Schema::table_names() const {
   std::vector<std::string> names;
-  names.reserve(definition_.tables.size() + 9);
+  names.reserve(definition_.tables.size() + 10);
   for (const lockstep::detail::TableDefinition& table : definition_.tables) names.push_back(table.name);
-  names.insert(names.end(),
-               {"$deadlines", "$sessions", "$session_timeouts", "$skipped", "$crashes", "$parked", "$failed", "$lost", "$failed_timers"});
+  names.insert(names.end(), {"$deadlines", "$sessions", "$session_timeouts", "$skipped", "$crashes", "$parked", "$failed", "$lost",
+                             "$failed_timers", "$schema"});
   return names;
 }
 
@@ -45,6 +45,7 @@ base::Status Schema::check_data(std::string_view where, std::string_view name, s
 }
 
 std::string handler_name(const lockstep::detail::Definition& definition, std::uint64_t hash) {
+  if (hash == base::hash64(kEditHandler)) return std::string(kEditHandler);
   std::vector<std::string_view> names;
   names.reserve(definition.methods.size() + definition.tables.size() + definition.hooks.size() + definition.gauges.size());
   for (const auto& method : definition.methods) names.emplace_back(method.name);

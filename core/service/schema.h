@@ -40,6 +40,7 @@ class Schema {
   TableId failed() const { return own_table_count() + 6; }            // see state/work_tables.h
   TableId lost() const { return own_table_count() + 7; }              // likewise
   TableId failed_timers() const { return own_table_count() + 8; }     // likewise
+  TableId stored_schema() const { return own_table_count() + 9; }     // its one key is the text (evolution/stored_schema.h)
   std::vector<std::string> table_names() const;
 
   // The error for data of another service, or of a later version. `where` is such as "this data directory".
@@ -50,6 +51,9 @@ class Schema {
   lockstep::detail::Definition& definition_;
   const bool has_stale_reads_;
 };
+
+// An operator's edit runs the functions of indexes, so it counts as a handler of this name.
+inline constexpr std::string_view kEditHandler = "(edit)";
 
 // The name of the method, table, hook or gauge that has this base::hash64().
 std::string handler_name(const lockstep::detail::Definition& definition, std::uint64_t hash);

@@ -11,8 +11,10 @@ namespace {
 // Lets a test call what a constructor would.
 struct Draft : lockstep::Service {
   explicit Draft(std::string name = "script.Script", std::uint32_t version = 1) : Service(std::move(name), version) {}
+  using Service::drop;
   using Service::gauge;
   using Service::method;
+  using Service::oldest_version;
   using Service::on_version;
   using Service::session_timeout;
   script::Text echo(const script::Text& request) const { return request; }
@@ -43,6 +45,9 @@ TEST_CASE("a wrong definition gets a message that says what to change") {
       {[](Draft& d) { d.method("Stream", &Draft::cursor); }, "both need a field named `position`"},
       {[](Draft& d) { d.method("Stream", &Draft::cursor).position_field("numbers"); }, "needs the same type in both messages"},
       {[](Draft& d) { d.method("Write", &Draft::write).allow_stale(); }, "is not a unary read"},
+      {[](Draft& d) { d.method("Write", &Draft::write).until(2); }, "needs an until() that is above its since()"},
+      {[](Draft& d) { d.drop("t", lockstep::since(2)); }, "needs a version from 2 up to the service's own"},
+      {[](Draft& d) { d.oldest_version(2); }, "oldest_version() needs a version"},
       {[](Draft& d) { d.on_version(2, &Draft::hook); }, "`on_version(2)` is new in version 2"},
       {[](Draft& d) { d.on_version(1, &Draft::hook), d.on_version(1, &Draft::hook); }, "has two handlers"},
       {[](Draft& d) { const lockstep::Counter<1> counter(&d, "a", "", "le"); }, "Prometheus reserves the label"},

@@ -50,6 +50,9 @@ std::string check_method(const Definition& definition, const google::protobuf::S
            std::string(method.response->GetTypeName());
   }
   if (method.since > definition.version) return too_new(method.since);
+  if (method.until != lockstep::detail::kNoVersion && (method.until <= method.since || method.until > definition.version)) {
+    return "needs an until() that is above its since(), and not above the service's version";
+  }
   return method.cursor ? lockstep::detail::check_position(*declared->input_type(), *declared->output_type(), method.position_field) : "";
 }
 
@@ -116,6 +119,40 @@ std::string check_outboxes(const Definition& definition) {
   return {};
 }
 
+std::string check_drop(const Definition& definition, const lockstep::detail::Drop& drop) {
+  if (drop.since < 2 || drop.since > definition.version) return "needs a version from 2 up to the service's own; raise that";
+  for (const lockstep::detail::TableDefinition& table : definition.tables) {
+    if (table.name == drop.name && drop.since <= definition.oldest_version) {
+      return "has taken effect in every version from oldest_version() on; delete it, and the declaration of that name";
+    }
+    const std::string hook = "on_version(" + std::to_string(drop.since) + ")";
+    if (table.name == drop.name && find_hook(definition, hook) != nullptr) {
+      return "would erase the rows before " + hook + " or its tasks could copy them; drop it in version " + std::to_string(drop.since + 1);
+    }
+  }
+  for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
+    const lockstep::detail::TableDefinition& entries = definition.tables[index.entries];
+    if (entries.name == drop.name && drop.since <= index.since) return "needs a version above the since() of that index";
+    if (definition.tables[index.table].name == drop.name && entries.dropped_since > drop.since) {
+      return "would leave the index \"" + entries.name + "\" without its table; drop that too";
+    }
+  }
+  for (const std::string& name : drop.unrelated_tasks) {
+    const auto is_it = [&name](const auto& table) { return table.name == name && table.has_tasks && !table.is_internal; };
+    if (std::ranges::none_of(definition.tables, is_it)) return "has despite_tasks(\"" + name + "\"), but no tasks have that name";
+  }
+  return {};
+}
+
+std::string check_drops(const Definition& definition) {
+  std::set<std::string> names;
+  for (const lockstep::detail::Drop& drop : definition.drops) {
+    if (std::string wrong = check_name("dropped table", drop.name, names); !wrong.empty()) return wrong;
+    if (const std::string wrong = check_drop(definition, drop); !wrong.empty()) return "drop(\"" + drop.name + "\") " + wrong;
+  }
+  return {};
+}
+
 std::string check_definition(const Definition& definition) {
   if (!definition.problem.empty()) return definition.problem;
   const google::protobuf::ServiceDescriptor* const descriptor =
@@ -126,6 +163,9 @@ std::string check_definition(const Definition& definition) {
     if (definition.name == own) return "every member already serves this name; choose another";
   }
   if (definition.version == 0) return "versions begin at 1";
+  if (definition.oldest_version == 0 || definition.oldest_version > definition.version) {
+    return "oldest_version() needs a version from 1 up to the service's own";
+  }
   if (definition.session_timeout < std::chrono::milliseconds(1) || definition.session_timeout > std::chrono::years(1)) {
     return "the session timeout must be between a millisecond and a year";
   }
@@ -141,7 +181,7 @@ std::string check_definition(const Definition& definition) {
     if (table.is_internal) continue;
     if (std::string wrong = check_name("table", table.name, tables); !wrong.empty()) return wrong;
   }
-  for (const auto check : {check_hooks, check_outboxes, check_metrics}) {
+  for (const auto check : {check_hooks, check_drops, check_outboxes, check_metrics}) {
     if (std::string wrong = check(definition); !wrong.empty()) return wrong;
   }
   return {};

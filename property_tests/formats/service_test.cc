@@ -7,10 +7,12 @@
 #include <tuple>
 
 #include "core/service/command.h"
+#include "core/service/crash/applied_note.h"
 #include "core/service/crash/record.h"
 #include "core/service/crash/running_note.h"
 #include "core/service/fingerprint.h"
 #include "core/service/state/deadlines.h"
+#include "core/service/state/edits.h"
 #include "core/service/state/header.h"
 #include "lockstep/encoding.h"
 #include "property_tests/formats/golden.h"
@@ -139,6 +141,40 @@ TEST_CASE("the commands about work, a parked timer and a held header are those o
   CHECK(service::decode(golden["retry_work"]).value().number == 300);
   CHECK(service::decode(golden["release"]).value().kind == CommandKind::release);
   CHECK(service::decode_header(golden["header"]).value().is_held);
+}
+
+TEST_CASE("a stored schema, its commands and the applied note are those of feature level 18") {
+  using service::CommandKind;
+  using service::TableKind;
+  service::StoredSchema schema{"jobs.Queue", 3, 2, 5};
+  schema.tables["by_body"] = {.kind = TableKind::index, .key = "string,uint64", .table = "jobs", .since = 2, .is_unique = true};
+  schema.tables["jobs"] = {.kind = TableKind::table, .key = "uint64", .value = ".Job", .dropped_since = 4, .unrelated_tasks = {"purges"}};
+  schema.tables["mails"] = {.kind = TableKind::outbox, .value = ".Job", .response = "bool", .dropped_since = 3, .discards_work = true};
+  schema.writes["Put"] = {".Job", 3};
+  schema.messages[".Job"][1] = {"part", ".Job", "optional", "choice", true};
+  schema.builds = {{0xabc, 4}};
+  lockstep::EditRequest edit;
+  lockstep::EditRequest::Row& row = *edit.add_rows();
+  row.set_table("jobs");
+  row.set_key("key");
+  row.set_expected_digest(service::row_digest(TableKind::table, "old"));
+  row.set_value("new");
+  edit.add_rows()->set_erases(true);
+  service::AppliedNote note;
+  note.write({1, 1, base::StoreGeneration(2), 3, {base::Term(4), base::LogIndex(5)}, {6, 7}});
+
+  Pieces pieces("docs/formats/service.md and docs/formats/schema.md, feature level 18");
+  pieces.add("set_version", service::encode({CommandKind::set_version, 0, 3, "jobs.Queue",
+                                             service::encode_hooks({{3, "on_version(3)"}}, to_text(schema))}));
+  pieces.add("erase_dropped", service::encode({CommandKind::erase_dropped, 0, 256, "mails"}));
+  pieces.add("edit", service::encode({CommandKind::edit, 0, 0, {}, edit.SerializeAsString()}));
+  pieces.add("note", std::string(reinterpret_cast<const char*>(&note), sizeof note));
+  check_golden("service-level-18.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-18.txt"));
+  const std::string_view payload = service::decode(golden["set_version"]).value().payload;
+  CHECK(service::parse_schema(service::schema_in(payload)).value().hash() == schema.hash());
+  CHECK(service::decode_hooks(payload).value().size() == 1);
 }
 
 }  // namespace formats

@@ -57,7 +57,8 @@ TABLE = {
     'core/service/reflection': ['core/service'],
     'core/service/inspect': ['core/service'],
     'core/service/crash': ['core/service'],
-    'core/service/state': ['core/service/crash'],
+    'core/service/evolution': ['core/service/inspect'],
+    'core/service/state': ['core/service/crash', 'core/service/evolution'],
     'core/service/backup': ['core/service/state'],
     'core/service/request': ['core/service/state'],
     'core/service/leader': ['core/service/request'],
@@ -123,8 +124,8 @@ TABLE = {
     'apps/flight/replay': ['apps/flight', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
     'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
     'apps/daemon/handlers': ['apps/flight', 'core/service/server'],
-    'apps/daemon': ['apps/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/dump',
-                    'apps/archive'],
+    'apps/daemon': ['apps/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/evolution'],
+    'apps/evolution': ['apps/archive', 'apps/dump'],
     'apps/archive': ['apps/client', 'apps/settings', 'apps/runs', 'core/archive', 'core/service/server'],
     'apps/dump': ['apps/client', 'apps/directory', 'apps/runs', 'core/service/server'],  # of apps/runs, only the command table
     'apps/dump/testing': ['core/service/testing'],
@@ -156,15 +157,15 @@ OUTSIDE = {
     'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'property_tests'],
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs',
-                  'core/service', 'apps/archive', 'apps/dump', 'apps/settings', 'apps/simulation', 'property_tests', 'test'],
+                  'core/service', 'apps/archive', 'apps/dump', 'apps/evolution', 'apps/settings', 'apps/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'apps/archive', 'apps/client', 'apps/dump', 'apps/simulation', 'property_tests'],
+                         'sim/service', 'apps/archive', 'apps/client', 'apps/dump', 'apps/evolution', 'apps/simulation', 'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
 SYSTEM_ROOMS = ['io/real', 'apps', 'apps/archive', 'apps/client', 'apps/daemon', 'apps/dump', 'apps/flight', 'apps/runs',
-                'apps/directory', 'apps/settings', 'apps/simulation', 'property_tests']
+                'apps/directory', 'apps/evolution', 'apps/settings', 'apps/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']

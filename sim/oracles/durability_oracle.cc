@@ -68,7 +68,7 @@ void DurabilityOracle::on_started(std::string_view name, Member& member, const i
   if (wrote.store.applied < wrote.last.index) {
     accuse(name, "truncated its WAL through " + entry_text(wrote.last) + ", but its store is only at " + store_text(wrote.store));
   }
-  if (!wrote.is_reset && (member.is_fenced || member.has_crashed_handler) && member.generation < wrote.store.generation) {
+  if (!wrote.is_reset && (member.is_fenced || member.has_held_entry) && member.generation < wrote.store.generation) {
     member.store_switch = Write{std::string(wrote.file), wrote.offset, std::string(wrote.bytes), {}, {}, false, wrote.store};
     member.generation = wrote.store.generation;
     if (!truth_.is_store_durable(name, wrote.store.generation)) accuse(name, "named the store " + store_text(wrote.store) + " in its WAL before that store was fully durable");

@@ -41,8 +41,8 @@ class DurabilityOracle final : public Oracle {
   void on_forgotten(std::string_view member, base::EntryId last);
   // It runs without its store, so its log may name a new one and keep its entries (PromiseOracle checks those).
   void on_fenced_start(std::string_view member) { members_[std::string(member)].is_fenced = true; }
-  // One of its handlers has crashed, so from now on it may pass an entry with a snapshot, and keep its log.
-  void on_handler_crash(std::string_view member) { members_[std::string(member)].has_crashed_handler = true; }
+  // One of its handlers has crashed, or its state is too old for its build. From now on it may pass an entry with a snapshot, and keep its log.
+  void on_entry_held(std::string_view member) { members_[std::string(member)].has_held_entry = true; }
   std::uint64_t checked_count() const { return checked_count_; }  // writes that were found durable
 
  private:
@@ -71,7 +71,7 @@ class DurabilityOracle final : public Oracle {
     base::Term answered;                    // the last term in which it acknowledged anything
     base::LogIndex acknowledged;            // in that term
     bool is_fenced = false;
-    bool has_crashed_handler = false;
+    bool has_held_entry = false;
     std::optional<Write> store_switch;  // the last write that named a new store and kept the log
   };
 

@@ -43,7 +43,7 @@ class Oracles {
   void on_turn_end();
   void on_crash(std::string_view member);
   void on_wipe(std::string_view member);
-  void on_handler_crash(std::string_view member) { durability_.on_handler_crash(member); }
+  void on_entry_held(std::string_view member) { durability_.on_entry_held(member); }
   void on_store_spoilt(std::string_view member);  // a file of it is, or will be by the next write
   void on_log_spoilt(std::string_view member);    // likewise
   void at_end();

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "sim/node/client/client_kind.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/plan/draft.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/action_run.h"
@@ -157,6 +158,19 @@ void add_last_actions(const Workload& workload, Decisions& decisions, Plan& plan
     line.call.timeout = seconds(12);
     append_client({{plan.clients, 0, plan.faults_until + seconds(10), to_text(line)}}, plan);
   }
+}
+
+void add_actions_before_upgrade(const Workload& workload, Decisions& decisions, Plan& plan) {
+  constexpr std::uint32_t kActions = 40;
+  const base::Duration upgrade_at = milliseconds(size_or(plan, kUpgradeAtSize, 0));
+  if (upgrade_at < seconds(1)) return;
+  std::vector<Operation> lines;
+  for (std::uint32_t number = 0; number < kActions; ++number) {
+    Line line = draw_line(workload, decisions, plan.clients, number);
+    line.call.timeout = milliseconds(200);
+    lines.push_back({plan.clients, number, upgrade_at - milliseconds(20) * (kActions - number), to_text(line)});
+  }
+  append_client(std::move(lines), plan);
 }
 
 }  // namespace sim::service

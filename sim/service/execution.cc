@@ -54,7 +54,18 @@ class MemoryTransaction final : public lockstep::detail::Rows {
     if (bound == (is_forward ? all.end() : all.begin())) return std::nullopt;
     return (is_forward ? bound : std::prev(bound))->first;
   }
-  void put(TableId table, std::string_view key, std::string_view value) override { change(table, key, std::string(value)); }
+  void put(TableId table, std::string_view key, std::string_view value) override {
+    const lockstep::detail::Shape shape = definition_.tables[table].value_shape();
+    if (shape.prototype != nullptr) {
+      const bool is_request = find_outbox(definition_, name(table)) != nullptr;
+      if (parse_as(*shape.prototype, is_request ? lockstep::detail::decode_outbox_row(value)->request : std::string(value)) == nullptr) {
+        execution_.bug =
+            "a handler stores a row in \"" + name(table) +
+            "\" that cannot be read again; a string is not UTF-8, a required field is not set, or messages are nested too deeply";
+      }
+    }
+    change(table, key, std::string(value));
+  }
   bool erase(TableId table, std::string_view key) override { return change(table, key, std::nullopt); }
   bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override {
     execution_.timers.emplace_back(name(table), key);
@@ -141,6 +152,12 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
 Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call) {
   Definition& definition = lockstep::detail::definition_of(service);
   const lockstep::detail::Method& method = *find_method(definition, call.method->name);
+  // A new cluster serves no call while it passes through the versions before the oldest.
+  if (call.method->until <= moment.version || (definition.oldest_version > 1 && moment.version < definition.oldest_version)) {
+    Execution retired;
+    retired.answer.code = static_cast<std::uint8_t>(lockstep::Code::unimplemented);
+    return retired;
+  }
   const ::service::WatchedHandler watched(moment.watch, {method.is_write ? "write" : "read", method.name, call.caller, moment.entry});
   if (!method.cursor) {
     return run_handler(definition, tables, moment, call.caller, method.is_write,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -28,19 +29,29 @@ LocalRun::LocalRun(const Workload& workload, bool is_upgrading, std::uint64_t se
   const std::uint32_t version = workload.definition().version;
   const std::uint32_t previous = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version : version - 1;
   reference_.moment = {.index = 1, .wall_time = kFirstDate, .watch = workload.watch()};
-  reach_version(is_upgrading && previous > 0 ? previous : version);
+  reach_version(is_upgrading && previous >= workload.definition().oldest_version ? previous : version);
 }
 
 void LocalRun::reach_version(std::uint32_t version) {
-  for (const lockstep::detail::Hook* const hook : hooks_in_order(workload_.definition())) {
-    if (hook->version <= version_ || hook->version > version) continue;
-    if (hook->version > reference_.moment.version) reference_.fill_indexes();  // as a cluster does before its next version
-    reference_.moment.version = hook->version;
-    ++reference_.moment.index;
-    note(hook->name + " runs");
-    reference_.run_hook(hook->name);
+  const Definition& definition = workload_.definition();
+  std::set<std::uint32_t> stops = {version};
+  for (const lockstep::detail::Hook& hook : definition.hooks) stops.insert(hook.version);
+  for (const lockstep::detail::Drop& drop : definition.drops) stops.insert({drop.since - 1, drop.since});
+
+  for (const std::uint32_t stop : stops) {
+    if (stop <= version_ || stop > version) continue;
+    // As a cluster does before its next version.
+    reference_.fill_indexes();
+    reference_.finish_work_before(stop);
+    reference_.moment.version = version_ = stop;
+    reference_.take_dropped_tables();
+    for (const lockstep::detail::Hook* const hook : hooks_in_order(definition)) {
+      if (hook->version != stop) continue;
+      ++reference_.moment.index;
+      note(hook->name + " runs");
+      reference_.run_hook(hook->name);
+    }
   }
-  reference_.moment.version = version_ = version;
   for (auto& [number, client] : clients_) client.is_notified = true;
 }
 
@@ -64,6 +75,8 @@ void LocalRun::finish() {
     while (client.run != nullptr && findings_.is_clean()) run_until(client.wakes_at, false);
   }
   follow_cursors();
+  // If no call has needed the new version, its hooks find the tables at their fullest now.
+  if (findings_.is_clean()) reach_version(workload_.definition().version);
   reference_.finish();
 }
 
@@ -107,7 +120,8 @@ bool LocalRun::attempt(Client& client, const Call& call) {
     if (!call.method->is_stream) reference_.begin_waiting(client.memory.number, call);
     return false;
   }
-  if (execution.is_end) client.run->on_stream_end();
+  if (call.method->until <= version_) client.run->on_result({rpc::StatusCode::unimplemented, "lockstep: the method is retired"}, {}, false);
+  else if (execution.is_end) client.run->on_stream_end();
   else
     client.run->on_result({static_cast<rpc::StatusCode>(execution.answer.code), execution.error_message}, execution.answer.response, true);
   return true;

@@ -19,9 +19,16 @@ class ProcessWatch final : public ::service::HandlerWatch {
  public:
   ProcessWatch(::service::HandlerWatch* outer, const MemberEvents& events, io::Disk& disk) : outer_(outer), events_(events), disk_(disk) {}
 
+  ~ProcessWatch() override {
+    if (note_at_death_) *events_.note = *note_at_death_;
+  }
+
+  ::service::AppliedNote* applied_note() override { return events_.note; }
+
   void enter(const ::service::RunningHandler& handler) override {
     running_ = &handler;
     is_dead_ = is_dead_ || events_.crashes(handler, disk_);
+    if (is_dead_ && !note_at_death_ && events_.note != nullptr) note_at_death_ = *events_.note;
     if (outer_ != nullptr) outer_->enter(handler);
   }
   void leave() override {
@@ -35,6 +42,7 @@ class ProcessWatch final : public ::service::HandlerWatch {
   io::Disk& disk_;
   const ::service::RunningHandler* running_ = nullptr;
   bool is_dead_ = false;  // the rest of its last turn has no effect
+  std::optional<::service::AppliedNote> note_at_death_;
 };
 
 class ServiceMember final : public MemberSetup {
@@ -50,8 +58,10 @@ class ServiceMember final : public MemberSetup {
     std::erase_if(definition.methods, [this](const lockstep::detail::Method& method) { return method.since > version_; });
     definition.session_timeout = settings_.session_timeout.value_or(definition.session_timeout);
     outside_->connect(definition);
+    if (events_.wrong_build != nullptr) events_.wrong_build->change(definition, world);
     ::service::Options options = settings_.options;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
+    options.has_edits = true;
     options.config.tools = std::make_shared<SimulatedTools>();
     // The replay of a recording must not count twice.
     if (!world.random.replay_hook().is_replaying()) {
@@ -64,13 +74,21 @@ class ServiceMember final : public MemberSetup {
   const io::World& world(const io::World& machine) override {
     events_.on_starting(machine.disk);
     watch_ = std::make_shared<ProcessWatch>(workload_.watch(), events_, machine.disk);
-    return outside_->wrap(machine);
+    return outside_->wrap(events_.wrong_build != nullptr ? events_.wrong_build->wrap(machine) : machine);
   }
   std::shared_ptr<io::Redaction> draw_redaction(io::Random& /*chance*/) const override {
     return workload_.definition().authenticator ? std::make_shared<::service::CredentialRedaction>() : nullptr;
   }
   CertificateOf certificates() const override { return caller_name; }
   void on_damaged() override { events_.on_damaged(); }
+  void on_ready() override {
+    if (events_.wrong_build != nullptr) events_.wrong_build->on_ready();
+  }
+  bool on_refused(const base::Error& error) override {
+    if (events_.wrong_build == nullptr || !events_.wrong_build->on_refused(error)) return false;
+    events_.on_damaged();
+    return true;
+  }
 
  private:
   const Workload& workload_;
@@ -85,14 +103,15 @@ class ServiceMember final : public MemberSetup {
 
 Levels versions_of(const Workload& workload) {
   const Definition& definition = workload.definition();
-  const std::uint32_t oldest =
-      workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version : std::max(definition.version - 1, 1U);
+  const std::uint32_t oldest = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version
+                                                      : std::max(definition.version - 1, definition.oldest_version);
   const auto use_of = [&definition](std::string_view bytes) -> LevelUse {
     const std::optional<::service::Command> command = ::service::decode(bytes);
     if (!command) return {};
     if (command->kind == ::service::CommandKind::set_version) {
       const auto version = static_cast<std::uint32_t>(command->number);
-      return {version, version};
+      const base::Result<::service::StoredSchema> schema = ::service::parse_schema(::service::schema_in(command->payload));
+      return {version, version, schema ? schema->builds.back().version : 0};
     }
     const bool is_call = command->kind == ::service::CommandKind::call;
     const lockstep::detail::Method* const method = is_call ? find_method(definition, command->name) : nullptr;

@@ -12,6 +12,7 @@
 #include "sim/service/outside.h"
 #include "sim/service/sizes.h"
 #include "sim/service/workload.h"
+#include "sim/service/wrong_build.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -23,6 +24,8 @@ struct MemberEvents {
   // As HandlerBugs::strike(), before each handler.
   std::function<bool(const ::service::RunningHandler& handler, io::Disk& disk)> crashes;
   std::function<void(const ::service::RunningHandler& handler)> on_returned;
+  ::service::AppliedNote* note = nullptr;   // its machine's; may be null
+  std::shared_ptr<WrongBuild> wrong_build;  // null: the build is right
 };
 
 // The versions of the service. The oldest is that of the previous release. Without one it is the version before the service's own, if there

@@ -13,6 +13,7 @@
 #include "sim/report/words.h"
 #include "sim/service/action_run.h"
 #include "sim/service/crash_oracle.h"
+#include "sim/service/wrong_build.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -49,6 +50,7 @@ const char* count_name(Replay::Fate fate) {
     case Replay::Fate::superseded: return "writes_superseded";
     case Replay::Fate::waited: return "writes_that_waited_in_the_log";
     case Replay::Fate::without_session: return "writes_in_expired_sessions";
+    case Replay::Fate::retired: return "writes_of_retired_methods";
     case Replay::Fate::refused_by_alarm: return "writes_refused_by_alarms";
   }
   return "other_entries";
@@ -61,6 +63,7 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
   if (oracle == kRetries) return "a write takes effect at most once, however often its client retries it";
   if (oracle == kTimers) return "a timer fires, and never before its duration has passed";
   if (oracle == CrashOracle::kName) return CrashOracle::kPromise;
+  if (oracle == WrongBuild::kName) return WrongBuild::kPromise;
   if (oracle == WorkOracle::kName) return WorkOracle::kPromise;
   if (oracle == StreamCheck::kName) return StreamCheck::kPromise;
   if (oracle == OutboxOracle::kName) return OutboxOracle::kPromise;
@@ -75,12 +78,16 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   const Subject subject{.index = index};
   const base::Duration appended_after = log_.empty() ? base::Duration() : log_.back().appended_after;
   if (is_simulated_) entries_.push_back({entry, skips});
+  const std::uint32_t version_before = replay_.version();
   Committed& committed = log_.emplace_back(Committed{replay_.apply(entry, std::move(skips)), appended_after, now});
   const Replay::Effect& effect = committed.effect;
   ++counts_[count_name(effect.fate)];
   states_.add(effect.changes, reference_.moment, now);
   if (is_simulated_) outboxes_.on_committed(index, effect, now);
   if (is_simulated_) work_.on_applied(index, effect);
+  if (replay_.version() > version_before && counts_.contains("writes_executed")) counts_["upgrades_after_writes"] = 1;
+  if (effect.is_edited) ++counts_[*effect.is_edited ? "edits_applied" : "edits_refused"];
+  if (replay_.erasing_since() == index) ++counts_["drops_with_rows"];
   if (effect.result) ++counts_["outbox_results"];
   had_corrupt_alarm_ = had_corrupt_alarm_ || replay_.has_alarm(etcdserverpb::CORRUPT);
   for (std::string& handler : replay_.disabled()) ever_disabled_.insert(std::move(handler));
@@ -263,6 +270,7 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
     return plan_.sizes.contains("quota_backend_bytes") || replay_.alarms().was_active(etcdserverpb::NOSPACE) ||
            plan_.rates.contains("disk.no_space") || std::any_of(plan_.actions.begin(), plan_.actions.end(), fills_disk);
   }
+  if (status == ::service::method_retired(open.call.method->name)) return open.call.method->until <= replay_.version();
   // A member of the previous release may run until it learns of the new version. Any other one must catch up.
   const std::uint32_t version = status.message.starts_with("lockstep: ") ? open.version_before : 1;
   if (status.code == rpc::StatusCode::unimplemented && open.call.method->since > std::max(version, 1U)) return true;
@@ -360,6 +368,10 @@ void ServiceOracle::at_end(base::Duration now) {
   if (!neglected.empty() && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
   const std::string unfinished = has_settled && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
   if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
+  const base::LogIndex dropped = replay_.erasing_since();
+  if (has_settled && dropped != base::LogIndex() && log_[dropped.value() - 1].at < settled_at) {
+    stall_ = {WorkOracle::kName, "the rows of a dropped table are never erased", {.index = dropped}};
+  }
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
   reference_.finish();
 }

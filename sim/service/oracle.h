@@ -91,6 +91,7 @@ class ServiceOracle {
   // From index 1 on.
   const std::vector<CrashOracle::Decided>& entries() const { return entries_; }
   const Replay& replay() const { return replay_; }
+  const Tables& tables() const { return reference_.tables(); }
   // The rows of all tables after that entry. nullopt if it is not committed.
   std::optional<Tables> rows_at(base::LogIndex applied) const;
   // Null if the entry is not committed.

@@ -89,6 +89,42 @@ Execution Reference::fire(const std::string& table, const std::string& key) {
   return perform(Step{Step::Kind::timer, nullptr, table, key});
 }
 
+Execution Reference::edit(const Changes& rows) {
+  const auto edit_in = [&](lockstep::Service& service, Tables& tables) {
+    const Definition& definition = definition_of(service);
+    Execution execution = execute_uncalled(service, tables, moment, [&](lockstep::Write& /*at*/) {
+      for (const bool puts : {false, true}) {
+        for (const Change& row : rows) {
+          const lockstep::detail::TableDefinition* const table = find_table(definition, row.table);
+          if (table == nullptr || puts != row.value.has_value()) continue;
+          const auto id = static_cast<lockstep::detail::TableId>(table - definition.tables.data());
+          update_indexes(definition, id, row.key, puts ? std::optional<std::string_view>(*row.value) : std::nullopt);
+          if (puts) definition.rows->put(id, row.key, *row.value);
+          else if (table->on_timer) definition.rows->set_timer(id, row.key, std::nullopt);
+          else definition.rows->erase(id, row.key);
+        }
+      }
+    });
+    apply_changes(execution.changes, tables);
+    return execution;
+  };
+  Execution own = edit_in(*service_, tables_);
+  if (own.changes.empty()) return own;
+  if (model_ != nullptr) edit_in(*model_, model_tables_);
+  check_state({Step::Kind::hook, nullptr, "an operator's edit"}, own);
+  return own;
+}
+
+Tables Reference::take_dropped_tables() {
+  Tables dropped;
+  for (const lockstep::detail::Drop& drop : workload_.definition().drops) {
+    if (drop.since > moment.version) continue;
+    for (const std::string& name : {drop.name, "$" + drop.name + ".state", "$" + drop.name + ".fill"})
+      dropped.insert(tables_.extract(name));
+  }
+  return dropped;
+}
+
 std::set<Answer> Reference::read(const Call& call) {
   std::set<Answer> answers;
   if (const Execution own = perform(call); !own.waits_for) answers.insert(own.answer);
@@ -296,6 +332,8 @@ void Reference::check_state(const Step& step, const Execution& own) {
   if (const std::string wrong = check_indexes(workload_.definition(), tables_, own.changes); !wrong.empty()) {
     return report(kIndexes, wrong + " (after " + step_text(step) + ")");
   }
+  // The user's checks need not know the versions through which a new cluster passes, nor the moment before a version's own hook.
+  if (moment.version < workload_.definition().oldest_version || (step.kind == Step::Kind::hook && step.name.starts_with("index "))) return;
   for (const Check& check : workload_.checks) {
     if (check.uses_fakes && !is_simulated_) continue;
     if (check.kind == Check::Kind::sometimes && check.holds && holds(check)) ++counts_[probe_count(check.name)];

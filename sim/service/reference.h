@@ -88,6 +88,12 @@ class Reference {
 
   // Changes rows as the framework does in place of a handler that is skipped or disabled.
   void change(const Changes& changes) { apply_changes(changes, tables_); }
+  // An operator's edit, which indexes and the model follow. It has no changes if it fails.
+  Execution edit(const Changes& rows);
+  // Removes and returns the tables that are dropped at `moment.version`.
+  Tables take_dropped_tables();
+  // Runs the tasks, and the timers and deliveries for which a drop of this version waits.
+  void finish_work_before(std::uint32_t version);
 
   struct Request {
     std::string outbox;

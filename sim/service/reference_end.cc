@@ -25,6 +25,16 @@ void Reference::finish() {
   std::tie(tables_, moment, waiting_, model_) = std::move(present);
 }
 
+void Reference::finish_work_before(std::uint32_t version) {
+  for (const lockstep::detail::Drop& drop : workload_.definition().drops) {
+    const lockstep::detail::TableDefinition* const table = find_table(workload_.definition(), drop.name);
+    if (drop.since != version || table == nullptr) continue;
+    const bool waits = !drop.discards_work && (table->on_timer || find_outbox(workload_.definition(), drop.name) != nullptr);
+    for (int steps = 0; waits && steps < kLastStepsMax && !tables_[drop.name].empty() && go_on();) ++steps;
+    check_tasks_end();
+  }
+}
+
 void Reference::fill_indexes() {
   for (const lockstep::detail::IndexDefinition& index : workload_.definition().indexes) {
     const auto& tables = workload_.definition().tables;

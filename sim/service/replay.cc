@@ -43,6 +43,7 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
     skipped_rows_.insert(key);
     skipped_.emplace(entry.id.index, skip.step);
   }
+  effect_.write_count = reference_.moment.index;
   return std::exchange(effect_, {});
 }
 
@@ -207,6 +208,8 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
       effect_.what = "release the work that a restore has held";
       is_held_ = false;
       break;
+    case ::service::CommandKind::erase_dropped: erase_dropped(std::string(command.name), command.number); break;
+    case ::service::CommandKind::edit: edit(command, caller); break;
   }
   if (command.kind >= ::service::CommandKind::retry_work && !keeps_work()) effect_.problem = "needs a feature level that the cluster lacks";
 }
@@ -215,6 +218,7 @@ void Replay::set_version(const ::service::Command& command) {
   Moment& moment = reference_.moment;
   const std::optional<std::vector<::service::NamedHook>> hooks = ::service::decode_hooks(command.payload);
   if (keeps_work() && has_alarm(etcdserverpb::CORRUPT)) return;
+  if (!store_schema(command)) return;
   std::uint64_t step = 0;
   for (const ::service::NamedHook& hook : hooks.value_or(std::vector<::service::NamedHook>())) {
     if (hook.version <= version_) continue;
@@ -223,12 +227,14 @@ void Replay::set_version(const ::service::Command& command) {
       return;
     }
     moment.version = hook.version;
+    drop_tables();
     if (keeps_work() && first_pending_hook()) set_failed(moment.index, Failed{WorkKind::hook, std::string(hook.name), Cause::wait});
     else run_hook(std::string(hook.name), step, moment.index);
     ++step;
     ++moment.index;
   }
   moment.version = version_ = std::max(version_, static_cast<std::uint32_t>(command.number));
+  drop_tables();
   if (first_version_ == 0) first_version_ = version_;
 }
 
@@ -264,6 +270,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
     if (command.number == session->second.sequence) return Fate::repeated;
     if (command.number < session->second.sequence) return Fate::superseded;
   }
+  if (effect_.call.method->until <= version_) return Fate::retired;
   if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
   Execution execution;
   const std::uint64_t request = ::service::request_hash(effect_.call.caller, command.payload);
@@ -302,6 +309,7 @@ void Replay::tick(const ::service::Command& command) {
 }
 
 void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
+  if (dropped_.contains(timer.table) && dropped_[timer.table].erase(timer.key) > 0) return set_timer(timer.table, timer.key, std::nullopt);
   const bool fills_index = timer.table.starts_with('$');
   if (holds_work() && !fills_index) return park(timer, "held");
   if (is_skipped(step, Role::uncalled, 0, timer.key)) {

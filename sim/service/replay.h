@@ -1,7 +1,7 @@
 // sim/service/replay.h: applies the committed log to the reference, with a simple implementation of sessions, alarms, the clock, timers
 // and crashes.
 //
-// It shares only the encoding of commands with core/service.
+// It shares only the encodings of commands and schemas with core/service.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@
 #include "core/base/log_entry.h"
 #include "core/service/command.h"
 #include "core/service/crash/record.h"
+#include "core/service/evolution/stored_schema.h"
 #include "sim/node/quota/alarm_log.h"
 #include "sim/service/call.h"
 #include "sim/service/reference.h"
@@ -36,7 +37,7 @@ class Replay {
   };
   using Timers = std::map<std::pair<std::string, std::string>, Timer>;  // by table and key
 
-  enum class Fate : std::uint8_t { other_entry, executed, repeated, superseded, waited, without_session, refused_by_alarm };
+  enum class Fate : std::uint8_t { other_entry, executed, repeated, superseded, waited, without_session, refused_by_alarm, retired };
   struct Result {
     std::string outbox;
     std::string row;
@@ -55,6 +56,8 @@ class Replay {
     Answer answer = {};  // if it was executed
     std::vector<Timer> fired = {};
     std::optional<Result> result = {};
+    std::optional<bool> is_edited = {};  // of an edit: it has changed its rows
+    std::uint64_t write_count = 0;       // lockstep::Write::index after the entry
     std::vector<WorkEvent> work = {};
     Changes changes = {};      // of all tables, also the framework's. Rows of sessions have no values
     std::string problem = {};  // not empty: no correct cluster commits this entry
@@ -82,6 +85,11 @@ class Replay {
   // A handler is disabled, work has failed, or the filling of an index has crashed.
   bool needs_operator() const;
   bool has_timer_without_space() const;
+  const std::optional<::service::StoredSchema>& schema() const { return schema_; }
+  // Whether a drop of the version after the current one has work in its way.
+  bool does_drop_wait() const { return does_drop_wait(version_ + 1); }
+  // The entry that has last dropped a table, while rows of one are left. Otherwise 0.
+  base::LogIndex erasing_since() const;
   // The handlers that are disabled, or refuse a request.
   std::vector<std::string> disabled() const;
 
@@ -113,6 +121,13 @@ class Replay {
     std::string request = {};
     std::string response = {};
   };
+
+  // In replay_schema.cc.
+  bool does_drop_wait(std::uint64_t version) const;
+  bool store_schema(const ::service::Command& command);
+  void drop_tables();
+  void erase_dropped(const std::string& table, std::uint64_t count);
+  void edit(const ::service::Command& command, std::string_view caller);
 
   // In replay_work.cc.
   void set_failed(std::uint64_t id, std::optional<Failed> work);
@@ -161,6 +176,9 @@ class Replay {
   Timers timers_;
   std::map<std::string, Session> sessions_;  // by encoded ID
   AlarmLog alarms_;
+  std::optional<::service::StoredSchema> schema_;
+  Tables dropped_;  // the rows that the reference no longer has, and the stores still do
+  base::LogIndex dropped_at_;
   bool is_held_ = false;
   bool is_founded_ = false;
   std::map<std::uint64_t, Failed> failed_;  // by ID

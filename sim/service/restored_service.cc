@@ -158,14 +158,21 @@ class RestoredService final : public Restoration {
       if (remedy && cluster_.is_ready()) cluster_.call(remedy->path, remedy->request, response);
 
       const auto is_expected = [](const auto& work) {
-        return work.kind() == "held" || work.kind() == "retrying" || work.kind() == "outbox";
+        return work.kind() == "held" || work.kind() == "retrying" || work.kind() == "outbox" || work.kind() == "drop";
       };
-      const bool is_quiet = is_listed && cluster_.is_ready() && has_last_version() &&
+      const bool is_quiet = is_listed && cluster_.is_ready() && (has_last_version() || waits_for_drop(list)) &&
                             std::all_of(list.unfinished().begin(), list.unfinished().end(), is_expected);
       quiet_rounds = is_quiet ? quiet_rounds + 1 : 0;
       if (is_quiet) handlers_.has_bug = false;
     }
     return cluster_.wait_until_ready();
+  }
+
+  // The outside system is down, so an outbox stays in the way of its drop.
+  bool waits_for_drop(const lockstep::ListCrashesResponse& list) const {
+    return std::any_of(list.unfinished().begin(), list.unfinished().end(), [this](const auto& work) {
+      return work.kind() == "drop" && find_outbox(backup_.workload.definition(), work.name()) != nullptr;
+    });
   }
 
   bool has_last_version() const {
@@ -203,7 +210,9 @@ class RestoredService final : public Restoration {
       work.on_applied({}, effect);
       changes_[next.entry.id.index] = effect.changes;
     }
-    if (replay.version() != workload.definition().version) return "the restored cluster never reaches the version of its members";
+    const bool may_stay = replay.does_drop_wait() && findings_.exempt(Exemption::drop_waits_for_work);
+    if (replay.version() != workload.definition().version && !may_stay)
+      return "the restored cluster never reaches the version of its members";
     const std::string unfinished = work.find_unfinished(reference.tables());
     return unfinished.empty() ? "" : "in the restored cluster, " + unfinished;
   }

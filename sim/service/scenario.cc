@@ -25,6 +25,7 @@
 #include "sim/service/crash_operator.h"
 #include "sim/service/divergence.h"
 #include "sim/service/draw.h"
+#include "sim/service/editors.h"
 #include "sim/service/lineages.h"
 #include "sim/service/members.h"
 #include "sim/service/service_run.h"
@@ -59,10 +60,30 @@ void draw_service_quota(Decisions& decisions, std::uint64_t range_bytes, Plan& p
   draw_quota_operator(decisions, plan.faults_until + kLastRequestsAfter, false, plan);
 }
 
+// Any start may have the wrong build. These follow a kill just after a call, of one member or of all.
+void draw_wrong_builds(Decisions& decisions, Plan& plan) {
+  constexpr std::uint32_t kFirstId = 31'000;  // after those of the rollouts
+  plan.sizes[std::string(kWrongBuildsSize)] = 30 + decisions.below("plan-wrong-builds", {}, 40);
+  for (std::uint32_t round = 0; round < 3; ++round) {
+    const base::Duration at = plan.operations[decisions.below("plan-deploy-at", {round}, plan.operations.size())].at;
+    const std::uint64_t chosen = decisions.below("plan-deploy-on", {round}, plan.members + 2);
+    for (std::uint32_t member = 0; member < plan.members && at + seconds(1) < plan.faults_until; ++member) {
+      if (chosen < plan.members && chosen != member) continue;
+      plan.actions.push_back({.id = kFirstId + round * plan.members + member,
+                              .kind = ActionKind::process_kill,
+                              .at = at + std::chrono::milliseconds(60),
+                              .lasting = std::chrono::milliseconds(200),
+                              .member = member});
+    }
+  }
+  sort_by_time(plan.actions);
+}
+
 void draw_service_life(Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   // The releases that have services. Many upgrades change only the service.
   const std::uint32_t newest = node::to_number(node::kNewestLevel);
   draw_life(decisions, workload, std::array{10U, 15U, 15U, newest, newest}, plan);
+  draw_independently(decisions, "wrong builds", plan, [&] { draw_wrong_builds(decisions, plan); });
   draw_independently(decisions, "backups", plan, [&] { draw_backups(decisions, plan.faults_until + kLastRequestsAfter, plan); });
   draw_independently(decisions, "quota", plan, [&] { draw_service_quota(decisions, 150U << 10U, plan); });
   draw_unfinished(decisions, plan);
@@ -71,6 +92,7 @@ void draw_service_life(Decisions& decisions, const DrawWorkload& workload, Plan&
   draw_spans(decisions, std::array{kTracedCall}, kTracedCall, plan);
   draw_independently(decisions, "crashes", plan, [&] { draw_crash_operator(decisions, plan); });
   draw_independently(decisions, "archiver", plan, [&] { draw_archiver(decisions, plan); });
+  draw_independently(decisions, "edits", plan, [&] { draw_editor(decisions, plan); });
 }
 
 struct ScenarioKind {
@@ -127,6 +149,18 @@ void draw_rolling_upgrade(Decisions& decisions, Plan& plan) {
   sort_by_time(plan.actions);
 }
 
+// Mixed founders mostly reach the new version before their tables have rows. Here all members begin with the previous release.
+void draw_late_upgrade(Decisions& decisions, Plan& plan) {
+  if ((plan.scenario != "single" && plan.scenario != "cluster") || decisions.below("plan-upgrade-is-late", {}, 3) == 0) return;
+  if (!plan.speaks_later.empty() || !plan.broken.empty()) return;
+  plan.sizes[std::string(kOldLevelSize)] = node::to_number(node::kNewestLevel);
+  const base::Duration at = decisions.between("plan-upgrade-at", {}, plan.faults_until / 4, plan.faults_until / 2);
+  add_rollout(decisions, kUpgradeAtSize, at, machines_of(plan), plan);
+  std::erase_if(plan.actions,
+                [&plan](const Action& one) { return one.kind == ActionKind::process_stop && one.at + one.lasting > plan.faults_until; });
+  sort_by_time(plan.actions);
+}
+
 void draw_other_clients(Decisions& decisions, Plan& plan) {
   const base::Duration last = plan.faults_until + kLastRequestsAfter;
   draw_unfinished(decisions, plan);
@@ -155,6 +189,8 @@ class ServiceScenario final : public Scenario {
         decisions, [&](std::uint32_t operations, const WorkloadTimes& times, Plan&) { draw_actions(decisions, operations, times, plan); },
         plan);
     if (const Levels versions = versions_of(workload_); versions.oldest < versions.newest) draw_rolling_upgrade(decisions, plan);
+    if (workload_.make_previous) draw_late_upgrade(decisions, plan);
+    if (workload_.make_previous) add_actions_before_upgrade(workload_, decisions, plan);
     if (kind.has_other_clients) draw_other_clients(decisions, plan);
     if (plan.scenario == kLifeScenario) add_last_actions(workload_, decisions, plan);
     draw_looks(decisions, plan);

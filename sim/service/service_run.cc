@@ -19,6 +19,7 @@
 #include "sim/node/client/unfinished.h"
 #include "sim/node/metrics/metrics_clients.h"
 #include "sim/node/quota/quota_operators.h"
+#include "sim/node/scenario/life.h"
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/spans/span_clients.h"
 #include "sim/oracles/state_oracle.h"
@@ -26,6 +27,7 @@
 #include "sim/service/change_comparison.h"
 #include "sim/service/client_program.h"
 #include "sim/service/crash_operator.h"
+#include "sim/service/editors.h"
 #include "sim/service/inspection.h"
 #include "sim/service/members.h"
 #include "sim/service/oracle.h"
@@ -34,6 +36,9 @@
 namespace sim::service::inline lockstep_internal {
 
 namespace {
+
+// Before the end of the faults. A member may wait for its peers for most of this time before it refuses.
+constexpr base::Duration kNoWrongBuildBefore = std::chrono::seconds(12);
 
 // The clients that run the workload's actions.
 class WorkloadClients final : public ClientKind {
@@ -128,6 +133,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     add_kind<MetricsClients>(plan, alarms, static_cast<ApplicationPages&>(*this), roster_, findings);
     add_kind<RoundClients>(plan, std::vector{close_no_session()});
     add_kind<CrashOperators>(CrashOperators::Context{plan, bugs_, crashes_, oracle_});
+    add_kind<Editors>(Editors::Context{plan, workload_, oracle_});
     spans_ = &add_kind<SpanClients>(plan, traced_service(definition), findings);
     clients_ = &add_kind<WorkloadClients>(ClientContext{plan, workload, oracle_, findings});
   }
@@ -170,6 +176,9 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     findings.on_feature(Feature::outboxes, all["outbox_first_attempts"] > 0);
     findings.on_feature(Feature::streams, all["stream_messages"] > 0);
     findings.on_feature(Feature::index_fills, all["index_fill_steps"] > 0);
+    findings.on_feature(Feature::drops, all["drops_with_rows"] > 0);
+    findings.on_feature(Feature::edits, all["edits_applied"] > 0);
+    findings.on_feature(Feature::wrong_builds, all["wrong_builds_refused"] > 0);
   }
 
   Counts counts() const override {
@@ -190,11 +199,38 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     const std::uint32_t build = bugs_.start_process(member);
     settings.options.config.build = "build " + std::to_string(build);
     changes_.on_start(config.name);
-    return set_up_service(workload_, std::move(settings), level, std::move(outside), events_of(member, build));
+    MemberEvents events = events_of(member, build);
+    if (plan_.scenario == kLifeScenario && config.understood_level >= node::Level::stored_schema) deploy(member, settings, events);
+    return set_up_service(workload_, std::move(settings), level, std::move(outside), std::move(events));
+  }
+
+  // Gives the process its machine's note, and perhaps a wrong build.
+  void deploy(std::uint32_t member, Settings& settings, MemberEvents& events) {
+    const auto draw = [&](std::uint64_t choice) {
+      return base::mix64(base::mix64(plan_.seed + member, choice), static_cast<std::uint64_t>(now().count()));
+    };
+    // A power loss brings back a note that the kernel has written earlier.
+    Notes& notes = notes_[member];
+    if (draw(0) % 4 == 0) notes.on_disk = notes.in_memory;
+    if (draw(0) % 16 == 1) notes.in_memory = notes.on_disk;
+    events.note = &notes.in_memory;
+
+    if (now() + kNoWrongBuildBefore > plan_.faults_until || draw(1) % 100 >= size_or(plan_, kWrongBuildsSize, 0)) return;
+    // Only a kill leaves much to replay, so that kind has a larger share.
+    const auto kind = draw(2) % 3 == 0 ? WrongBuild::Kind::write : static_cast<WrongBuild::Kind>(draw(3) % WrongBuild::kKindCount);
+    // An operator's skip ends the check of a replay, as the manual says.
+    if (kind == WrongBuild::Kind::write && has_crashes_) return;
+    events.wrong_build = WrongBuild::make(kind, notes.in_memory.read(), oracle_, findings_);
+    if (events.wrong_build == nullptr) return;
+    settings.options.libraries = "wrong " + std::to_string(draw(4));
+    events.on_change = [wrong = events.wrong_build, right = events.on_change](const std::string& table, std::string_view key, auto value) {
+      if (wrong->on_change(key)) right(table, key, value);
+    };
   }
 
   bool may_postpone_upgrade() override {
     const Replay& replay = oracle_.replay();
+    if (replay.does_drop_wait() && findings_.exempt(Exemption::drop_waits_for_work)) return true;
     return (replay.has_timer_without_space() || replay.has_alarm(etcdserverpb::CORRUPT)) &&
            findings_.exempt(Exemption::limits_wait_for_alarm);
   }
@@ -289,6 +325,11 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   CrashOracle crashes_{machines_of(plan_), findings_, oracle_.counts()};
   HandlerBugs bugs_{plan_, oracle_, crashes_, [this] { return now(); }};
   ChangeComparison changes_{workload_.definition()};
+  struct Notes {
+    ::service::AppliedNote in_memory;
+    ::service::AppliedNote on_disk;
+  };
+  std::map<std::uint32_t, Notes> notes_;  // by machine
   ServiceTeller teller_{oracle_};
   ServiceBackups backups_;
   SpanClients* spans_ = nullptr;        // one of the kinds

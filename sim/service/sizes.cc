@@ -31,6 +31,7 @@ constexpr std::array kOwnSizes = {
     OwnSize{kUnreadBytes, 1, 128},
     OwnSize{kOutboxInFlightSize, 1, 3},
     OwnSize{kOutboxFaultsSize, 5, 80},
+    OwnSize{kWrongBuildsSize, 1, 90},
 };
 
 const OwnSize* find_own_size(std::string_view name) {

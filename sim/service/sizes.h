@@ -16,6 +16,7 @@ namespace sim::service::inline lockstep_internal {
 inline constexpr std::string_view kStreamWindowSize = "stream_window_bytes";  // of the clients
 inline constexpr std::string_view kOutboxInFlightSize = "outbox_in_flight_max";
 inline constexpr std::string_view kOutboxFaultsSize = "outbox_fault_percent";
+inline constexpr std::string_view kWrongBuildsSize = "wrong_build_percent";  // of the starts
 
 struct Settings {
   ::service::Options options;                     // that all members share

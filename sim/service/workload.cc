@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "core/service/evolution/comparison.h"
 #include "core/service/validation.h"
 #include "sim/probes.h"
 #include "sim/service/call.h"
@@ -74,6 +75,7 @@ std::string check_other(const Definition& own, lockstep::Service& service, const
   if (other.name != own.name) return what + " implements " + other.name + ", but the service is " + own.name;
   for (const lockstep::detail::Method& method : other.methods) {
     const lockstep::detail::Method* const same = find_method(own, method.name);
+    if (same == nullptr && method.until <= own.oldest_version) continue;
     if (same == nullptr) return what + " has the method " + method.name + ", which the service lacks";
     if ((same->cursor != nullptr) != (method.cursor != nullptr)) {
       return what + " must implement " + method.name + " as a " + (same->cursor ? "cursor" : "live query") + ", like the service";
@@ -84,6 +86,7 @@ std::string check_other(const Definition& own, lockstep::Service& service, const
   }
   for (const lockstep::detail::TableDefinition& table : other.tables) {
     const lockstep::detail::TableDefinition* const same = find_table(own, table.name);
+    if (same == nullptr && (table.dropped_since <= own.oldest_version || (table.is_internal && own.oldest_version > 1))) continue;
     if (table.on_timer && (same == nullptr || !same->on_timer)) {
       return what + " has the timers \"" + table.name + "\", but the service has no timers of that name; use the service's name";
     }
@@ -108,9 +111,28 @@ std::string check_previous(const Definition& own, lockstep::Service& service) {
            std::to_string(own.version);
   }
   for (const lockstep::detail::Hook& hook : previous.hooks) {
-    if (find_hook(own, hook.name) == nullptr) return "the service must keep `" + hook.name + "` of the previous release";
+    const bool is_retired = own.oldest_version > 1 && hook.version <= own.oldest_version;
+    if (!is_retired && find_hook(own, hook.name) == nullptr) return "the service must keep `" + hook.name + "` of the previous release";
   }
   return check_other(own, service, "the previous release");
+}
+
+std::string check_schemas(const lockstep::detail::Workload& given) {
+  const std::vector<::service::BreakingChange> changes =
+      breaking_changes(::service::declared_schema(::service::Schema(given.make_previous())),
+                       ::service::declared_schema(::service::Schema(given.make_service())));
+  return changes.empty() ? ""
+                         : "members would refuse this build after the previous release: " + changes[0].change + "; " + changes[0].remedy;
+}
+
+// The reference runs the whole log with the new release. So the previous one founds its clusters without what oldest_version() has retired.
+std::unique_ptr<lockstep::Service> without_retired(std::unique_ptr<lockstep::Service> service, const Definition& own) {
+  Definition& previous = lockstep::detail::definition_of(*service);
+  if (own.oldest_version == 1 || previous.version < own.oldest_version) return service;
+  previous.oldest_version = std::max(previous.oldest_version, own.oldest_version);
+  std::erase_if(previous.hooks,
+                [&own](const auto& hook) { return hook.version <= own.oldest_version && find_hook(own, hook.name) == nullptr; });
+  return service;
 }
 
 }  // namespace
@@ -120,6 +142,8 @@ Workload::Workload(const lockstep::detail::Workload& given) : lockstep::detail::
     if (*factory) *factory = [own = *factory] { return isolated(own()); };
   }
   service_ = make_service();
+  if (!make_previous) return;
+  make_previous = [make = make_previous, own = service_] { return without_retired(make(), lockstep::detail::definition_of(*own)); };
 }
 
 void Workload::authenticate(Call& call) const {
@@ -144,6 +168,11 @@ base::Result<Workload> Workload::make(const lockstep::detail::Workload& given, :
   if (wrong.empty()) wrong = check_outside(workload);
   if (wrong.empty() && given.make_model) wrong = check_other(workload.definition(), *given.make_model(), "the model");
   if (wrong.empty() && given.make_previous) wrong = check_previous(workload.definition(), *given.make_previous());
+  if (wrong.empty() && given.make_previous) wrong = check_schemas(given);
+  for (const std::string& table : given.erasable_tables) {
+    if (find_table(workload.definition(), table) == nullptr)
+      wrong = "operator_may_erase() names \"" + table + "\", which the service lacks";
+  }
   if (!wrong.empty()) return base::fail(base::Code::invalid, wrong);
   return workload;
 }

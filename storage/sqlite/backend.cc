@@ -81,6 +81,10 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
     if (bucket == Bucket::key) recent_.forget(id);
   }
   void use_volumes() { uses_volumes_ = true; }
+  void withhold_batches(bool withholds) {
+    withholds_batches_ = withholds;
+    if (!withholds) pump();
+  }
   void want_durable();
   void shrink(ShrinkWait& wait);
   // With `wait`: as Backend::read_at_once().
@@ -184,6 +188,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   std::uint64_t clean_bytes_ = 0;     // of the last batch: cleaning moves as much, and so keeps pace with the writes
   std::uint64_t thorough_below_ = 0;  // shrink() asked for the garbage in the volumes below this number; 0: it is gone
   bool uses_volumes_ = false;
+  bool withholds_batches_ = false;
   CheckpointJob checkpoint_job_{*this};
   ScrubJob scrub_job_{*this};
   std::unique_ptr<Store> store_;  // outlives its connections
@@ -420,7 +425,7 @@ void Backend::Impl::pump() {
   if (sources_.is_empty()) waits_for_sources_ = false;
   if (may_scrub()) return scrub();
   if (begin_cleaning()) return;
-  if (tail_->has_sealed()) {
+  if (tail_->has_sealed() && !withholds_batches_) {
     if (must_checkpoint_first() || std::exchange(must_begin_wal_anew_, false)) checkpoint();
     else write_batch();
   } else if (checkpoint_is_due_ && (!waits_for_sources_ || (sync_is_due_ && stored_ > durable_.applied))) {
@@ -810,6 +815,7 @@ void Backend::open(const base::StoreMark& mark, base::LogIndex first_kept, RowVi
 void Backend::close(io::Completion& done) { impl_->close(done); }
 
 void Backend::use_volumes() { impl_->use_volumes(); }
+void Backend::withhold_batches(bool withholds) { impl_->withhold_batches(withholds); }
 
 base::LogIndex Backend::applied() const { return impl_->tail().applied().index; }
 base::Term Backend::applied_term() const { return impl_->tail().applied().term; }

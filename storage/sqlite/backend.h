@@ -233,6 +233,8 @@ class Backend {
 
   // From here on large values go to volumes, in this store and in those that receive its snapshots. Older versions cannot read those.
   void use_volumes();
+  // While this is on, changes stay in memory and the files keep their state.
+  void withhold_batches(bool withholds);
 
   base::LogIndex applied() const;     // of the store and the tail
   base::Term applied_term() const;    // of the entry at applied(); survives restarts

@@ -121,7 +121,7 @@ class SourcesTest(Case):
         self.assertEqual([row['key'] for row in tables['items']], [['ann', -7], ['ann', 2], ['anna', 1]])
         self.assertEqual(tables['items'][0]['value'].pop('part')['displayName'], 'bulb')
         self.assertEqual(tables['items'][0]['value'], LAMP)
-        self.assertEqual(tables['misfits'], [{'key': 1, 'raw_value': '/w=='}])
+        self.assertEqual(tables['misfits'], [{'key': 1, 'raw_value': 'AAA='}])
         self.assertIn('cannot decode 1 row of "misfits"', done.stderr)
         self.assertEqual(tables['names'], [{'key': 'plain'}, {'key': {'base64': '/wE='}}])
         self.assertEqual(next(row for row in tables['rows'] if row['key'] == 'large')['value']['value'], LARGE)
@@ -166,7 +166,7 @@ class SourcesTest(Case):
             'SELECT key, deadline FROM alarms': [(5, 3600000.0)],
             "SELECT key_2 FROM by_owner WHERE key_1 = '999'": [('k999',)],
             'SELECT key FROM sends': [('mail',)],
-            'SELECT table_name, value FROM "$undecoded"': [('misfits', b'\xff')],
+            'SELECT table_name, value FROM "$undecoded"': [('misfits', b'\0\0')],
             'SELECT service, version, log_index > 0 FROM "$dump"': [('features.Rows', 3, 1)],
             "SELECT name FROM sqlite_master WHERE name LIKE '%session%'": [],
         }

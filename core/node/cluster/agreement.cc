@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/node/request/running_application.h"
 
 namespace node::inline lockstep_internal {
 
@@ -14,6 +15,7 @@ Agreement::Agreement(Context& context, std::string_view path, base::Duration int
     : world_(context.world),
       path_(path),
       interval_(interval),
+      member_(context),
       replica_(context.replica),
       reconciler_(context, [this](const Reconciler::Result& result) {
         if (result) on_agreed();
@@ -56,6 +58,9 @@ void Agreement::pause() {
 
 void Agreement::on_timer() {
   if (interval_ == base::Duration(0)) return;
+  if (member_.application != nullptr && member_.application->may_refuse_build()) {
+    return world_.clock.arm(*this, world_.clock.now() + member_.config.heartbeat_interval / 10);
+  }
   if (is_reached()) return world_.clock.arm(*this, world_.clock.now() + interval_);
   answers_.assign(others_.size() - questions_.size(), std::nullopt);
   open_count_ = questions_.size();

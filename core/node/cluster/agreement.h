@@ -48,6 +48,7 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
 
   const std::string path_;
   const base::Duration interval_;
+  const Context& member_;
   replica::Replica& replica_;
   PeerAddresses others_;
   std::vector<std::unique_ptr<peer::PeerQuestion>> questions_;  // one per member that has an address

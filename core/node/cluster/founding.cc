@@ -73,13 +73,13 @@ void Founding::on_round_over(std::vector<PeerResponse> responses) {
 
 void Founding::advance() {
   const bool is_reached = target_ <= level_.current();
-  if (level_.is_usable(is_reached)) return finish();
+  const std::optional<std::uint32_t> step = is_reached ? std::nullopt : level_.step(target_);
+  if (level_.is_usable(is_reached, step.has_value())) return finish();
 
   // A proposal that waits for another leader would be based on what a former leader has seen.
   const replica::Status status = context_.replica.status();
-  if (is_reached || status.role != raft::Role::leader || status.term != target_term_) return poll_later();
-  const std::optional<std::uint32_t> step = level_.step(target_);
-  if (!step || !reconciler_.propose_in_term(level_.raise_command(*step))) poll_later();
+  if (!step || status.role != raft::Role::leader || status.term != target_term_) return poll_later();
+  if (!reconciler_.propose_in_term(level_.raise_command(*step, target_))) poll_later();
 }
 
 void Founding::on_raised() {

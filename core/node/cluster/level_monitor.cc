@@ -12,7 +12,7 @@ namespace node::inline lockstep_internal {
 
 AgreedLevel feature_level(const Context& context) {
   const auto current = [&context] { return to_number(context.machine.members().level()); };
-  const auto raise_command = [](std::uint32_t level) {
+  const auto raise_command = [](std::uint32_t level, std::uint32_t /*target*/) {
     lockstep::FeatureLevel request;
     request.set_level(level);
     return encode_command(kRaiseLevelCommand, request);
@@ -47,7 +47,7 @@ std::optional<std::string> LevelMonitor::next(const std::vector<std::optional<st
     if (first_->futile_poll_count_ < *awaited_polls_) return std::nullopt;
   }
   const std::optional<std::uint32_t> step = level_.step(lowest);
-  return step ? std::optional(level_.raise_command(*step)) : std::nullopt;
+  return step ? std::optional(level_.raise_command(*step, lowest)) : std::nullopt;
 }
 
 }  // namespace node

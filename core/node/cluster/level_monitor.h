@@ -19,12 +19,12 @@ struct AgreedLevel {
   std::string_view path;        // the peer request to which a member responds with its `supported`, in digits
   std::uint32_t supported = 1;  // the highest that this member supports
   std::function<std::uint32_t()> current;
-  std::function<std::string(std::uint32_t level)> raise_command;
+  std::function<std::string(std::uint32_t level, std::uint32_t target)> raise_command;
   std::function<void()> log_raised;
   // The next level on the way to `target`, which is above the current one; nullopt if the cluster must wait.
   std::function<std::optional<std::uint32_t>(std::uint32_t target)> step = [](std::uint32_t target) { return target; };
   // Whether a new cluster may begin to serve clients.
-  std::function<bool(bool has_target)> is_usable = [](bool has_target) { return has_target; };
+  std::function<bool(bool has_target, bool has_step)> is_usable = [](bool has_target, bool /*has_step*/) { return has_target; };
 };
 // `context` outlives the result.
 AgreedLevel feature_level(const Context& context);

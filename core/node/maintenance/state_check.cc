@@ -26,7 +26,7 @@ lockstep::records::StateMarks state_hashes(const Context& context) {
   message.set_cluster_id(machine.cluster().value());
   message.set_member_id(machine.member().value());
   message.set_copied_at(machine.copied_at().value());
-  std::map<base::LogIndex, base::Hash128> hashes = machine.state_marks().all();
+  std::map<base::LogIndex, base::Hash128> hashes = machine.reported_hashes();
   // A member that has applied nothing since its start or its snapshot remembers no other hash.
   if (hashes.empty() && !machine.is_within_entry()) hashes[machine.applied()] = machine.state_hash();
   for (const auto& [index, state] : hashes) {

@@ -28,6 +28,8 @@ class RunningApplication {
   virtual std::vector<std::unique_ptr<BackgroundTask>> make_tasks() = 0;
   // A level of the application's own, which the cluster sets and raises like the feature level; null if it has none.
   virtual const AgreedLevel* own_level() const { return nullptr; }
+  // This member may still refuse its build, so it must not propose a level that would forbid the previous one.
+  virtual bool may_refuse_build() const { return false; }
   virtual RequestObserver& request_observer() = 0;
   // Registers the application's gRPC methods and HTTP endpoints.
   virtual void add_to(ClientPort& port) = 0;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -75,6 +76,8 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   // Of the entries that were applied since the store was opened.
   const StateHashes& state_marks() const { return marks_; }
   StateHashes& state_marks() { return marks_; }
+  // Those that other members may compare with theirs.
+  virtual std::map<base::LogIndex, base::Hash128> reported_hashes() const { return marks_.all(); }
   // The index of the snapshot that the store comes from, unless a majority had confirmed its sender's state. Otherwise 0. After a restart
   // it is an upper limit.
   base::LogIndex copied_at() const { return copied_at_; }

@@ -17,6 +17,8 @@ Shape named(std::string_view name, Shape shape) {
 
 Shape record_of(std::vector<Shape> elements) { return {.kind = Shape::Kind::tuple, .elements = std::move(elements)}; }
 
+}  // namespace
+
 TableKind kind_of(const lockstep::detail::Definition& definition, TableId id) {
   const lockstep::detail::TableDefinition& table = definition.tables[id];
   const auto has_entries_here = [id](const lockstep::detail::IndexDefinition& index) { return index.entries == id; };
@@ -27,8 +29,6 @@ TableKind kind_of(const lockstep::detail::Definition& definition, TableId id) {
   if (table.key_text == nullptr) return TableKind::value;
   return table.value_text == nullptr ? TableKind::set : TableKind::table;
 }
-
-}  // namespace
 
 std::string_view to_text(TableKind kind) {
   switch (kind) {
@@ -71,6 +71,7 @@ std::vector<TableInfo> catalog_of(const Schema& schema) {
   describe(schema.failed(), TableKind::table, record_of({number, shape_of<std::int64_t>(), text, shape_of<std::int64_t>(), text}),
            record_of({named("key", text), named("request", text), named("response", text)}));
   describe(schema.failed_timers(), TableKind::table, record_of({text, text}), text);
+  describe(schema.stored_schema(), TableKind::set, text, {});
   describe(schema.lost(), TableKind::set, number, {});
   return catalog;
 }

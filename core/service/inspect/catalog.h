@@ -15,6 +15,7 @@ using lockstep::detail::Shape;
 
 enum class TableKind : std::uint8_t { table, set, value, index, timers, tasks, outbox, unknown };
 std::string_view to_text(TableKind kind);
+TableKind kind_of(const lockstep::detail::Definition& definition, TableId id);
 
 // The library's own tables. They are shown only on request, because sessions hold the responses to clients.
 inline bool is_internal_table(std::string_view name) { return name.starts_with('$'); }

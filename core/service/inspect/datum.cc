@@ -1,8 +1,10 @@
 #include "core/service/inspect/datum.h"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
 #include <google/protobuf/util/time_util.h>
 
+#include <memory>
 #include <ratio>
 #include <utility>
 
@@ -64,6 +66,18 @@ std::optional<std::vector<Datum>> decode_data(const Shape& shape, std::string_vi
   std::vector<Datum> data;
   if (!take_data(shape, bytes, true, data) || !bytes.empty()) return std::nullopt;
   return data;
+}
+
+std::optional<std::string_view> second_of_pair(const Shape& pair, std::string_view bytes) {
+  std::vector<Datum> first;
+  return take_data(pair.elements.front(), bytes, false, first) ? std::optional(bytes) : std::nullopt;
+}
+
+bool is_decodable(const Shape& shape, std::string_view bytes) {
+  const std::optional<std::vector<Datum>> data = decode_data(shape, bytes);
+  if (!data || data->empty() || data->back().shape->kind != Shape::Kind::message) return data.has_value();
+  const std::unique_ptr<google::protobuf::Message> message(data->back().shape->prototype->New());
+  return lockstep::detail::parse_message(data->back().bytes, *message);
 }
 
 bool is_in_range(const Shape& shape, std::uint64_t number) {

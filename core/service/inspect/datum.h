@@ -25,6 +25,11 @@ struct Datum {
 // Returns the parts from left to right, through nested tuples. They point into `shape`. nullopt: the bytes do not fit it.
 std::optional<std::vector<Datum>> decode_data(const Shape& shape, std::string_view bytes);
 
+// The bytes of a pair behind its first element. nullopt: that element does not fit its shape.
+std::optional<std::string_view> second_of_pair(const Shape& pair, std::string_view bytes);
+// Whether a handler could read the bytes, including a message in them.
+bool is_decodable(const Shape& shape, std::string_view bytes);
+
 // Whether a boolean or an integer of this shape can have the value.
 bool is_in_range(const Shape& shape, std::uint64_t number);
 

@@ -2,13 +2,16 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include <google/protobuf/message.h>
 #include <charconv>
 #include <cstdint>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "core/node/gateway/standard_json.h"
 #include "core/rpc/base64.h"
 #include "core/service/inspect/datum.h"
 
@@ -36,12 +39,45 @@ std::optional<std::uint64_t> number_in(const Shape& shape, const nlohmann::json&
   }
   if (shape.kind == Shape::Kind::duration || shape.kind == Shape::Kind::date) {
     const std::optional<std::int64_t> units = parse_time(shape, text);
-    return units ? std::optional(static_cast<std::uint64_t>(*units)) : std::nullopt;
+    if (units) return static_cast<std::uint64_t>(*units);
+    // A time that is too far away for that form is written as its number of units.
+    const std::optional<std::uint64_t> far = parse_digits<std::int64_t>(text);
+    return far && time_text({&shape, *far}) == text ? far : std::nullopt;
   }
   if (const auto* const value = shape.enumerators != nullptr ? shape.enumerators->FindValueByName(text) : nullptr) {
     return static_cast<std::uint64_t>(value->number());
   }
   return shape.is_signed ? parse_digits<std::int64_t>(text) : parse_digits<std::uint64_t>(text);
+}
+
+// An enumeration or a time is stored in 64 bits, but a handler reads it into the integer that its `number_type` ends with.
+bool fits_type(const Shape& shape, std::uint64_t number) {
+  const std::string_view integer = std::string_view(shape.number_type).substr(shape.number_type.find(':') + 1);
+  const std::uint64_t bits = parse_digits<unsigned>(integer.substr(integer.find('t') + 1)).value_or(1);  // `bool` has no width
+  return is_in_range({.kind = Shape::Kind::integer, .is_signed = integer.starts_with("int"), .bits = static_cast<unsigned>(bits)}, number);
+}
+
+// The converter writes default values into an Any, which a handler's PackFrom() does not.
+void repack_any(google::protobuf::Message& message) {
+  const google::protobuf::Reflection& access = *message.GetReflection();
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  access.ListFields(message, &fields);
+  if (message.GetDescriptor()->full_name() == "google.protobuf.Any" && fields.size() == 2) {
+    const std::string url = access.GetString(message, fields[0]);
+    const auto* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(url.substr(url.rfind('/') + 1));
+    if (type == nullptr) return;
+    const std::unique_ptr<google::protobuf::Message> inner(
+        google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
+    if (!inner->ParseFromString(access.GetString(message, fields[1]))) return;
+    repack_any(*inner);
+    return access.SetString(&message, fields[1], lockstep::detail::encode(*inner));
+  }
+  for (const google::protobuf::FieldDescriptor* const field : fields) {
+    if (field->message_type() == nullptr) continue;
+    if (!field->is_repeated()) repack_any(*access.MutableMessage(&message, field));
+    for (int i = 0; field->is_repeated() && i < access.FieldSize(message, field); ++i)
+      repack_any(*access.MutableRepeatedMessage(&message, field, i));
+  }
 }
 
 std::optional<std::string> string_in(const nlohmann::json& json) {
@@ -60,7 +96,7 @@ Coverage append_key_part(std::string& out, const Shape& shape, const nlohmann::j
   }
   if (shape.kind != Shape::Kind::tuple) {
     const std::optional<std::uint64_t> number = number_in(shape, json);
-    if (!number || !is_in_range(shape, *number)) return Coverage::invalid;
+    if (!number || !fits_type(shape, *number)) return Coverage::invalid;
     lockstep::detail::append_number(out, shape.is_signed ? *number ^ Encoding<std::int64_t>::kSign : *number);
     return Coverage::whole;
   }
@@ -102,6 +138,23 @@ base::Result<lockstep::detail::KeyRange> parse_key_prefix(const TableInfo& table
   if (coverage == Coverage::whole) return KeyRange{key, key + '\0'};
   return base::fail(base::Code::invalid,
                     "the prefix does not fit the keys of \"" + table.name + "\", which look like " + example_of(table.key));
+}
+
+base::Result<std::string> encode_json(const Shape& shape, std::string_view json) {
+  if (shape.kind == Shape::Kind::message) {
+    const base::Result<std::string> bytes = node::from_standard_json(*shape.prototype->GetDescriptor(), json);
+    if (!bytes) return base::fail(bytes.error());
+    // The converter does not write the bytes that a handler would store.
+    const std::unique_ptr<google::protobuf::Message> message(shape.prototype->New());
+    if (!lockstep::detail::parse_message(*bytes, *message)) return base::fail(base::Code::invalid, "a required field is missing");
+    repack_any(*message);
+    return lockstep::detail::encode(*message);
+  }
+  if (shape.kind == Shape::Kind::nothing) return base::fail(base::Code::invalid, "the rows of this table have none");
+  const nlohmann::json parsed = nlohmann::json::parse(json, nullptr, false);
+  std::string bytes;
+  if (!parsed.is_discarded() && append_key_part(bytes, shape, parsed, true) == Coverage::whole) return bytes;
+  return base::fail(base::Code::invalid, "it is out of range, or does not look like " + example_of(shape));
 }
 
 }  // namespace service

@@ -67,6 +67,7 @@ bool OutboxSender::may_deliver() {
   const Machine& machine = context_.machine;
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
+  if (!machine.has_accepted_build() || machine.is_dropped(name())) return false;
   if (machine.holds_work() || !machine.may_run_outside_log(name(), HandlerRole::delivery)) return false;
   if (machine.crash_tables().is_disabled(name(), HandlerRole::uncalled)) return false;  // no result could be applied
   if (machine.members().level() >= node::Level::outboxes) return true;
@@ -260,7 +261,7 @@ void OutboxSender::note_trouble(const Request& request, std::string_view error) 
 OutboxSender::Trouble OutboxSender::trouble() const {
   const Tables& tables = context_.machine.tables();
   const std::size_t size = tables.size(outbox_.table);
-  if (!term_ || size == 0) return {};
+  if (!term_ || size == 0 || context_.machine.is_dropped(name())) return {};
   if (context_.machine.members().level() < node::Level::outboxes) return {size, "the cluster lacks feature level 13", true};
   if (count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; }) >= kOverdueAttemptsMax) {
     return {size, "too many calls of its function have not returned", true};

@@ -41,6 +41,7 @@ bool Ticker::may_unpark() const {
 std::optional<base::Instant> Ticker::next_tick() const {
   // Before the first entry of its term is applied, the last stamp is another leader's.
   if (is_proposed_ || term_ != context_.machine.backend().applied_term()) return std::nullopt;
+  if (!context_.machine.has_accepted_build()) return std::nullopt;
   // A restored cluster has timers before it has its feature level, below which it could not skip one that crashes. It needs no tick
   // before it serves, and a new cluster needs only those that fill its indexes.
   const bool may_fill = context_.has_feature_level && !context_.is_restored;

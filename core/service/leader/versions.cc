@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/service/evolution/comparison.h"
+
 namespace service::inline lockstep_internal {
 
 namespace {
@@ -20,21 +22,54 @@ bool must_wait(const Machine& machine) {
   return machine.is_version_frozen() || !work.incomplete_indexes().empty() || work.first_pending_hook();
 }
 
-std::optional<std::uint32_t> next_version(const Machine& machine, std::uint32_t target) {
-  if (must_wait(machine)) return std::nullopt;
-  for (const lockstep::detail::Hook& hook : machine.schema().definition().hooks) {
-    if (hook.version > machine.header().version) target = std::min(target, hook.version);
+// It also stops before a drop, so that the handlers of that version can finish with the table.
+std::uint32_t next_stop(const Machine& machine, std::uint32_t target) {
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  const auto stop_at = [&](std::uint32_t version) {
+    if (version > machine.header().version) target = std::min(target, version);
+  };
+  for (const lockstep::detail::Hook& hook : definition.hooks) stop_at(hook.version);
+  for (const lockstep::detail::Drop& drop : definition.drops) {
+    stop_at(drop.since - 1);
+    stop_at(drop.since);
   }
   return target;
+}
+
+std::string version_command(const Machine& machine, std::uint32_t version, std::string_view schema) {
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  return encode({CommandKind::set_version, 0, version, definition.name, encode_hooks(hooks_up_to(definition, version), schema)});
+}
+
+// The leader of a new cluster does not wait for absent founders, so it takes its own schema if their version is its own.
+bool founds_with_schema(const Machine& machine, std::uint32_t target) {
+  return !machine.is_founded() && machine.stores_schema() && target == machine.declared_schema().version;
+}
+
+// For the node's monitor of versions, which leaves a running cluster with feature level 18 to SchemaMonitor.
+std::optional<std::uint32_t> next_version(const Machine& machine, std::uint32_t target) {
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  if (must_wait(machine)) return std::nullopt;
+  std::uint32_t version = next_stop(machine, target);
+  if (!founds_with_schema(machine, target)) {
+    const bool needs_schema = machine.is_founded() && (machine.stores_schema() || !definition.drops.empty());
+    if (needs_schema || machine.stored_schema() != nullptr) return std::nullopt;
+    // Only a schema could tell this new cluster from an old one.
+    version = std::max(version, std::min(definition.oldest_version, target));
+  }
+  return drop_obstacle(machine, schema_at(machine, version)) ? std::nullopt : std::optional(version);
 }
 
 bool has_crashed(const Machine& machine, std::string_view handler) { return !machine.crash_tables().crashes_of(handler).crashes.empty(); }
 
 // A new cluster runs all hooks before any call. A restored one serves as soon as its upgrade must wait, as a running cluster does.
-bool may_serve(const CallContext& context, bool has_target) {
+bool may_serve(const CallContext& context, bool has_target, bool has_step) {
   const Machine& machine = context.machine;
   if (has_target && !machine.work_tables().first_pending_hook()) return true;
-  if (context.is_restored) return must_wait(machine);
+  if (has_step || machine.header().version == 0) return false;
+  if (context.is_restored) return true;
+  // It waits for another build, or a drop waits for work, which only a running cluster does.
+  if (!must_wait(machine)) return machine.header().version >= machine.declared_schema().oldest_version;
 
   // No command below feature level 17 resumes a fill that has crashed.
   const auto has_no_task = [&machine](const lockstep::detail::IndexDefinition* index) { return machine.tables().size(index->fill) == 0; };
@@ -43,18 +78,69 @@ bool may_serve(const CallContext& context, bool has_target) {
 
 }  // namespace
 
+StoredSchema schema_at(const Machine& machine, std::uint32_t version) {
+  StoredSchema stored = machine.stored_schema() != nullptr ? *machine.stored_schema() : StoredSchema{machine.declared_schema().service};
+  if (machine.build_check().skipped().schema && !check_fit(stored, machine.declared_schema())) stored = retired_part(std::move(stored));
+  StoredSchema next = merge_schemas(stored, machine.declared_schema(), version);
+
+  // The remedy for such an index is another since(), which the schema would forbid.
+  for (const std::string& index : unstarted_indexes(machine)) {
+    if (!stored.tables.contains(index) && next.tables[index].dropped_since == kNoVersion) next.tables.erase(index);
+  }
+  // Releases without a schema may have left tables behind. Of an empty index, only `$NAME.state` is left.
+  const Tables& tables = machine.tables();
+  for (TableId table = machine.schema().stored_schema() + 1; table < tables.table_count(); ++table) {
+    const std::string& name = tables.name(table);
+    if (tables.size(table) > 0) next.tables.try_emplace(is_internal_table(name) ? name.substr(1, name.find('.') - 1) : name);
+  }
+  return next;
+}
+
+std::vector<std::string> unstarted_indexes(const Machine& machine) {
+  std::vector<std::string> names;
+  for (const lockstep::detail::IndexDefinition& index : machine.schema().definition().indexes) {
+    const std::string& name = machine.tables().name(index.entries);
+    if (index.since > machine.header().version || machine.tables().size(index.state) > 0 || machine.is_dropped(name)) continue;
+    if (!machine.work_tables().first_pending_hook()) names.push_back(name);
+  }
+  return names;
+}
+
+bool has_own_schema(const Machine& machine) {
+  const StoredSchema* const stored = machine.stored_schema();
+  return stored != nullptr && stored->version == machine.declared_schema().version && !stored->builds.empty() &&
+         stored->builds.back().hash == machine.declared_hash();
+}
+
+std::optional<StoredSchema> next_schema(const Machine& machine) {
+  const std::uint32_t target = machine.declared_schema().version;
+  const bool waits = target > machine.header().version ? must_wait(machine) : machine.is_version_frozen();
+  if (!machine.stores_schema() || has_own_schema(machine) || waits || machine.too_old_version() != 0) return std::nullopt;
+  return schema_at(machine, next_stop(machine, target));
+}
+
+std::optional<DropObstacle> drop_obstacle(const Machine& machine, const StoredSchema& next) {
+  return drop_obstacle(machine.schema(), machine.tables(), machine.stored_schema(), next);
+}
+
+std::string schema_command(const Machine& machine, const StoredSchema& next) {
+  return version_command(machine, next.version, to_text(next));
+}
+
+void log_version(const CallContext& context) {
+  context.world.observer.log(io::Level::info, "set the service's version: earlier builds cannot run in this cluster",
+                             {{"version", static_cast<std::int64_t>(context.machine.header().version)}});
+}
+
 node::AgreedLevel service_version(const CallContext& context, std::string_view path) {
   const lockstep::detail::Definition& definition = context.machine.schema().definition();
   const auto current = [&context] { return static_cast<std::uint32_t>(context.machine.header().version); };
-  const auto raise_command = [&definition](std::uint32_t version) {
-    return encode({CommandKind::set_version, 0, version, definition.name, encode_hooks(hooks_up_to(definition, version))});
+  const auto raise_command = [&machine = context.machine](std::uint32_t version, std::uint32_t target) {
+    return version_command(machine, version, founds_with_schema(machine, target) ? to_text(schema_at(machine, version)) : "");
   };
-  const auto log_raised = [&context, current] {
-    context.world.observer.log(io::Level::info, "set the service's version: earlier builds cannot run in this cluster",
-                               {{"version", std::int64_t{current()}}});
-  };
+  const auto log_raised = [&context] { log_version(context); };
   const auto step = [&context](std::uint32_t target) { return next_version(context.machine, target); };
-  const auto is_usable = [&context](bool has_target) { return may_serve(context, has_target); };
+  const auto is_usable = [&context](bool has_target, bool has_step) { return may_serve(context, has_target, has_step); };
   return {path, definition.version, current, raise_command, log_raised, step, is_usable};
 }
 

@@ -7,8 +7,8 @@
 #include "core/api/maintenance.pb.h"
 #include "core/node/metrics/metrics_text.h"
 #include "core/node/pool.h"
-#include "core/node/request/typed_handler.h"
 #include "core/node/request/write_operation.h"
+#include "core/service/recovery/admin_handler.h"
 #include "core/service/recovery/recovery.h"
 #include "core/service/recovery/unfinished_work.h"
 #include "core/service/recovery/work_retry.h"
@@ -22,21 +22,8 @@ class CrashService {
   void add_to(rpc::Server& server);
 
  private:
-  // For administrators, also at a learner.
   template <typename Request>
-  class Handler final : public node::TypedHandler<Request> {
-   public:
-    using Serve = void (CrashService::*)(rpc::UnaryCall& call, const Request& request);
-    Handler(CrashService& service, Serve its_serve) : node::TypedHandler<Request>(service.context_), service_(service), serve_(its_serve) {}
-
-   private:
-    void serve(rpc::UnaryCall& call, Request& request) override { (service_.*serve_)(call, request); }
-    bool is_for_learners(const Request& /*request*/) const override { return true; }
-    node::For who_may_call(const Request& /*request*/) const override { return node::For::admins; }
-
-    CrashService& service_;
-    const Serve serve_;
-  };
+  using Handler = AdminHandler<CrashService, Request>;
 
   void list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest& request);
   void skip(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request);
@@ -54,14 +41,14 @@ class CrashService {
   const std::list<OutboxSender>& senders_;
   node::Pool<node::WriteOperation> writes_;
   WorkRetry work_retry_{context_, writes_};
-  Handler<lockstep::ListCrashesRequest> list_{*this, &CrashService::list};
-  Handler<lockstep::BlockedEntryRequest> skip_{*this, &CrashService::skip};
-  Handler<lockstep::BlockedEntryRequest> retry_{*this, &CrashService::retry};
-  Handler<lockstep::TrustMemberRequest> trust_{*this, &CrashService::trust};
-  Handler<lockstep::EnableHandlerRequest> enable_{*this, &CrashService::enable};
-  Handler<lockstep::FailedWorkRequest> retry_work_{*this, &CrashService::retry_work};
-  Handler<lockstep::FailedWorkRequest> discard_work_{*this, &CrashService::discard_work};
-  Handler<lockstep::ReleaseWorkRequest> release_{*this, &CrashService::release};
+  Handler<lockstep::ListCrashesRequest> list_{context_, *this, &CrashService::list};
+  Handler<lockstep::BlockedEntryRequest> skip_{context_, *this, &CrashService::skip};
+  Handler<lockstep::BlockedEntryRequest> retry_{context_, *this, &CrashService::retry};
+  Handler<lockstep::TrustMemberRequest> trust_{context_, *this, &CrashService::trust};
+  Handler<lockstep::EnableHandlerRequest> enable_{context_, *this, &CrashService::enable};
+  Handler<lockstep::FailedWorkRequest> retry_work_{context_, *this, &CrashService::retry_work};
+  Handler<lockstep::FailedWorkRequest> discard_work_{context_, *this, &CrashService::discard_work};
+  Handler<lockstep::ReleaseWorkRequest> release_{context_, *this, &CrashService::release};
 };
 
 void add_crash_metrics(Machine& machine, node::MetricsText& text);

@@ -6,6 +6,7 @@
 
 #include "core/base/utf8.h"
 #include "core/node/request/quota.h"
+#include "core/service/leader/versions.h"
 
 namespace service::inline lockstep_internal {
 
@@ -38,6 +39,37 @@ std::string_view cause_text(FailureCause cause) {
 std::string parked_text(const std::string& reason) {
   if (reason == kParkedWhileDisabled) return "their handler is disabled";
   return reason == kParkedWhileFull ? "the store is full" : "the index " + reason.substr(1) + " is not complete";
+}
+
+void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
+  const Machine& machine = context.machine;
+  const Tables& tables = machine.tables();
+  if (machine.stores_schema() && machine.is_founded() && !has_own_schema(machine)) {
+    const std::optional<StoredSchema> next = machine.schema().definition().drops.empty() ? std::nullopt : next_schema(machine);
+    const std::optional<DropObstacle> obstacle = next ? drop_obstacle(machine, *next) : std::nullopt;
+    if (obstacle) add_unfinished(all, "drop", obstacle->table, 1, obstacle->reason);
+    else add_unfinished(all, "upgrade", "", 1, "the cluster does not have the version or the schema of this member's build yet");
+  }
+  for (TableId table = 0; table < tables.table_count(); ++table) {
+    const std::string& name = tables.name(table);
+    if (is_internal_table(name)) continue;
+    if (machine.is_dropped(name)) add_unfinished(all, "erasing", name, tables.size(table), "it is dropped");
+    else if (machine.declared_schema().find(name) == nullptr)
+      add_unfinished(all, "undeclared", name, tables.size(table), "this build lacks it");
+  }
+  for (const lockstep::detail::TableDefinition& table : machine.schema().definition().tables) {
+    if (table.was_used_after_drop) add_unfinished(all, "dropped-in-use", table.name, 1, "a handler or a gauge has used it after its drop");
+  }
+  for (const std::string& index : unstarted_indexes(machine)) {
+    add_unfinished(all, "wrong-index", index, 1, "it was added without a new version, so writes ignore it; give it since() a new one");
+  }
+  for (const auto& [index, fault] : context.index_faults) {
+    if (!machine.is_dropped(index)) add_unfinished(all, "wrong-index", index, 1, fault);
+  }
+  const SkippedChecks& skipped = context.machine.build_check().skipped();
+  if (skipped.schema) add_unfinished(all, "unchecked", "schema", 1, "a flag turns this check off");
+  if (skipped.replay) add_unfinished(all, "unchecked", "replay", 1, "a flag turns this check off");
+  if (skipped.indexes) add_unfinished(all, "unchecked", "index", 1, "a flag turns this check off");
 }
 
 }  // namespace
@@ -73,6 +105,7 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
     const OutboxSender::Trouble trouble = sender.trouble();
     add_unfinished(all, trouble.is_lasting ? "outbox" : "retrying", sender.name(), trouble.count, trouble.last_error);
   }
+  add_schema_work(context, all);
   return all;
 }
 

@@ -12,6 +12,8 @@ std::string CallContext::read(std::size_t method, std::string& request, std::str
   if (node::has_corrupt_alarm(machine, machine.member()) || node::has_corrupt_alarm(machine, base::MemberId::none)) {
     return answer_of(status_of(node::ErrorId::corrupt));
   }
+  const Method& own = machine.schema().definition().methods[method];
+  if (own.until <= machine.header().version) return answer_of(method_retired(own.name));
   base::Result<std::string> answer = machine.read(method, request, caller);
   if (answer) return std::move(*answer);
   failure.on_read_failed(answer.error());
@@ -20,7 +22,12 @@ std::string CallContext::read(std::size_t method, std::string& request, std::str
 
 std::optional<rpc::Status> CallContext::check_version(const Method& method) const {
   const std::uint64_t version = machine.header().version;
-  if (method.since <= version) return std::nullopt;
+  if (method.since <= version) {
+    // A member that lacks the handler would stop at the call.
+    const StoredSchema* const stored = method.is_write && machine.stores_schema() ? machine.stored_schema() : nullptr;
+    if (stored == nullptr || stored->writes.contains(method.name)) return std::nullopt;
+    return service::failure(rpc::StatusCode::unimplemented, method.name + " is new, and not every member has it yet; finish the upgrade");
+  }
   return service::failure(rpc::StatusCode::unimplemented, method.name + " needs version " + std::to_string(method.since) +
                                                               " on every member, but the cluster is at version " + std::to_string(version) +
                                                               "; finish the upgrade");

@@ -4,6 +4,7 @@
 
 #include "core/base/text.h"
 #include "core/base/utf8.h"
+#include "core/service/command.h"
 #include "core/service/protocol.h"
 #include "core/service/state/sessions.h"
 #include "io/work_list.h"
@@ -84,6 +85,15 @@ tl::expected<std::string, rpc::Status> Callers::identify(const rpc::CallContext&
       hook.text(hook.is_replaying() ? bad_authenticator("has no recorded verdict") : authenticate(call, certificate_name, now));
   if (verdict.front() == '\0') return verdict.substr(1);
   return tl::unexpected(rpc::Status{static_cast<rpc::StatusCode>(verdict.front()), verdict.substr(1)});
+}
+
+// The log says who has edited rows, also if a token has made that client an administrator.
+tl::expected<node::Credential, node::ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
+  const bool is_edit = command.starts_with(static_cast<char>(CommandKind::edit));
+  if (!is_edit || is_admin(call.verified_identity())) return node::Credential{std::string(call.verified_identity()), 0};
+  tl::expected<std::string, rpc::Status> caller = identify(call);
+  if (!caller) return tl::unexpected(node::ErrorId(kUnauthenticated));
+  return node::Credential{std::move(*caller), 0};
 }
 
 bool Callers::is_admin(std::string_view name) const {

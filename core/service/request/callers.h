@@ -25,10 +25,8 @@ class Callers final : public node::Authenticator {
   // Returns lockstep::Read::caller, or the error for the client.
   tl::expected<std::string, rpc::Status> identify(const rpc::CallContext& call);
 
-  // For the node's own commands, such as alarms.
-  tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view /*command*/) override {
-    return node::Credential{std::string(call.verified_identity()), 0};
-  }
+  // For the commands of administrators, such as alarms.
+  tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
   bool is_every_client_admin() const { return admins_.empty() && !authenticator_; }

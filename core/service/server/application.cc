@@ -6,6 +6,7 @@
 #include "core/node/level_list.h"
 #include "core/node/server/options.h"
 #include "core/node/server/peer_service.h"
+#include "core/service/leader/schema_monitor.h"
 #include "core/service/server/running_service.h"
 
 namespace service::inline lockstep_internal {
@@ -21,6 +22,8 @@ class ServiceApplication final : public node::Application {
         machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level,
                  options_.config.build + options_.libraries) {
     machine_.set_observers(options_.handler_watch, options_.on_change);
+    machine_.build_check().configure(options_.handler_watch != nullptr ? options_.handler_watch->applied_note() : nullptr,
+                                     options_.skipped_checks);
   }
 
   std::string_view name() const override { return schema_.definition().name; }
@@ -54,6 +57,10 @@ class ServiceApplication final : public node::Application {
     if (options_.config.understood_level < node::Level::crashes) return;
     peers.add_ungated(kPeerCrashPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->crash_recovery().respond(request) : std::nullopt;
+    });
+    if (options_.config.understood_level < node::Level::stored_schema) return;
+    peers.add_ungated(kPeerSchemaPath, [this](std::string_view request) {
+      return running_ != nullptr ? running_->old_state().respond(request) : std::nullopt;
     });
   }
 

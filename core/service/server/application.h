@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/node/server/application.h"
+#include "core/service/state/build_check.h"
 #include "core/service/state/observers.h"
 #include "io/world.h"
 #include "lockstep/service.h"
@@ -17,7 +18,9 @@ struct Options {
   node::Config config;
   node::Tuning tuning = default_tuning();
   std::vector<std::string> admins;  // see callers.h
-  bool has_ui_rows = false;         // see ui/rows_endpoint.h
+  SkippedChecks skipped_checks = {};
+  bool has_edits = false;    // see recovery/edit_service.h
+  bool has_ui_rows = false;  // see ui/rows_endpoint.h
   // A stream with this much unread output gets no further message.
   std::size_t unread_bytes_max = 64U << 10U;
 

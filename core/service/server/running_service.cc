@@ -8,9 +8,12 @@
 #include "core/node/request/quota.h"
 #include "core/node/server/client_port.h"
 #include "core/service/backup/backup.h"
+#include "core/service/leader/drop_eraser.h"
+#include "core/service/leader/schema_monitor.h"
 #include "core/service/leader/versions.h"
 #include "core/service/recovery/build_monitor.h"
 #include "core/service/recovery/crash_service.h"
+#include "core/service/recovery/edit_service.h"
 #include "core/service/recovery/unfinished_work.h"
 #include "core/service/reflection/reflection.h"
 #include "core/service/request/methods.h"
@@ -39,6 +42,7 @@ std::string version_path(const Schema& schema) { return "/lockstep.service.Peers
 
 RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
     : has_ui_rows_(options.has_ui_rows),
+      has_edits_(options.has_edits),
       callers_(parts.world, machine.schema().definition(), options.admins, machine.handler_watch().get()),
       context_(parts, machine, callers_, options.unread_bytes_max),
       version_path_(version_path(machine.schema())),
@@ -65,10 +69,11 @@ void RunningService::on_timer() {
 
   // A new cluster may need its operator to finish its hooks and fills.
   const Machine& machine = context_.machine;
+  if (!machine.has_accepted_build()) return;
   if (!machine.is_founded() && !version_.step(version_.supported)) crash_recovery_.serve_administrators();
 
   const replica::Status status = context_.replica.status();
-  if (status.role != raft::Role::leader || status.applied_term != status.term || context_.machine.crash_gate().pending() != nullptr ||
+  if (status.role != raft::Role::leader || may_refuse_build() || context_.machine.crash_gate().pending() != nullptr ||
       upgrade_.is_pending())
     return;
   const std::optional<std::string> command = next_upgrade_command(machine);
@@ -78,7 +83,22 @@ void RunningService::on_timer() {
 std::vector<std::unique_ptr<node::BackgroundTask>> RunningService::make_tasks() {
   std::vector<std::unique_ptr<node::BackgroundTask>> tasks;
   tasks.push_back(std::make_unique<BuildMonitor>(context_));
+  tasks.push_back(std::make_unique<SchemaMonitor>(context_));
+  tasks.push_back(std::make_unique<DropEraser>(context_));
   return tasks;
+}
+
+// Until a leader has applied an entry of its own term, its log may hold a schema that its build does not fit.
+bool RunningService::may_refuse_build() const {
+  const replica::Status status = context_.replica.status();
+  return !context_.machine.has_accepted_build() || status.applied_term != status.term;
+}
+
+bool RunningService::begin_initial_check(io::Completion& done) {
+  start_check_.delay_serving([this, &done] {
+    if (!crash_recovery_.delay_serving(done)) done.complete({});
+  });
+  return true;
 }
 
 base::Status RunningService::on_serving() {
@@ -96,8 +116,12 @@ void RunningService::on_leader(base::MemberId leader) {
 
 void RunningService::on_applied() {
   context_.waiters.on_entry_end();
-  ticker_.look();
   if (context_.quota != nullptr) context_.quota->check_size_soon();
+  look_for_work();
+}
+
+void RunningService::look_for_work() {
+  ticker_.look();
   for (OutboxSender& sender : senders_) sender.look();
 }
 
@@ -105,6 +129,7 @@ void RunningService::add_to(node::ClientPort& port) {
   crash_recovery_.use(port);
   port.add<Methods>(context_);
   port.add<CrashService>(context_, crash_recovery_, senders_);
+  port.add<EditService>(context_, has_edits_);
   if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
   port.add<Reflection>(context_.world.loop.budget());
   port.health().add_names_of(port.server());
@@ -121,6 +146,8 @@ void RunningService::add_metrics(node::MetricsText& text) {
   text.gauge("lockstep_service_info", "The service and the version that this member runs, in labels.", 1,
              {{"service", definition.name}, {"version", std::to_string(definition.version)}});
   text.gauge("lockstep_service_version", "The version of the service that all members run.", machine.header().version);
+  text.gauge("lockstep_service_schema_generation", "How often the cluster has stored a schema; 0 if it has none yet.",
+             machine.stored_schema() != nullptr ? machine.stored_schema()->generation : 0);
   text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
              context_.waiters.size());
   text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
@@ -152,6 +179,8 @@ void RunningService::stop() {
   ticker_.stop();
   search_.stop();
   crash_recovery_.stop();
+  old_state_.stop();
+  start_check_.stop();
   for (OutboxSender& sender : senders_) sender.stop();
   context_.held.stop();
   if (context_.machine.handler_watch() != nullptr) context_.machine.handler_watch()->on_stopping();

@@ -12,7 +12,9 @@
 #include "core/service/leader/divergence_search.h"
 #include "core/service/leader/outbox_sender.h"
 #include "core/service/leader/ticker.h"
+#include "core/service/recovery/old_state.h"
 #include "core/service/recovery/recovery.h"
+#include "core/service/recovery/start_check.h"
 #include "core/service/request/callers.h"
 #include "core/service/server/application.h"
 
@@ -28,6 +30,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   ~RunningService() override;
 
   CrashRecovery& crash_recovery() { return crash_recovery_; }
+  OldStateRecovery& old_state() { return old_state_; }
 
  private:
   // Requests may contain secrets, so the log and traces get only their methods and sizes.
@@ -46,9 +49,10 @@ class RunningService final : public node::RunningApplication, private MachineLis
   node::Context& context() override { return context_; }
   std::vector<std::unique_ptr<node::BackgroundTask>> make_tasks() override;
   const node::AgreedLevel* own_level() const override { return &version_; }
+  bool may_refuse_build() const override;
   node::RequestObserver& request_observer() override { return observer_; }
   void add_to(node::ClientPort& port) override;
-  bool begin_initial_check(io::Completion& done) override { return crash_recovery_.delay_serving(done); }
+  bool begin_initial_check(io::Completion& done) override;
   base::Status on_serving() override;
   void add_status(etcdserverpb::StatusResponse& response) override;
   void on_state_difference(base::MemberId member, base::LogIndex last_equal) override { search_.start(member, last_equal); }
@@ -65,7 +69,10 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_applied() override;
   void on_all_changed() override { context_.waiters.notify_all(); }
 
+  void look_for_work();
+
   const bool has_ui_rows_;
+  const bool has_edits_;
   Callers callers_;
   CallContext context_;
   const std::string version_path_;
@@ -75,6 +82,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
   std::list<OutboxSender> senders_;  // one for each outbox
   DivergenceSearch search_;
   CrashRecovery crash_recovery_;
+  OldStateRecovery old_state_{context_};
+  StartCheck start_check_{context_, [this] { look_for_work(); }};
   node::Reconciler upgrade_{context_, [](const node::Reconciler::Result& /*result*/) {}};  // on_timer() looks again
 };
 

@@ -10,6 +10,7 @@
 #include "core/node/state/node_commands.h"
 #include "core/node/state/response_header.h"
 #include "core/service/protocol.h"
+#include "core/service/state/drops.h"
 #include "core/service/state/sessions.h"
 #include "lockstep/sessions.pb.h"
 
@@ -31,15 +32,19 @@ Machine::Machine(const io::World& world, sqlite::BackendOptions options, const S
                  std::string_view build)
     : node::Machine(world, std::move(options), bulk_of),
       schema_(schema),
+      declared_(service::declared_schema(schema)),
+      declared_hash_(declared_.hash()),
       understood_(understood),
       reports_(world_, schema.definition()),
       timer_costs_(schema.table_names().size(), io::kTurnShare),
-      crash_gate_(world_, *this, build) {
+      crash_gate_(world_, *this, build),
+      build_check_(world_, *this, base::mix64(crash_gate_.build(), declared_hash_)) {
   for (const Method& method : schema.definition().methods) requests_.emplace_back(method.request->New());
 }
 
 node::Level Machine::level_of_command(std::uint8_t kind) const {
   if (CommandKind{kind} == CommandKind::outbox_result) return node::Level::outboxes;
+  if (CommandKind{kind} >= CommandKind::erase_dropped) return node::Level::stored_schema;
   if (CommandKind{kind} >= CommandKind::retry_work) return node::Level::kept_work;
   if (is_about_crash(CommandKind{kind})) return node::Level::crashes;
   return kind == node::kAlarmCommand ? node::Level::alarms : node::Level::first;
@@ -61,6 +66,8 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::discard_work: return "WorkDiscard";
     case CommandKind::resume_fill: return "FillResume";
     case CommandKind::release: return "HoldRelease";
+    case CommandKind::erase_dropped: return "DroppedErase";
+    case CommandKind::edit: return "Edit";
   }
   return kind == node::kPublishCommand ? "ClusterMemberAttrSet" : kind == node::kAlarmCommand ? "Alarm" : "FeatureLevelSet";
 }
@@ -71,7 +78,20 @@ base::Result<std::optional<node::ErrorId>> Machine::check_read() {
   return std::nullopt;
 }
 
+// A state that this member may still refuse must not raise an alarm. But a member that a crash blocks needs its hashes confirmed.
+std::map<base::LogIndex, base::Hash128> Machine::reported_hashes() const {
+  if (build_check_.withholds() && !crash_gate_.has_reached_pending()) return {build_check_.stored()};
+  return state_marks().all();
+}
+
+Transaction Machine::begin() {
+  return {schema_, store().tables(), world_.loop.budget(), this, stores_schema() ? &store().row_check() : nullptr, work_observer_};
+}
+
 void Machine::on_store_replaced() {
+  held_version_ = 0;
+  build_check_.on_store_replaced();
+  report_schema();
   history_.restart(applied());
   if (listener_ != nullptr) listener_->on_all_changed();
   node::Machine::on_store_replaced();
@@ -106,7 +126,7 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
   if (command.kind != CommandKind::call) node::begin_ok(answer);
   switch (command.kind) {
     case CommandKind::call:
-      method = static_cast<std::uint16_t>(*schema_.find_method(command.name));
+      method = static_cast<std::uint16_t>(schema_.find_method(command.name).value_or(method));
       if (base::Status called = call(rows, command, caller, answer); !called) return called;
       break;
     case CommandKind::tick:
@@ -143,6 +163,12 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
     case CommandKind::discard_work: discard_work(rows, command.number, answer); break;
     case CommandKind::resume_fill: resume_fill(rows, command.name); break;
     case CommandKind::release: store().header().is_held = false; break;
+    case CommandKind::erase_dropped:
+      if (binding_schema() != nullptr) erase_dropped(rows, tables(), *binding_schema(), command.name, command.number);
+      break;
+    case CommandKind::edit:
+      if (base::Status edited = edit(rows, command, caller, answer); !edited) return edited;
+      break;
   }
   add_skips(rows);
   if (!rows.status()) return rows.status();
@@ -156,10 +182,9 @@ base::Status Machine::check(const std::optional<Command>& command) const {
   const std::string& name = schema_.definition().name;
   if (!command)
     return base::fail(base::Code::invalid, "the log holds a command that is not for " + name + "; run the program that wrote it");
-  if (command->kind == CommandKind::set_version) {
-    const base::Status ours = schema_.check_data("the cluster", command->name, command->number);
-    return ours ? check_hooks(*command) : ours;
-  }
+  if (command->kind == CommandKind::set_version) return check_version(*command);
+  // Such an entry was under way when the version rose, and runs no handler.
+  if (command->kind != CommandKind::call && is_dropped(command->name)) return {};
   if (command->kind == CommandKind::outbox_result) {
     if (find_outbox(schema_.definition(), command->name) != nullptr && decode_result(*command)) return {};
     return base::fail(base::Code::invalid, "the log holds a result for the outbox \"" + std::string(command->name) +
@@ -174,6 +199,7 @@ base::Status Machine::check(const std::optional<Command>& command) const {
   if (command->kind != CommandKind::call) return {};
   const std::optional<std::size_t> method = schema_.find_method(command->name);
   if (method && schema_.definition().methods[*method].is_write) return {};
+  if (is_retired(command->name)) return {};
   return base::fail(base::Code::invalid, "the log holds a call of " + name + "/" + std::string(command->name) +
                                              ", for which this build has no write handler; run the build that wrote it, and declare "
                                              "new methods with since()");
@@ -226,6 +252,7 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
     history_.restart(applied());
     state_marks().note(applied(), state_hash());  // members that this entry blocks have no later hash to compare
   }
+  build_check_.begin();
   begin_command(command);
   unwanted_answer_.clear();
   std::string& answer = response != nullptr ? *response : unwanted_answer_;
@@ -246,6 +273,7 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
     return base::fail(executed.error());
   }
   const replica::Effect effect = finish_command(answer.front() == 0 || answer.front() == kWaitAnswer);
+  if (base::Status repeated = build_check_.on_applied(); !repeated) return base::fail(repeated.error());
   if (storing_bytes_ > 0 && !CommitWait::is_linked() && !wait_for_commit(*this)) on_committed();
   if (listener_ != nullptr) listener_->on_applied();
   return effect;

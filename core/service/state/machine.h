@@ -1,7 +1,7 @@
 // core/service/state/machine.h: a service as a node's state machine.
 //
 // machine.cc applies the entries, machine_handlers.cc runs the handlers of calls, machine_work.cc runs all others, and machine_crashes.cc
-// keeps those from running that the cluster has skipped or disabled.
+// keeps those from running that the cluster has skipped or disabled. machine_schema.cc has the rules that depend on the stored schema.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include "core/node/state/machine.h"
 #include "core/service/command.h"
 #include "core/service/crash/gate.h"
+#include "core/service/state/build_check.h"
 #include "core/service/state/change_history.h"
 #include "core/service/state/crash_tables.h"
 #include "core/service/state/growth.h"
@@ -48,7 +49,7 @@ class MachineListener {
   ~MachineListener() = default;
 };
 
-class Machine final : public node::Machine, private node::CommitWait, private RowLossListener {
+class Machine final : public node::Machine, private node::CommitWait, private RowLossListener, private replica::ApplyGate {
  public:
   // `schema` outlives it.
   Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
@@ -58,6 +59,9 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   // Either may be null.
   void set_observers(std::shared_ptr<HandlerWatch> watch, ChangeObserver on_change);
   const std::shared_ptr<HandlerWatch>& handler_watch() const { return watch_; }
+  void set_work_observer(WorkObserver* observer) { work_observer_ = observer; }
+  BuildCheck& build_check() { return build_check_; }
+  const BuildCheck& build_check() const { return build_check_; }
   CrashGate& crash_gate() { return crash_gate_; }
   CrashTables crash_tables() const { return {schema_, tables()}; }
   WorkTables work_tables() const { return {schema_, tables()}; }
@@ -77,6 +81,18 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   void set_led_term(base::Term term) { led_term_ = term; }
   const HandlerReports& reports() const { return reports_; }
   const Schema& schema() const { return schema_; }
+  const StoredSchema& declared_schema() const { return declared_; }
+  std::uint64_t declared_hash() const { return declared_hash_; }
+  // As Store::stored_schema().
+  const StoredSchema* stored_schema() const { return store().stored_schema(); }
+  // The cluster has feature level 18.
+  bool stores_schema() const;
+  bool is_dropped(std::string_view table) const;
+  // Not 0: the member applies no command, because its state has or would get this version, which this build's oldest_version() excludes.
+  std::uint64_t too_old_version() const;
+  // This build has passed all checks against the member's data so far.
+  bool has_accepted_build() const { return build_check_.has_passed() && too_old_version() == 0; }
+  void report_schema() const;
   const Header& header() const { return store().header(); }
   const Tables& tables() const { return store().tables(); }
   // The timer that a tick would fire first, or the one behind `after`. nullopt if all are parked, or if an alarm keeps them from firing.
@@ -114,21 +130,39 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   std::uint64_t key_count() const override { return tables().row_count(); }
   std::uint64_t key_memory_bytes() const override { return tables().key_memory_bytes(); }
   base::Result<std::optional<node::ErrorId>> check_read() override;
+  std::map<base::LogIndex, base::Hash128> reported_hashes() const override;
 
   // replica::StateMachine
+  bool withholds_changes() const override { return build_check_.is_replaying(); }
   bool is_applicable(std::string_view command) const override;
   bool stamps_commands() const override { return true; }
   void stamp(std::span<char> command) override;
-  replica::ApplyGate* apply_gate() override { return &crash_gate_; }
+  replica::ApplyGate* apply_gate() override { return this; }
   base::Result<replica::Effect> apply(const replica::Command& command, std::string* response) override;
   replica::Effect apply_empty(base::EntryId id) override;
 
  private:
   Store& store() { return static_cast<Store&>(stores_.current()); }
   const Store& store() const { return static_cast<const Store&>(stores_.current()); }
-  std::unique_ptr<node::Store> make_store() override { return std::make_unique<Store>(world_, options_, *queue_, schema_); }
+  std::unique_ptr<node::Store> make_store() override {
+    return std::make_unique<Store>(world_, options_, *queue_, schema_, build_check_.skipped().schema ? nullptr : &declared_);
+  }
   void on_store_replaced() override;
-  Transaction begin() { return {schema_, store().tables(), world_.loop.budget(), this}; }
+  Transaction begin();
+
+  // replica::ApplyGate
+  std::optional<base::LogIndex> amended_entry(std::string_view command) const override { return crash_gate_.amended_entry(command); }
+  base::Result<bool> admit(const Request& request) override;
+  bool accepts_snapshot(base::MemberId from) override { return crash_gate_.accepts_snapshot(from); }
+
+  // The stored schema, if all members follow it. A restored cluster has one before it has the feature level.
+  const StoredSchema* binding_schema() const { return stores_schema() ? stored_schema() : nullptr; }
+  bool is_retired(std::string_view method) const;
+  bool takes_effect(const StoredSchema& next) const;
+  bool sets_too_old_version(const Command& command) const;
+  base::Status check_version(const Command& command) const;
+  bool store_schema(Transaction& rows, const Command& command);
+  base::Status edit(Transaction& rows, const Command& command, std::string_view caller, std::string& answer);
 
   base::Status apply_for_node(std::string_view command, std::string* response);
   base::Status check(const std::optional<Command>& command) const;
@@ -173,6 +207,8 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   void warn_if_slow(std::string_view handler, base::Duration spent_before);
 
   const Schema& schema_;
+  const StoredSchema declared_;
+  const std::uint64_t declared_hash_;
   const node::Level understood_;
   MachineListener* listener_ = nullptr;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
@@ -190,7 +226,10 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   std::optional<WatchedHandler> watched_;  // the running handler
   ChangeObserver on_change_;
   std::size_t storing_bytes_ = 0;  // of the large write that the watch knows; 0: none
+  WorkObserver* work_observer_ = nullptr;
   CrashGate crash_gate_;
+  BuildCheck build_check_;
+  std::uint64_t held_version_ = 0;                      // not 0: the next entry sets this version, which is too old
   const replica::Command* applying_command_ = nullptr;  // null: handlers run outside the log
   std::uint64_t step_ = 0;                              // the position of the running handler in that command
   struct SkippedStep {

@@ -96,6 +96,7 @@ base::Status Machine::check_skip_was_seen(std::string_view command) const {
 void Machine::add_skips(Transaction& rows) {
   for (const CrashCommand& skip : crash_gate_.skips()) {
     ASSERT(skip.entry == applying_command_->id.index);
+    if (skip.is_by_operator) build_check_.forget_noted_entry();
     crash_tables().add_skipped(rows, skip, skipped_steps_[skip.step].key);
     count_crash(rows, skip, skipped_steps_[skip.step].crash);
   }

@@ -142,6 +142,7 @@ base::Result<Growth> Machine::growth() {
 base::Status Machine::call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer) {
   Sessions sessions(schema_, rows, caller, header().now);
   std::optional<std::string> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
+  if (!known && is_retired(command.name)) known = answer_of(method_retired(command.name));
   if (!known && alarms().is_active(etcdserverpb::CORRUPT)) known = answer_of(status_of(node::ErrorId::corrupt));
   if (known) {
     answer = std::move(*known);

@@ -62,7 +62,9 @@ base::Result<Outcome> Machine::run_work(Transaction& rows, const Stamp& stamp, c
   if (!outcome) return outcome;
 
   if (outcome->index() != 0) drop_effects();
-  if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
+  const auto* const error = std::get_if<lockstep::Error>(&*outcome);
+  if (work_observer_ != nullptr) work_observer_->on_work(which, error != nullptr ? &error->message : nullptr);
+  if (error != nullptr) {
     const std::string whose = work.kind == WorkKind::result ? "an outbox's result" : "a " + std::string(which.kind) + "'s";
     world_.observer.log(io::Level::error, whose + " handler failed, and its changes were dropped",
                         {{"table", which.name}, {"error", error->message}});
@@ -208,6 +210,8 @@ base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
     if (table == schema_.session_timeouts()) {
       const std::optional<std::uint64_t> expired = Sessions(schema_, rows, {}, header().now).on_timer(due->key);
       if (expired && listener_ != nullptr) listener_->on_session_changed(*expired);
+    } else if (is_dropped(due->table)) {
+      // The drop has discarded it.
     } else if (table && *table < schema_.own_table_count() && schema_.definition().tables[*table].on_timer) {
       if (base::Status ran = fire_timer(rows, command, *due); !ran) return ran;
     } else if (!due->table.starts_with('$')) {
@@ -228,8 +232,8 @@ base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
 base::Status Machine::set_version(Transaction& rows, const Command& command) {
   const std::uint64_t before = header().version;
   store().header().name = command.name;
-  if (command.number <= before) return {};  // two leaders may have proposed it
   if (keeps_work() && is_version_frozen()) return {};
+  if (!store_schema(rows, command) || command.number <= before) return {};  // two leaders may have proposed it
 
   const std::vector<NamedHook> hooks = *decode_hooks(command.payload);
   for (const NamedHook& hook : hooks) {
@@ -259,6 +263,7 @@ base::Status Machine::take_result(Transaction& rows, const Command& command, std
     answer = answer_of(status_of(node::ErrorId::corrupt));
     return {};
   }
+  if (is_dropped(command.name)) return {};
   const lockstep::detail::OutboxDefinition& outbox = *find_outbox(schema_.definition(), command.name);
   const OutboxResult result = *decode_result(command);
   const std::optional<std::string_view> value = rows.get(outbox.table, result.row);

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/service/crash/applied_note.h"
 #include "core/service/crash/record.h"
 
 namespace service::inline lockstep_internal {
@@ -37,6 +38,10 @@ class HandlerWatch {
   virtual void set_storing(const std::optional<CrashRecord>& /*place*/) {}
   // As RunningNote::is_suspect().
   virtual bool is_suspect(const CrashRecord& /*delivery*/) { return false; }
+  // It outlives the member. Null: no replay is checked.
+  virtual AppliedNote* applied_note() { return nullptr; }
+  // The member's state has this stored schema, as text. Empty: it has none.
+  virtual void on_schema(const std::string& /*schema*/) {}
   // The member stops, and does not wait for the handlers that may block.
   virtual void on_stopping() {}
 };
@@ -57,6 +62,18 @@ class WatchedHandler {
  private:
   HandlerWatch* const watch_;
   const RunningHandler handler_;
+};
+
+// Sees what `upgrade check` reports about a handler that fails.
+class WorkObserver {
+ public:
+  // `table` is the ID of one that the service has declared.
+  virtual void on_read(std::size_t table, std::string_view key) = 0;
+  // A handler that no client has called has ended. `error` is null unless it has failed.
+  virtual void on_work(const RunningHandler& handler, const std::string* error) = 0;
+
+ protected:
+  ~WorkObserver() = default;
 };
 
 // Sees each change that an entry commits. An erased row has no value.

@@ -2,7 +2,13 @@
 
 #include <utility>
 
+#include "core/service/evolution/comparison.h"
+
 namespace service::inline lockstep_internal {
+
+bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredSchema& declared) {
+  return version > 0 && version < declared.oldest_version && (stored == nullptr || stored->oldest_version < declared.oldest_version);
+}
 
 void Store::on_row(const sqlite::RowView& row) {
   if (row.bucket == sqlite::Bucket::members || row.bucket == sqlite::Bucket::alarm) return node::Store::on_row(row);
@@ -28,7 +34,34 @@ base::Status Store::adopt() {
   if (header_.version > 0) {
     if (base::Status ours = schema_.check_data(kWhere, header_.name, header_.version); !ours) return ours;
   }
+  if (base::Status fits = load_schema(); !fits) return fits;
   return node::Store::adopt();
+}
+
+base::Status Store::load_schema() {
+  const std::optional<std::string> text = tables_.seek(schema_.stored_schema(), {}, lockstep::detail::Seek::last);
+  if (!text) return {};
+  base::Result<StoredSchema> stored = parse_schema(*text);
+  if (!stored) return base::fail(base::Code::invalid, "this build cannot read the stored schema: " + stored.error().detail);
+  if (stored->version != header_.version) return {};
+  use_schema(std::move(*stored));
+  if (declared_ == nullptr) return {};
+  // A member applies no command to a state that is too old, and a snapshot may replace it.
+  return is_too_old(header_.version, &*stored_, *declared_) ? base::Status() : check_fit(*stored_, *declared_);
+}
+
+void Store::use_schema(std::optional<StoredSchema> stored) {
+  stored_ = std::move(stored);
+  row_check_ = {};
+  if (!stored_) return;
+
+  // An edit may put a row into a table that this build lacks, and must get the same verdict here.
+  for (const auto& [name, table] : stored_->tables) {
+    if (!stored_->is_dropped(name)) tables_.find_or_add(name);
+  }
+  std::vector<std::string> names;
+  for (TableId table = 0; table < tables_.table_count(); ++table) names.push_back(tables_.name(table));
+  row_check_ = RowCheck(*stored_, names);
 }
 
 void Store::write_header() {

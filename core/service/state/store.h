@@ -5,22 +5,36 @@
 #include <optional>
 
 #include "core/node/state/store.h"
+#include "core/service/evolution/row_check.h"
 #include "core/service/schema.h"
 #include "core/service/state/header.h"
 #include "core/service/state/tables.h"
 
 namespace service::inline lockstep_internal {
 
+// Whether a build's oldest_version() excludes a state. The versions through which a new cluster passes do not count.
+bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredSchema& declared);
+
 class Store final : public node::Store {
  public:
-  // All references outlive it.
-  Store(const io::World& world, const sqlite::BackendOptions& options, io::WorkQueue& queue, const Schema& schema)
-      : node::Store(world, options, queue), schema_(schema), tables_(backend(), schema.table_names(), options.batch_rows) {}
+  // All references outlive it. Without `declared`, it accepts any stored schema.
+  Store(const io::World& world, const sqlite::BackendOptions& options, io::WorkQueue& queue, const Schema& schema,
+        const StoredSchema* declared)
+      : node::Store(world, options, queue),
+        schema_(schema),
+        declared_(declared),
+        tables_(backend(), schema.table_names(), options.batch_rows) {}
 
   Header& header() { return header_; }
   const Header& header() const { return header_; }
   Tables& tables() { return tables_; }
   const Tables& tables() const { return tables_; }
+  // Null if the state has none, or if a release without schemas has raised the version since.
+  const StoredSchema* stored_schema() const { return stored_ ? &*stored_ : nullptr; }
+  const RowCheck& row_check() const { return row_check_; }
+  // Call it when the row of the schema or the version changes.
+  void use_schema(std::optional<StoredSchema> stored);
+
   // Call it at the end of each entry that changed either.
   void write_header();
 
@@ -30,8 +44,12 @@ class Store final : public node::Store {
   void on_row(const sqlite::RowView& row) override;
   void on_last_row_seen() override;
   base::Status adopt() override;
+  base::Status load_schema();
 
   const Schema& schema_;
+  const StoredSchema* const declared_;
+  std::optional<StoredSchema> stored_;
+  RowCheck row_check_;
   Header header_;
   std::optional<base::Hash128> header_hash_;  // of the row, if there is one
   Tables tables_;

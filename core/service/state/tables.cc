@@ -51,11 +51,16 @@ std::optional<TableId> Tables::find(std::string_view name) const {
   return found == tables_.end() ? std::nullopt : std::optional(static_cast<TableId>(found - tables_.begin()));
 }
 
+TableId Tables::find_or_add(std::string_view name) {
+  const TableId table = find(name).value_or(tables_.size());
+  if (table == tables_.size()) tables_.push_back({std::string(name)});
+  return table;
+}
+
 bool Tables::load(const sqlite::RowView& row) {
   const std::optional<RowParts> parts = decode_row(row.value);
   if (!is_table_row(row)) return false;
-  const TableId table = find(parts->table).value_or(tables_.size());
-  if (table == tables_.size()) tables_.push_back({std::string(parts->table)});
+  const TableId table = find_or_add(parts->table);
   RowIds one;
   one.add_older(row.id);
   RowIds::Bytes bytes;

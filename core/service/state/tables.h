@@ -59,6 +59,7 @@ class Tables {
   std::size_t table_count() const { return tables_.size(); }
   const std::string& name(TableId table) const { return tables_[table].name; }
   std::optional<TableId> find(std::string_view name) const;
+  TableId find_or_add(std::string_view name);
   std::uint64_t row_count() const { return row_count_; }
   std::uint64_t key_memory_bytes() const;
 

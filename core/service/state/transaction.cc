@@ -20,8 +20,9 @@ constexpr std::size_t kErrorBytesMax = 2000;  // gRPC clients reject trailers ab
 
 }  // namespace
 
-Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener)
-    : schema_(schema), tables_(tables), budget_(budget), loss_listener_(loss_listener) {
+Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener,
+                         const RowCheck* row_check, WorkObserver* observer)
+    : schema_(schema), tables_(tables), budget_(budget), loss_listener_(loss_listener), row_check_(row_check), observer_(observer) {
   ASSERT(schema.definition().rows == nullptr);
   schema.definition().rows = this;
 }
@@ -65,6 +66,7 @@ bool Transaction::contains(TableId table, std::string_view key) {
 std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) noexcept {
   if (reads_ != nullptr) reads_->add_row(table, key);
   budget_.pay(io::Work::operation);
+  if (observer_ != nullptr && table < schema_.own_table_count()) observer_->on_read(table, key);
   const base::Result<std::optional<std::string_view>> value = tables_.get(table, key);
   if (value) return *value;
   status_ = base::fail(value.error());
@@ -76,6 +78,7 @@ std::optional<std::string_view> Transaction::get(TableId table, std::string_view
 std::optional<std::string_view> Transaction::seek(TableId table, std::string_view key, lockstep::detail::Seek where) {
   budget_.pay(io::Work::operation);
   sought_key_ = tables_.seek(table, key, where);
+  if (observer_ != nullptr && sought_key_ && table < schema_.own_table_count()) observer_->on_read(table, *sought_key_);
   return sought_key_;
 }
 
@@ -83,6 +86,9 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
   if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
   if (table < schema_.own_table_count() && key.size() + value.size() > kRowBytesMax) {
     refuse(lockstep::Code::resource_exhausted, table, "cannot hold a row of more than 64 MiB");
+  }
+  if (const std::string fault = row_check_ != nullptr ? row_check_->fault_in(table, value) : ""; !fault.empty()) {
+    refuse(lockstep::Code::internal, table, "cannot store a row that could not be read again: " + fault);
   }
   budget_.pay(io::Work::row_added);
   budget_.pay(io::Work::kilobyte, value.size() / 1024);

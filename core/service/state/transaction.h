@@ -6,8 +6,10 @@
 #include <string_view>
 #include <vector>
 
+#include "core/service/evolution/row_check.h"
 #include "core/service/schema.h"
 #include "core/service/state/deadlines.h"
+#include "core/service/state/observers.h"
 #include "core/service/state/read_set.h"
 #include "core/service/state/store.h"
 
@@ -24,8 +26,9 @@ class RowLossListener {
 
 class Transaction final : public lockstep::detail::Rows {
  public:
-  // The service's tables use it until it is destroyed, which drops the changes that were not committed.
-  Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener = nullptr);
+  // The service's tables use it until it is destroyed, which drops the changes that were not committed. The pointers may be null.
+  Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener = nullptr,
+              const RowCheck* row_check = nullptr, WorkObserver* observer = nullptr);
   ~Transaction();
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
@@ -65,6 +68,8 @@ class Transaction final : public lockstep::detail::Rows {
   base::Status status_;
   ReadSet* reads_ = nullptr;
   RowLossListener* const loss_listener_;
+  const RowCheck* const row_check_;
+  WorkObserver* const observer_;
   std::optional<std::string> sought_key_;                  // the result of the last seek()
   std::optional<lockstep::detail::Outcome> interruption_;  // replaces the handler's result
 };

@@ -41,6 +41,8 @@ class Features : public lockstep::Service {
   }
 
   using Service::authenticate_with;
+  using Service::drop;
+  using Service::oldest_version;
   using Service::on_version;
 
   // Appends the version to the row `versions`.

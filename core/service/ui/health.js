@@ -16,9 +16,18 @@ function describeWork({kind, name}, count) {
     case 'timers': return [`Timers or tasks of ${name} are due, but cannot run`, see];
     case 'retrying': return [`The outbox ${name} is retrying ${counted(count, 'request')}`, error];
     case 'outbox': return [`The outbox ${name} cannot finish ${counted(count, 'request')}`, error];
+    case 'upgrade': return ['An upgrade of the service has not finished', 'It goes on once all members run the same build.'];
+    case 'drop': return [`The next version waits until ${name} can be dropped`, see];
+    case 'erasing': return [`The dropped table ${name} has ${counted(count, 'row')} left`, 'The leader is erasing them.'];
+    case 'dropped-in-use': return [`A handler uses ${name}, which is dropped`, 'Run a build that tests `at.version` first.'];
+    case 'undeclared': return [`The service does not declare the table ${name}`, 'Declare it again, or drop it.'];
+    case 'wrong-index': return [`The index ${name} does not match its table`, see];
+    case 'unchecked': return [`This member runs with --unsafe-skip-${name}-check`, 'Remove that flag.'];
     default: return [`The service has unfinished work of the kind ${kind}`, see];
   }
 }
+
+const HARMLESS_WORK = ['filling', 'retrying', 'held', 'upgrade', 'erasing', 'undeclared'];
 
 function serviceCauses(metrics) {
   const causes = [];
@@ -34,7 +43,7 @@ function serviceCauses(metrics) {
     }
   }
   for (const {labels, value} of metrics.samples('lockstep_service_unfinished_work')) {
-    if (value > 0) add(['filling', 'retrying', 'held'].includes(labels.kind) ? 'open' : 'bad', ...describeWork(labels, value));
+    if (value > 0) add(HARMLESS_WORK.includes(labels.kind) ? 'open' : 'bad', ...describeWork(labels, value));
   }
   const skipped = metrics.sum('lockstep_service_skipped_entries_total');
   if (skipped > 0) {

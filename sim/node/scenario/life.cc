@@ -47,18 +47,6 @@ void draw_life_repairs(io::sim::Decisions& decisions, Plan& plan) {
 // After those of the faults.
 std::uint32_t next_rollout_id(const Plan& plan) { return 30'000 + static_cast<std::uint32_t>(plan.actions.size()); }
 
-// Sets the size to `at`, and restarts the first `count` machines one after the other from then on. Returns when that ends.
-base::Duration add_rollout(io::sim::Decisions& decisions, std::string_view size, base::Duration at, std::uint32_t count, Plan& plan) {
-  plan.sizes[std::string(size)] = static_cast<std::uint64_t>(at / std::chrono::milliseconds(1));
-  for (std::uint32_t machine = 0; machine < count; ++machine) {
-    const std::uint32_t id = next_rollout_id(plan);
-    plan.actions.push_back(
-        {.id = id, .kind = ActionKind::process_stop, .at = at, .lasting = std::chrono::milliseconds(200), .member = machine});
-    at += decisions.between("plan-rollout-pause", {id}, {}, seconds(2));
-  }
-  return at;
-}
-
 void draw_life_upgrade(io::sim::Decisions& decisions, std::span<const std::uint32_t> old_levels, Plan& plan) {
   plan.sizes[std::string(kOldLevelSize)] = old_levels[decisions.below("plan-old-level", {}, old_levels.size())];
   base::Duration at = decisions.between("plan-upgrade-at", {}, seconds(2), seconds(15));
@@ -79,6 +67,17 @@ void draw_life_upgrade(io::sim::Decisions& decisions, std::span<const std::uint3
 }
 
 }  // namespace
+
+base::Duration add_rollout(io::sim::Decisions& decisions, std::string_view size, base::Duration at, std::uint32_t count, Plan& plan) {
+  plan.sizes[std::string(size)] = static_cast<std::uint64_t>(at / std::chrono::milliseconds(1));
+  for (std::uint32_t machine = 0; machine < count; ++machine) {
+    const std::uint32_t id = next_rollout_id(plan);
+    plan.actions.push_back(
+        {.id = id, .kind = ActionKind::process_stop, .at = at, .lasting = std::chrono::milliseconds(200), .member = machine});
+    at += decisions.between("plan-rollout-pause", {id}, {}, seconds(2));
+  }
+  return at;
+}
 
 void draw_life(io::sim::Decisions& decisions, const DrawWorkload& workload, std::span<const std::uint32_t> old_levels, Plan& plan) {
   constexpr std::uint32_t kOperations = 400;

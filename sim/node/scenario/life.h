@@ -20,4 +20,7 @@ void draw_life(io::sim::Decisions& decisions, const DrawWorkload& workload, std:
 // Calls `draw` in half of the seeds. As in a focused run, that function then draws its clients for certain.
 void draw_independently(io::sim::Decisions& decisions, std::string_view feature, Plan& plan, const std::function<void()>& draw);
 
+// Sets the size to `at`, and restarts the first `count` machines one after the other from then on. Returns when that ends.
+base::Duration add_rollout(io::sim::Decisions& decisions, std::string_view size, base::Duration at, std::uint32_t count, Plan& plan);
+
 }  // namespace sim

@@ -95,6 +95,7 @@ void MemberProgram::on_repair_step(node::RepairStep step) {
 // A member that failed to join had an outdated member list, and retries with a newer one, unless it is no longer meant to join.
 void MemberProgram::on_failed(const base::Error& error) {
   if (error.code == base::Code::damaged) setup_->on_damaged();
+  if (setup_->on_refused(error)) return host_.on_failed({base::Code::unavailable, error.detail});
   if (context_.upgrades.is_too_old(machine_, error) && context_.findings.exempt(Exemption::late_founder_upgraded))
     return host_.on_failed({base::Code::unavailable, error.detail});
   const Roster& roster = context_.roster;

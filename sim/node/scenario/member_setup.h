@@ -27,6 +27,8 @@ class MemberSetup {
 
   virtual void on_starting(const node::Server& /*server*/) {}
   virtual void on_ready() {}
+  // The process has stopped with this error. True: it has refused a wrong build, and the operator starts the right one.
+  virtual bool on_refused(const base::Error& /*error*/) { return false; }
   // The member has found its files damaged, and stops.
   virtual void on_damaged() {}
 };

@@ -50,10 +50,10 @@ void Upgrades::set_serving(std::uint32_t machine, bool is_serving) {
   else serving_.erase(machine);
 }
 
-void Upgrades::on_founding_level() {
+void Upgrades::on_founding_level(std::uint32_t level) {
   std::uint32_t understanding_voters = 0;
   for (const auto& [machine, understood] : understood_) {
-    if (understood < level_) late_founders_.insert(machine);
+    if (understood < level) late_founders_.insert(machine);
     else if (machine < voters_of(plan_)) ++understanding_voters;
   }
   if (understanding_voters >= quorum_of(voters_of(plan_))) return;
@@ -82,7 +82,7 @@ void Upgrades::on_committed(const base::Entry& entry, base::Duration now) {
   }
   const std::string_view command = command_of(entry);
   if (command.empty()) return;
-  const auto [needed, raised] = levels_.use_of(command);
+  const auto [needed, raised, target] = levels_.use_of(command);
   lockstep::FeatureLevel features;
   if (const auto raise = message_of(entry, node::kRaiseLevelCommand); raise && node::parse(features, *raise)) {
     forbids_old_build_ = forbids_old_build_ || features.level() > size_or(plan_, kOldLevelSize, 0);
@@ -91,9 +91,9 @@ void Upgrades::on_committed(const base::Entry& entry, base::Duration now) {
     }
   }
   if (raised) {
-    forbids_old_build_ = forbids_old_build_ || (!levels_.are_feature_levels && *raised > levels_.oldest);
+    forbids_old_build_ = forbids_old_build_ || (!levels_.are_feature_levels && std::max(*raised, target) > levels_.oldest);
     level_ = std::max(level_, *raised);
-    if (!is_founded_) on_founding_level();
+    if (!is_founded_) on_founding_level(std::max(level_, target));
   } else if (message_of(entry, node::kPublishCommand)) {
     is_founded_ = true;
   } else if (needed > level_) {

@@ -32,6 +32,7 @@ namespace sim::inline lockstep_internal {
 struct LevelUse {
   std::uint32_t needed = 0;                  // by the command
   std::optional<std::uint32_t> raised = {};  // the command raises the cluster's level to this
+  std::uint32_t target = 0;                  // not 0: on the way to this level, below which a member may stop already
 };
 
 struct Levels {
@@ -64,7 +65,7 @@ class Upgrades {
 
  private:
   bool installs_old_build(std::uint32_t machine, base::Duration now) const;
-  void on_founding_level();
+  void on_founding_level(std::uint32_t level);
 
   const Plan& plan_;
   const Levels levels_;

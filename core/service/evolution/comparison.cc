@@ -1,0 +1,246 @@
+#include "core/service/evolution/comparison.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+std::string_view take_element(std::string_view& type) {
+  const std::string_view element = type.substr(0, type.find(','));
+  type.remove_prefix(std::min(element.size() + 1, type.size()));
+  return element;
+}
+
+std::string_view without_width(std::string_view element) { return element.substr(0, element.find_last_not_of("0123456789") + 1); }
+
+std::string shown_type(const std::string& type) {
+  if (is_message_type(type)) return type.substr(1, type.find('~') - 1);
+  return type.find(',') != std::string::npos ? "<" + type + ">" : type;
+}
+
+std::string shown_field(const StoredField& field) {
+  return "`" + (field.label == "singular" ? "" : field.label + " ") + (field.is_group ? "group " : "") + shown_type(field.type) + " " +
+         field.name + "`" + (field.oneof.empty() ? "" : " in the oneof " + field.oneof);
+}
+
+class SchemaComparison {
+ public:
+  SchemaComparison(const StoredSchema& stored, const StoredSchema& build) : stored_(stored), build_(build) {}
+
+  void compare_tables() {
+    for (const auto& [name, before] : stored_.tables) {
+      const StoredTable* const found = build_.find(name);
+      const StoredTable after = found != nullptr ? *found : StoredTable();
+      const std::string subject = "the " + std::string(to_text(before.kind != TableKind::unknown ? before.kind : TableKind::table));
+      subject_ = subject + " \"" + name + "\"";
+      if (compare_drops(name, before, after)) compare_table(before, after);
+    }
+    for (const auto& [name, after] : build_.tables) {
+      if (after.kind == TableKind::unknown && !stored_.tables.contains(name)) {
+        doubts.push_back({"drop(\"" + name + "\") names no table of the schema", "check its spelling"});
+      }
+      if (after.kind != TableKind::index || after.since > stored_.version || stored_.tables.contains(name)) continue;
+      subject_ = "the index \"" + name + "\"";
+      add("is new, but would never be filled", "declare it with lockstep::since(" + next_version() + ")" + with_next_version());
+    }
+  }
+
+  void compare_methods() {
+    for (const auto& [name, before] : stored_.writes) {
+      subject_ = "the write method " + name;
+      const bool is_retired = stored_.is_retired(name);
+      const std::string until = std::to_string(before.until);
+      const std::string retire = "keep its handler, and retire it with .until(" + next_version() + ")" + with_next_version();
+      const auto after = build_.writes.find(name);
+      if (after == build_.writes.end()) {
+        if (before.until <= build_.oldest_version) continue;
+        if (!is_retired) add("is missing", retire);
+        else add("is missing, but logs may hold its calls", "add oldest_version(" + until + ")");
+      } else if (is_retired && after->second.until != before.until) {
+        add("is retired since version " + until, "keep its .until(" + until + "), and give a new method another name");
+      } else if (!is_retired && after->second.until <= stored_.version) {
+        add("is retired without a new version", retire);
+      } else {
+        compare_types("request", before.request, after->second.request);
+      }
+    }
+  }
+
+  void compare_types(const std::string& part, const std::string& before, const std::string& after) {
+    if (is_message_type(before) && is_message_type(after)) return compare_messages(before, after);
+    if (!is_message_type(before) && wider_type(before, after) == after) return;
+    add("has changed its " + part + " from " + shown_type(before) + " to " + shown_type(after),
+        "keep that type, or widen an integer with the same signedness; for any other type, " + std::string(kReplace));
+  }
+
+  std::vector<BreakingChange> changes;
+  std::vector<BreakingChange> doubts;
+
+ private:
+  static constexpr const char* kReplace = "add one with a new name, and drop() this one";
+
+  void add(const std::string& change, std::string remedy) { changes.push_back({subject_ + " " + change, std::move(remedy)}); }
+  std::string next_version() const { return std::to_string(std::max(stored_.version + 1, build_.version)); }
+  std::string with_next_version() const {
+    return build_.version > stored_.version ? "" : ", and raise the service's version to " + next_version();
+  }
+
+  // Returns true if both declare the table, and agree on its past.
+  bool compare_drops(const std::string& name, const StoredTable& before, const StoredTable& after) {
+    const bool is_declared = after.kind != TableKind::unknown;
+    const bool was_declared = before.kind != TableKind::unknown;
+    const bool is_dropped = stored_.is_dropped(name);
+    const std::string since = is_dropped ? std::to_string(before.dropped_since) : next_version();
+    const std::string drop = "drop(\"" + name + "\", lockstep::since(" + since + "))";
+    const bool is_forgotten = !is_declared && ((is_dropped && !was_declared) || before.dropped_since <= build_.oldest_version);
+    if (is_forgotten) return false;
+
+    if (is_dropped && is_declared && after.dropped_since != before.dropped_since) {
+      add("was dropped in version " + since, "keep " + drop + ", and give a new one another name");
+    } else if (!is_dropped && after.dropped_since <= stored_.version) {
+      add("is dropped without a new version", "write " + drop + with_next_version());
+    } else if (!was_declared) {
+      if (after.kind == TableKind::index) add("has rows that an earlier release has left behind", "give the index another name");
+    } else if (is_declared) {
+      return true;
+    } else if (is_dropped) {
+      add("is missing, but logs may hold entries that use it", "add oldest_version(" + since + ")");
+    } else if (after.dropped_since != kNoVersion) {
+      add("is in use until the version that drops it", "keep its declaration in this release");
+    } else {
+      add("is missing",
+          "declare it again with that name, which identifies its rows; to erase them for good, also add " + drop + with_next_version());
+    }
+    return false;
+  }
+
+  void compare_table(const StoredTable& before, const StoredTable& after) {
+    const std::string replace = std::string("keep it as it was, or ") + kReplace;
+    if (before.kind != after.kind) return add("has changed its kind to " + std::string(to_text(after.kind)), replace);
+    if (before.table != after.table) return add("has changed its table from \"" + before.table + "\"", replace);
+    if (before.is_unique != after.is_unique) add(after.is_unique ? "has become unique" : "is no longer unique", replace);
+    if (before.since != after.since && std::min(before.since, after.since) <= stored_.version) {
+      add("has changed its since() from " + std::to_string(before.since) + " to " + std::to_string(after.since), replace);
+    }
+    compare_types("key", before.key, after.key);
+    compare_types(before.kind == TableKind::outbox ? "request" : "value", before.value, after.value);
+    compare_types("response", before.response, after.response);
+  }
+
+  void compare_old_fields(const StoredMessage& fields, const std::string& build_type) {
+    const StoredMessage& now = build_.messages.at(build_type);
+    std::map<std::string_view, int> numbers;
+    for (const auto& [number, after] : now) numbers[after.name] = number;
+
+    for (const auto& [number, before] : fields) {
+      const bool is_relaxed = before.label == "required" && (!now.contains(number) || now.at(number).label == "optional");
+      if (is_relaxed && build_.version <= stored_.version) {
+        add("no longer has " + shown_field(before) + " in " + shown_type(build_type) + ", without which earlier builds cannot read it",
+            "keep the field, or raise the service's version to " + next_version());
+      }
+      const auto moved = numbers.find(before.name);
+      if (moved == numbers.end() || (fields.contains(moved->second) && fields.at(moved->second).name == before.name)) continue;
+      doubts.push_back({"the field " + before.name + " of " + shown_type(build_type) + " has moved from number " + std::to_string(number) +
+                            " to " + std::to_string(moved->second) + ", but its stored values have not",
+                        "give it its old number"});
+    }
+  }
+
+  void compare_messages(const std::string& stored_type, const std::string& build_type) {
+    if (!compared_.emplace(stored_type, build_type).second) return;
+    const StoredMessage& fields = stored_.messages.at(stored_type);
+    compare_old_fields(fields, build_type);
+    // A oneof may get another name, but the same fields must exclude each other.
+    std::map<std::string, std::string> new_oneofs = {{"", ""}};
+    std::map<std::string, std::string> old_oneofs = new_oneofs;
+    for (const auto& [number, after] : build_.messages.at(build_type)) {
+      const auto found = fields.find(number);
+      if (found == fields.end()) {
+        if (after.label == "required") add("has the new field " + shown_field(after) + " in " + shown_type(build_type), "make it optional");
+        continue;
+      }
+      const StoredField& before = found->second;
+      const bool are_messages = is_message_type(before.type) && is_message_type(after.type);
+      const bool has_same_label = before.label == after.label || (before.label == "required" && after.label == "optional");
+      const bool has_same_oneof = new_oneofs.emplace(before.oneof, after.oneof).first->second == after.oneof &&
+                                  old_oneofs.emplace(after.oneof, before.oneof).first->second == before.oneof;
+      if ((!are_messages && before.type != after.type) || !has_same_label || before.is_group != after.is_group || !has_same_oneof) {
+        add("has changed field " + std::to_string(number) + " of " + shown_type(build_type) + " from " + shown_field(before) + " to " +
+                shown_field(after),
+            "keep or remove the old field, and give the new one a number that has never been used");
+      } else if (are_messages) {
+        compare_messages(before.type, after.type);
+      }
+    }
+  }
+
+  const StoredSchema& stored_;
+  const StoredSchema& build_;
+  std::string subject_;  // the table or method that is being compared
+  std::set<std::pair<std::string, std::string>> compared_;
+};
+
+}  // namespace
+
+std::optional<std::string> wider_type(std::string_view one, std::string_view other) {
+  std::string wider;
+  while (!one.empty() || !other.empty()) {
+    const std::string_view first = take_element(one);
+    const std::string_view second = take_element(other);
+    if (without_width(first) != without_width(second)) return std::nullopt;
+    wider.append(wider.empty() ? "" : ",").append(std::pair(first.size(), first) < std::pair(second.size(), second) ? second : first);
+  }
+  return wider;
+}
+
+BreakingChange too_old(std::uint64_t version, std::uint32_t oldest_version) {
+  const std::string oldest = std::to_string(oldest_version);
+  return {"the data has version " + std::to_string(version) + ", but this build has oldest_version(" + oldest + ")",
+          "first run the release of version " + oldest + " on all members, until lockstep_service_version shows " + oldest +
+              "; if this is that release, lower its oldest_version()"};
+}
+
+std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build) {
+  if (stored.service != build.service) return {{"the service " + stored.service + " has become " + build.service, "keep its name"}};
+  if (stored.version > build.version) {
+    return {
+        {"the version has gone back from " + std::to_string(stored.version) + " to " + std::to_string(build.version), "run a later build"}};
+  }
+  if (std::max(stored.version, stored.oldest_version) < build.oldest_version) return {too_old(stored.version, build.oldest_version)};
+
+  SchemaComparison comparison(stored, build);
+  comparison.compare_tables();
+  comparison.compare_methods();
+  // The version rises in steps, and the first one already stores the schema of the last.
+  if (!comparison.changes.empty() && !stored.builds.empty() && stored.builds.back().version > build.version) {
+    return {{"the cluster is on its way to version " + std::to_string(stored.builds.back().version), "run a later build"}};
+  }
+  return std::move(comparison.changes);
+}
+
+std::vector<BreakingChange> doubtful_changes(const StoredSchema& stored, const StoredSchema& build) {
+  SchemaComparison comparison(stored, build);
+  comparison.compare_tables();
+  comparison.compare_methods();
+  return std::move(comparison.doubts);
+}
+
+bool reads_type(const StoredSchema& stored, const std::string& stored_type, const StoredSchema& build, const std::string& build_type) {
+  SchemaComparison comparison(stored, build);
+  comparison.compare_types("value", stored_type, build_type);
+  return comparison.changes.empty();
+}
+
+base::Status check_fit(const StoredSchema& stored, const StoredSchema& build) {
+  if (std::ranges::count(stored.builds, build.hash(), &StoredBuild::hash) > 0) return {};
+  std::string text;
+  for (const BreakingChange& one : breaking_changes(stored, build))
+    text += (text.empty() ? "" : ". Also, ") + one.change + "; " + one.remedy;
+  return text.empty() ? base::Status() : base::fail(base::Code::invalid, "this build does not fit the stored schema: " + text);
+}
+
+}  // namespace service

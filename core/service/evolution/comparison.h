@@ -1,0 +1,45 @@
+// core/service/evolution/comparison.h: the rules by which a build may differ from the stored schema (docs/changing-a-service.md).
+//
+// All functions are pure. Messages are compared by their fields' numbers, so a release may rename both.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/service/evolution/stored_schema.h"
+
+namespace service::inline lockstep_internal {
+
+struct BreakingChange {
+  std::string change;
+  std::string remedy;
+};
+
+// If there is none, the build reads all that the stored schema describes as it was written.
+std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build);
+// Likewise for one type of each.
+bool reads_type(const StoredSchema& stored, const std::string& stored_type, const StoredSchema& build, const std::string& build_type);
+
+// Changes that the rules allow, but that are seldom meant. No member refuses them.
+std::vector<BreakingChange> doubtful_changes(const StoredSchema& stored, const StoredSchema& build);
+
+// The change of a build whose oldest_version() is above the version of the data.
+BreakingChange too_old(std::uint64_t version, std::uint32_t oldest_version);
+
+// The breaking changes as an error. A build that the schema lists has none, so that an operator can roll back to it.
+base::Status check_fit(const StoredSchema& stored, const StoredSchema& build);
+
+// The schema to store when all members run this build at this version. Requires: check_fit() accepts the build.
+StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build, std::uint32_t version);
+
+// What is left of a schema that an operator replaces with that of a build which does not fit it: only the retired names.
+StoredSchema retired_part(StoredSchema stored);
+
+// Of two types that are no messages: the one that can hold all values of both. nullopt if they differ in more than the widths of integers.
+std::optional<std::string> wider_type(std::string_view one, std::string_view other);
+
+}  // namespace service

@@ -1,0 +1,126 @@
+#include "core/service/evolution/comparison.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+// `lines` begins with the version, and has semicolons for its line breaks.
+StoredSchema schema_from(std::string lines) {
+  std::ranges::replace(lines, ';', '\n');
+  const base::Result<StoredSchema> schema = parse_schema("lockstep-schema 1\nservice S version=" + lines + "\nend\n");
+  REQUIRE_MESSAGE(schema.has_value(), schema.error().detail);
+  return *schema;
+}
+
+std::string refusal_of(const StoredSchema& stored, const std::string& build) {
+  const base::Status fits = check_fit(stored, schema_from(build));
+  return fits ? "" : fits.error().detail;
+}
+
+StoredSchema after_builds(const std::vector<std::string>& builds) {
+  StoredSchema stored{"S"};
+  for (const std::string& build : builds) {
+    REQUIRE_EQ(refusal_of(stored, build), "");
+    stored = parse_schema(to_text(merge_schemas(stored, schema_from(build), schema_from(build).version))).value();
+  }
+  return stored;
+}
+
+}  // namespace
+
+TEST_CASE("each breaking change is named with its remedy") {
+  struct Case {
+    std::string stored;
+    std::string build;
+    std::string refusal;  // empty: the build fits
+  };
+  const std::string message = "1; value v value=.M; message .M; ";
+  const Case cases[] = {
+      {"1; set a key=int8,string", "1; set a key=int16,string; set b key=bool", ""},
+      {"1; set a key=int16", "2; set a key=int8", "the set \"a\" has changed its key from int16 to int8"},
+      {"1; value a value=uint32", "2; value a value=int64", "same signedness"},
+      {"1; set a key=string", "2; set a key=string,string", "from string to <string,string>"},
+      {"1; set a key=duration(1/1):int64", "2; set a key=duration(1/1000):int64", "has changed its key"},
+      {"1; timers a key=bool", "2; tasks a key=bool", "has changed its kind"},
+      {"1; outbox a response=bool", "2; outbox a response=string", "has changed its response"},
+      {"1; set a", "1; set b", "drop(\"a\", lockstep::since(2)), and raise the service's version to 2"},
+      {"1; unknown a", "1", ""},
+      {"1; unknown a", "2; index a since=2", "give the index another name"},
+      {"1", "2; index a", "lockstep::since(2)"},
+      {"1; index a", "2; index a since=2", "has changed its since()"},
+      {"1; index a", "2; index a unique", "has become unique"},
+      {"1; set a", "2; unknown a dropped=2", "keep its declaration in this release"},
+      {"1; index a", "2; unknown a dropped=2", "keep its declaration in this release"},
+      {"2; set a", "2; set a dropped=2", "is dropped without a new version"},
+      {"2; index a dropped=2", "3", "add oldest_version(2)"},
+      {"2; index a dropped=2", "3 oldest=2", ""},
+      {"2; set a dropped=2", "3 oldest=2; set a", "was dropped in version 2"},
+      {"2; set a dropped=3", "3; set a", ""},
+      {"1; write W", "2", ".until(2)"},
+      {"2; write W", "2; write W until=2", "is retired without a new version"},
+      {"2; write W until=2", "3", "add oldest_version(2)"},
+      {"2; write W until=2", "3 oldest=2", ""},
+      {"2; write W until=2", "3; write W", "is retired since version 2"},
+      {"1", "3 oldest=2", "first run the release of version 2"},
+      {"1 oldest=2", "3 oldest=2", ""},
+      {"2", "1", "run a later build"},
+      {message + "field 1 a int32 optional oneof=x", "1; value v value=.N; message .N; field 1 b int32 optional oneof=y", ""},
+      {message + "field 1 a int32 singular", message + "field 1 a sint32 singular", "field 1 of M from `int32 a` to `sint32 a`"},
+      {message + "field 1 a int32 optional", message + "field 1 a int32 optional oneof=x", "in the oneof x"},
+      {message + "field 1 a int32 required", message, "raise the service's version to 2"},
+      {message, message + "field 1 a int32 required", "make it optional"},
+  };
+  for (const Case& c : cases) {
+    const std::string refusal = refusal_of(schema_from(c.stored), c.build);
+    INFO(c.stored, " -> ", c.build, ": ", refusal);
+    CHECK((c.refusal.empty() ? refusal.empty() : refusal.find(c.refusal) != std::string::npos));
+  }
+}
+
+TEST_CASE("within a version, a build that has run stays acceptable") {
+  const std::string narrow = "1; set a key=int8";
+  const StoredSchema stored = after_builds({narrow, "1; set a key=int64; set b", narrow});
+  CHECK_EQ(stored.find("a")->key, "int64");
+  CHECK_NE(refusal_of(stored, "1; set a key=int16; set b"), "");
+  CHECK_NE(refusal_of(stored, "1; set a key=int64"), "");
+  CHECK_NE(refusal_of(after_builds({"1", "1; write W"}), "1"), "");
+}
+
+TEST_CASE("a removed field may return only with its type") {
+  const std::string without = "1; value v value=.M; message .M";
+  const StoredSchema stored = after_builds({without + "; field 1 a string singular", without});
+  CHECK_EQ(refusal_of(stored, without + "; field 1 b string singular"), "");
+  CHECK_NE(refusal_of(stored, without + "; field 1 a bool singular"), "");
+}
+
+TEST_CASE("tables that have shared a message may go different ways") {
+  const std::string parted =
+      "1; value a value=.M; value b value=.N; message .M; field 1 x bool singular; message .N; field 1 x bytes singular";
+  const std::string shared = "1; value a value=.M; value b value=.M; message .M";
+  const StoredSchema stored = after_builds({shared, parted, shared});
+  CHECK(breaking_changes(stored, schema_from(parted)).empty());
+  CHECK_NE(refusal_of(stored, shared + "; field 1 x bool singular"), "");
+}
+
+TEST_CASE("a renumbered field and a drop of an unknown name are doubtful until they are merged") {
+  const std::string before = "1; value v value=.M; message .M; field 1 a bool singular";
+  const std::string after = "2; unknown w dropped=2; value v value=.M; message .M; field 2 a bool singular";
+  CHECK_EQ(doubtful_changes(schema_from(before), schema_from(after)).size(), 2);
+  CHECK(doubtful_changes(after_builds({before, after}), schema_from(after)).empty());
+}
+
+TEST_CASE("a damaged schema is refused") {
+  const std::string start = "lockstep-schema 1\nservice S version=1\n";
+  for (const char* const rest : {"", "set a\nset a\nend", "set a colour=red\nend", "field 1 a bool singular\nend", "value a value=.M\nend",
+                                 "<<<<<<< HEAD\nend", "set a since=x\nend", "end\nset a"}) {
+    CAPTURE(rest);
+    CHECK_FALSE(parse_schema(start + rest).has_value());
+  }
+  CHECK(parse_schema("# a comment\n\n" + start + "\tset  a # another\nend").has_value());
+}
+
+}  // namespace service

@@ -1,0 +1,100 @@
+// Defines declared_schema() (stored_schema.h).
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+
+#include <string>
+
+#include "core/service/evolution/stored_schema.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+// Protobuf 3.21 lacks the functions that these two prefer, and current releases lack syntax().
+template <typename Field>
+bool parser_checks_utf8(const Field& field) {
+  if constexpr (requires { field.requires_utf8_validation(); }) return field.requires_utf8_validation();
+  else return field.file()->syntax() == field.file()->SYNTAX_PROTO3;
+}
+
+template <typename Field>
+bool has_closed_enum(const Field& field) {
+  if constexpr (requires { field.legacy_enum_field_treated_as_closed(); }) return field.legacy_enum_field_treated_as_closed();
+  else return field.file()->syntax() != field.file()->SYNTAX_PROTO3;
+}
+
+std::string declared_label(const google::protobuf::FieldDescriptor& field) {
+  if (field.is_map()) return "map";
+  if (field.is_repeated()) return field.is_packed() ? "packed" : "repeated";
+  if (field.is_required()) return "required";
+  const bool is_in_map = field.containing_type()->map_key() != nullptr;
+  return field.has_presence() && !is_in_map ? "optional" : "singular";
+}
+
+// These return the type, and add the messages that it contains to the schema.
+std::string declare_type(const google::protobuf::Descriptor& message, StoredSchema& schema);
+
+std::string declare_type(const google::protobuf::FieldDescriptor& field, StoredSchema& schema) {
+  if (field.message_type() != nullptr) return declare_type(*field.message_type(), schema);
+  if (field.enum_type() != nullptr && has_closed_enum(field)) return "closed-enum";
+  if (field.type() == google::protobuf::FieldDescriptor::TYPE_STRING && !parser_checks_utf8(field)) return "unchecked-string";
+  return std::string(field.type_name());
+}
+
+std::string declare_type(const google::protobuf::Descriptor& message, StoredSchema& schema) {
+  const auto [added, is_new] = schema.messages.try_emplace("." + std::string(message.full_name()));
+  for (int i = 0; is_new && i < message.field_count(); ++i) {
+    const google::protobuf::FieldDescriptor& field = *message.field(i);
+    const google::protobuf::OneofDescriptor* const oneof = field.real_containing_oneof();
+    added->second[field.number()] = {std::string(field.name()), declare_type(field, schema), declared_label(field),
+                                     oneof != nullptr ? std::string(oneof->name()) : "",
+                                     field.type() == google::protobuf::FieldDescriptor::TYPE_GROUP};
+  }
+  return added->first;
+}
+
+// Nested tuples have the bytes of a flat one.
+std::string declare_type(const Shape& shape, StoredSchema& schema) {
+  if (shape.kind == Shape::Kind::message) return declare_type(*shape.prototype->GetDescriptor(), schema);
+  if (shape.kind == Shape::Kind::string) return "string";
+  std::string type = shape.number_type;
+  for (const Shape& element : shape.elements) type.append(type.empty() ? "" : ",").append(declare_type(element, schema));
+  return type;
+}
+
+}  // namespace
+
+StoredSchema declared_schema(const Schema& schema) {
+  const lockstep::detail::Definition& definition = schema.definition();
+  StoredSchema declared{definition.name, definition.version, definition.oldest_version};
+  for (TableId id = 0; id < schema.own_table_count(); ++id) {
+    const lockstep::detail::TableDefinition& own = definition.tables[id];
+    if (own.is_internal) continue;
+    StoredTable& table = declared.tables[own.name];
+    table.kind = kind_of(definition, id);
+    // The library chooses the other types.
+    if (table.kind != TableKind::outbox) table.key = declare_type(own.key_shape(), declared);
+    if (table.kind != TableKind::timers) table.value = declare_type(own.value_shape(), declared);
+  }
+  for (const lockstep::detail::OutboxDefinition& outbox : definition.outboxes) {
+    declared.tables[definition.tables[outbox.table].name].response = declare_type(outbox.response_shape(), declared);
+  }
+  for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
+    StoredTable& entries = declared.tables[definition.tables[index.entries].name];
+    entries.table = definition.tables[index.table].name;
+    entries.since = index.since;
+    entries.is_unique = index.is_unique;
+  }
+  for (const lockstep::detail::Drop& drop : definition.drops) {
+    StoredTable& table = declared.tables[drop.name];
+    table.dropped_since = drop.since;
+    table.discards_work = drop.discards_work;
+    table.unrelated_tasks = {drop.unrelated_tasks.begin(), drop.unrelated_tasks.end()};
+  }
+  for (const Method& method : definition.methods) {
+    if (method.is_write) declared.writes[method.name] = {declare_type(*method.request->GetDescriptor(), declared), method.until};
+  }
+  return declared;
+}
+
+}  // namespace service

@@ -1,0 +1,116 @@
+// Defines merge_schemas() (comparison.h).
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/service/evolution/comparison.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+// Two tables may share a message in one release and not in the next. So each pair of a stored message and one of the build gives a message
+// of its own, and `~` with a number tells those of one name apart.
+class TypeMerger {
+ public:
+  TypeMerger(const StoredSchema& stored, const StoredSchema& build, StoredSchema& merged)
+      : stored_(stored), build_(build), merged_(merged) {}
+
+  // Either type may be empty.
+  std::string merge(std::string before, const std::string& after) {
+    if (!is_message_type(before) && !is_message_type(after)) return wider_type(before, after).value_or(after.empty() ? before : after);
+    if (before.empty() && stored_.messages.contains(after) && reads_type(stored_, after, build_, after)) before = after;
+
+    const auto [name, is_new] = names_.try_emplace({before, after});
+    if (!is_new) return name->second;
+    const std::string plain = after.empty() ? before.substr(0, before.find('~')) : after;
+    name->second = plain;
+    for (int copy = 2; merged_.messages.contains(name->second); ++copy) name->second = plain + "~" + std::to_string(copy);
+    merge_fields(fields_of(stored_, before), after, merged_.messages[name->second]);
+    return name->second;
+  }
+
+ private:
+  static StoredMessage fields_of(const StoredSchema& schema, const std::string& type) {
+    return is_message_type(type) ? schema.messages.at(type) : StoredMessage();
+  }
+
+  void merge_fields(const StoredMessage& before, const std::string& build_type, StoredMessage& merged) {
+    const StoredMessage after = fields_of(build_, build_type);
+    std::map<std::string, std::string> new_oneofs;
+    for (auto [number, field] : after) {
+      const auto old = before.find(number);
+      if (old != before.end()) new_oneofs[old->second.oneof] = field.oneof;
+      field.type = merge(old != before.end() ? old->second.type : "", field.type);
+      merged[number] = std::move(field);
+    }
+    // Rows may still have the fields that the build has removed.
+    for (auto [number, field] : before) {
+      if (after.contains(number)) continue;
+      field.type = merge(field.type, {});
+      if (field.label == "required" && !build_type.empty()) field.label = "optional";
+      if (new_oneofs.contains(field.oneof)) field.oneof = new_oneofs[field.oneof];
+      merged[number] = std::move(field);
+    }
+  }
+
+  const StoredSchema& stored_;
+  const StoredSchema& build_;
+  StoredSchema& merged_;
+  std::map<std::pair<std::string, std::string>, std::string> names_;
+};
+
+template <typename Item>
+Item item_or_empty(const std::map<std::string, Item, std::less<>>& items, const std::string& name) {
+  const auto found = items.find(name);
+  return found != items.end() ? found->second : Item();
+}
+
+}  // namespace
+
+StoredSchema retired_part(StoredSchema stored) {
+  std::erase_if(stored.tables, [&stored](const auto& table) { return table.second.dropped_since > stored.version; });
+  std::erase_if(stored.writes, [&stored](const auto& method) { return method.second.until > stored.version; });
+  stored.builds.clear();
+  return stored;
+}
+
+StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build, std::uint32_t version) {
+  ASSERT(stored.version <= version);
+  ASSERT(version <= build.version);
+  StoredSchema merged{build.service, version, build.oldest_version, stored.generation + 1, build.tables, build.writes};
+  merged.tables.insert(stored.tables.begin(), stored.tables.end());
+  merged.writes.insert(stored.writes.begin(), stored.writes.end());
+  TypeMerger types(stored, build, merged);
+
+  // A drop or an until() that the cluster has not reached is only the plan of a build, which the next one may change.
+  for (auto& [name, table] : merged.tables) {
+    const StoredTable before = item_or_empty(stored.tables, name);
+    const StoredTable after = item_or_empty(build.tables, name);
+    if (after.kind == TableKind::unknown) table = before;
+    table.key = types.merge(before.key, after.key);
+    table.value = types.merge(before.value, after.value);
+    table.response = types.merge(before.response, after.response);
+    table.dropped_since =
+        before.dropped_since <= std::max(stored.version, stored.oldest_version) ? before.dropped_since : after.dropped_since;
+    table.discards_work = after.discards_work;
+    table.unrelated_tasks = after.unrelated_tasks;
+  }
+  for (auto& [name, method] : merged.writes) {
+    method.request = types.merge(item_or_empty(stored.writes, name).request, item_or_empty(build.writes, name).request);
+  }
+
+  // An earlier build would stop at the first call of a write method that it lacks.
+  const std::uint64_t hash = build.hash();
+  const bool has_new_write = merged.writes.size() > stored.writes.size();
+  for (const StoredBuild& earlier : stored.builds) {
+    if (version == stored.version && earlier.hash != hash && !has_new_write) merged.builds.push_back(earlier);
+  }
+  merged.builds.push_back({hash, build.version});
+  return merged;
+}
+
+}  // namespace service

@@ -1,0 +1,207 @@
+#include "core/service/evolution/stored_schema.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstddef>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/base/text.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::string_view kSchemaFormat = "1";
+
+// An attribute that has its default is omitted.
+std::string attribute(std::string_view name, const std::string& value) {
+  return value.empty() ? "" : " " + std::string(name) + "=" + value;
+}
+
+std::string attribute(std::string_view name, std::uint64_t value, std::uint64_t fallback) {
+  return value == fallback ? "" : attribute(name, std::to_string(value));
+}
+
+std::string table_line(const std::string& name, const StoredTable& table) {
+  std::string line = std::string(to_text(table.kind)) + " " + name;
+  line += attribute("key", table.key) + attribute("value", table.value) + attribute("response", table.response);
+  line += attribute("table", table.table) + attribute("since", table.since, 1) + (table.is_unique ? " unique" : "");
+  line += attribute("dropped", table.dropped_since, kNoVersion) + (table.discards_work ? " discard" : "");
+  for (const std::string& tasks : table.unrelated_tasks) line += attribute("despite", tasks);
+  return line + "\n";
+}
+
+// The words of one line. Each function removes those that it reads.
+class SchemaLine {
+ public:
+  explicit SchemaLine(std::string_view text) {
+    while (!(text = base::trimmed(text)).empty() && text.front() != '#') {
+      text.remove_prefix(words_.emplace_back(text.substr(0, text.find_first_of(" \t"))).size());
+    }
+  }
+
+  bool is_understood() const { return words_.empty() && is_valid_; }
+
+  std::string word() {
+    is_valid_ = is_valid_ && !words_.empty();
+    return text("");
+  }
+
+  bool flag(std::string_view name) { return std::erase(words_, name) > 0; }
+
+  // The rest of the first word with this prefix, or an empty string.
+  std::string text(std::string_view prefix) {
+    const auto found = std::ranges::find_if(words_, [prefix](std::string_view one) { return one.starts_with(prefix); });
+    if (found == words_.end()) return {};
+    std::string rest(found->substr(prefix.size()));
+    words_.erase(found);
+    return rest;
+  }
+
+  template <typename Integer>
+  Integer number(std::string_view prefix, Integer fallback, int radix = 10) {
+    const std::string digits = text(prefix);
+    if (digits.empty()) return fallback;
+    Integer value = 0;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, radix);
+    is_valid_ = is_valid_ && error == std::errc() && end == digits.data() + digits.size();
+    return value;
+  }
+
+ private:
+  std::vector<std::string_view> words_;
+  bool is_valid_ = true;
+};
+
+StoredTable read_table(TableKind kind, SchemaLine& line) {
+  StoredTable table{.kind = kind,
+                    .key = line.text("key="),
+                    .value = line.text("value="),
+                    .response = line.text("response="),
+                    .table = line.text("table="),
+                    .since = line.number("since=", 1U),
+                    .is_unique = line.flag("unique"),
+                    .dropped_since = line.number("dropped=", kNoVersion),
+                    .discards_work = line.flag("discard")};
+  for (std::string tasks; !(tasks = line.text("despite=")).empty();) table.unrelated_tasks.insert(tasks);
+  return table;
+}
+
+// Returns false if the keyword is unknown or misplaced, or if the line repeats a name. Fields go into `message`.
+bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema& schema, StoredMessage*& message) {
+  if (keyword == "field") {
+    const int number = line.number("", 0);
+    StoredField field{line.word(), line.word(), line.word(), line.text("oneof="), line.flag("group")};
+    return message != nullptr && message->emplace(number, std::move(field)).second;
+  }
+  if (keyword == "build") {
+    schema.builds.push_back({line.number<std::uint64_t>("", 0, 16), line.number("version=", 1U)});
+    return true;
+  }
+
+  const std::string name = line.word();
+  if (keyword == "service") {
+    schema.version = line.number("version=", 0U);
+    schema.oldest_version = line.number("oldest=", 1U);
+    schema.generation = line.number<std::uint64_t>("generation=", 0);
+    return std::exchange(schema.service, name).empty() && schema.version > 0;
+  }
+  if (keyword == "write") return schema.writes.emplace(name, StoredMethod{line.text("request="), line.number("until=", kNoVersion)}).second;
+  if (keyword == "message") {
+    const auto [added, is_new] = schema.messages.try_emplace(name);
+    message = &added->second;
+    return is_new;
+  }
+  for (std::uint8_t kind = 0; TableKind{kind} <= TableKind::unknown; ++kind) {
+    if (keyword == to_text(TableKind{kind})) return schema.tables.emplace(name, read_table(TableKind{kind}, line)).second;
+  }
+  return false;
+}
+
+base::Status check_types(const StoredSchema& schema) {
+  std::vector<std::string_view> types;
+  for (const auto& [name, table] : schema.tables) types.insert(types.end(), {table.key, table.value, table.response});
+  for (const auto& [name, method] : schema.writes) types.emplace_back(method.request);
+  for (const auto& [name, message] : schema.messages) {
+    for (const auto& [number, field] : message) types.emplace_back(field.type);
+  }
+  for (const std::string_view type : types) {
+    if (is_message_type(type) && !schema.messages.contains(type))
+      return base::fail(base::Code::invalid, "it lacks the message " + base::escaped(type));
+  }
+  return {};
+}
+
+}  // namespace
+
+const StoredTable* StoredSchema::find(std::string_view table) const {
+  const auto found = tables.find(table);
+  return found != tables.end() ? &found->second : nullptr;
+}
+
+bool StoredSchema::is_dropped(std::string_view table) const {
+  const std::size_t dot = table.find('.');
+  const StoredTable* const found = find(is_internal_table(table) && dot != std::string_view::npos ? table.substr(1, dot - 1) : table);
+  return found != nullptr && found->dropped_since <= version;
+}
+
+bool StoredSchema::is_retired(std::string_view method) const {
+  const auto found = writes.find(method);
+  return found != writes.end() && found->second.until <= version;
+}
+
+std::uint64_t StoredSchema::hash() const { return base::hash64(to_text(*this)); }
+
+std::string to_text(const StoredSchema& schema) {
+  std::string text = "lockstep-schema " + std::string(kSchemaFormat) + "\n";
+  text += "service " + schema.service + attribute("version", schema.version, 0) + attribute("oldest", schema.oldest_version, 1) +
+          attribute("generation", schema.generation, 0) + "\n";
+  for (const StoredBuild& build : schema.builds) text += "build " + base::hex(build.hash) + attribute("version", build.version, 0) + "\n";
+  for (const auto& [name, table] : schema.tables) text += table_line(name, table);
+  for (const auto& [name, method] : schema.writes) {
+    text += "write " + name + attribute("request", method.request) + attribute("until", method.until, kNoVersion) + "\n";
+  }
+  for (const auto& [name, message] : schema.messages) {
+    text += "message " + name + "\n";
+    for (const auto& [number, field] : message) {
+      text += "  field " + std::to_string(number) + " " + field.name + " " + field.type + " " + field.label;
+      text += attribute("oneof", field.oneof) + (field.is_group ? " group\n" : "\n");
+    }
+  }
+  return text + "end\n";
+}
+
+base::Result<StoredSchema> parse_schema(std::string_view text) {
+  StoredSchema schema;
+  StoredMessage* message = nullptr;
+  bool has_begun = false;
+  bool has_ended = false;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::string_view whole = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(whole.size() + 1, text.size()));
+    const auto refuse = [&](const std::string& why) {
+      return base::fail(base::Code::invalid, "line " + std::to_string(number) + " " + why + ": " + base::escaped(whole.substr(0, 100)));
+    };
+    SchemaLine line(whole);
+    const std::string keyword = line.word();
+    if (keyword.empty()) continue;
+    if (has_ended) return refuse("follows the line `end`");
+
+    if (!std::exchange(has_begun, true)) {
+      if (keyword != "lockstep-schema") return refuse("is not the first line of a schema");
+      if (line.word() != kSchemaFormat) return refuse("names a format of a later release of Lockstep");
+      continue;
+    }
+    has_ended = keyword == "end";
+    if ((!has_ended && !read_schema_line(keyword, line, schema, message)) || !line.is_understood()) {
+      return refuse("is malformed, or repeats an earlier line");
+    }
+  }
+  if (!has_ended || schema.service.empty())
+    return base::fail(base::Code::invalid, "it is incomplete: a line `service` or `end` is missing");
+  if (const base::Status known = check_types(schema); !known) return base::fail(known.error());
+  return schema;
+}
+
+}  // namespace service

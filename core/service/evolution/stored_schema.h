@@ -1,0 +1,91 @@
+// core/service/evolution/stored_schema.h: describes the data of a service, so that a build can be compared with it (docs/decisions/0024-stored-schema.md).
+//
+// A build *declares* a schema. The replicated state *stores* one, which has accumulated those of all builds that the whole cluster has run.
+// Both have the same text form (docs/formats/schema.md), which depends neither on the compiler nor on the release of protobuf.
+//
+// Invariant: each type that names a message has an element in `messages`.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/service/inspect/catalog.h"
+#include "lockstep/definition.h"
+
+namespace service::inline lockstep_internal {
+
+using lockstep::detail::kNoVersion;
+
+// A type is text: `uint32`, the elements of a tuple such as `string,int64`, or a message such as `.jobs.Job`. Empty: it has no bytes.
+inline bool is_message_type(std::string_view type) { return type.starts_with('.'); }
+
+struct StoredField {
+  std::string name;
+  std::string type;
+  std::string label;       // singular, optional, required, repeated, packed or map
+  std::string oneof = {};  // empty: none
+  bool is_group = false;
+};
+using StoredMessage = std::map<int, StoredField>;  // by number
+
+struct StoredTable {
+  TableKind kind = TableKind::unknown;  // unknown: no recorded build has declared it
+  std::string key = {};
+  std::string value = {};     // of an outbox: its request
+  std::string response = {};  // of an outbox
+
+  // Of an index.
+  std::string table = {};
+  std::uint32_t since = 1;
+  bool is_unique = false;
+
+  // As lockstep::detail::Drop.
+  std::uint32_t dropped_since = kNoVersion;
+  bool discards_work = false;
+  std::set<std::string> unrelated_tasks = {};
+
+  bool has_work() const { return kind == TableKind::timers || kind == TableKind::tasks || kind == TableKind::outbox; }
+  bool is_plain() const { return kind == TableKind::table || kind == TableKind::set || kind == TableKind::value; }
+};
+
+struct StoredMethod {
+  std::string request;
+  std::uint32_t until = kNoVersion;
+};
+
+struct StoredBuild {
+  std::uint64_t hash = 0;  // of the schema that it declares
+  std::uint32_t version = 1;
+};
+
+struct StoredSchema {
+  std::string service;
+  std::uint32_t version = 1;         // of the build or of the cluster
+  std::uint32_t oldest_version = 1;  // above `version` only while a new cluster runs its hooks
+  std::uint64_t generation = 0;      // counts the merges
+
+  std::map<std::string, StoredTable, std::less<>> tables = {};
+  std::map<std::string, StoredMethod, std::less<>> writes = {};
+  std::map<std::string, StoredMessage, std::less<>> messages = {};  // by type
+  std::vector<StoredBuild> builds = {};                             // those that may still run; the last one was merged last
+
+  // Null if there is none.
+  const StoredTable* find(std::string_view table) const;
+  // Also true of the internal tables of a dropped index.
+  bool is_dropped(std::string_view table) const;
+  bool is_retired(std::string_view method) const;
+  std::uint64_t hash() const;
+};
+
+StoredSchema declared_schema(const Schema& schema);
+
+std::string to_text(const StoredSchema& schema);
+// `invalid` names the line.
+base::Result<StoredSchema> parse_schema(std::string_view text);
+
+}  // namespace service

@@ -1,0 +1,52 @@
+#include "core/service/leader/drop_eraser.h"
+
+#include <chrono>
+#include <cstdint>
+#include <vector>
+
+#include "core/service/state/drops.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::uint64_t kErasedRowsPerStep = 256;
+constexpr std::uint64_t kErasedTimersPerStep = 8;  // each may be read from the disk
+constexpr base::Duration kRestAfterErasing = std::chrono::milliseconds(4);
+
+}  // namespace
+
+std::optional<std::string> next_erase_command(const Machine& machine) {
+  const StoredSchema* const stored = machine.stored_schema();
+  if (stored == nullptr || !machine.stores_schema() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
+  const std::vector<TableId> tables = unerased_tables(machine.tables(), *stored);
+  if (tables.empty()) return std::nullopt;
+  const std::string& name = machine.tables().name(tables.front());
+  return encode({CommandKind::erase_dropped, 0, has_deadlines(*stored, name) ? kErasedTimersPerStep : kErasedRowsPerStep, name});
+}
+
+void DropEraser::on_leader(base::MemberId leader) {
+  if (!is_stopped_ && leader == context_.machine.member()) rest();
+}
+
+void DropEraser::stop() {
+  is_stopped_ = true;
+  step_.cancel();
+  context_.world.clock.disarm(*this);
+}
+
+void DropEraser::rest() { context_.world.clock.arm(*this, context_.world.clock.now() + kRestAfterErasing); }
+
+void DropEraser::on_timer() {
+  const Machine& machine = context_.machine;
+  if (context_.is_stopped || context_.leadership.leader() != machine.member() || step_.is_pending()) return;
+  const bool may_propose = machine.has_accepted_build() && context_.machine.crash_gate().pending() == nullptr;
+  const std::optional<std::string> command = may_propose ? next_erase_command(machine) : std::nullopt;
+
+  // A row that goes may cost the store a whole page, which is far more than its step costs the loop.
+  if (command && machine.backend().newest_batch() > machine.backend().stored_batch() + 1) return rest();
+  if (!command || !step_.propose_in_term(*command))
+    context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+}
+
+}  // namespace service

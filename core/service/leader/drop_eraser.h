@@ -1,0 +1,37 @@
+// core/service/leader/drop_eraser.h: the leader erases the rows of dropped tables, one step at a time.
+//
+//   waiting -> proposed -> waiting: a step follows after a rest, and only while the store keeps up
+//
+// The rows that are left are all of its state, so a new leader goes on where the last one has stopped.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/node/request/background_task.h"
+#include "core/node/request/reconciler.h"
+#include "core/service/request/call_context.h"
+
+namespace service::inline lockstep_internal {
+
+// nullopt if there is nothing to erase now.
+std::optional<std::string> next_erase_command(const Machine& machine);
+
+class DropEraser final : public node::BackgroundTask, private io::Timer {
+ public:
+  explicit DropEraser(CallContext& context) : context_(context) {}
+  ~DropEraser() override { stop(); }
+
+  void on_leader(base::MemberId leader) override;
+  void stop() override;
+
+ private:
+  void on_timer() override;
+  void rest();
+
+  CallContext& context_;
+  node::Reconciler step_{context_, [this](const node::Reconciler::Result& /*result*/) { rest(); }};
+  bool is_stopped_ = false;
+};
+
+}  // namespace service

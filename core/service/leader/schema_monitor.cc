@@ -1,0 +1,40 @@
+#include "core/service/leader/schema_monitor.h"
+
+#include "core/node/parse.h"
+#include "core/service/leader/versions.h"
+
+namespace service::inline lockstep_internal {
+
+lockstep::SchemaReport schema_report(const Machine& machine) {
+  lockstep::SchemaReport report;
+  report.set_cluster_id(machine.cluster().value());
+  report.set_member_id(machine.member().value());
+  report.set_version(machine.header().version);
+  if (machine.has_accepted_build()) report.set_schema_hash(machine.declared_hash());
+  if (machine.too_old_version() != 0) report.set_needed_version(machine.declared_schema().oldest_version);
+  return report;
+}
+
+bool SchemaMonitor::is_reached() const {
+  const Machine& machine = context_.machine;
+  return !machine.is_founded() || !machine.stores_schema() || has_own_schema(machine);
+}
+
+std::optional<std::string> SchemaMonitor::next(const std::vector<std::optional<std::string>>& answers) {
+  const Machine& machine = context_.machine;
+  for (const std::optional<std::string>& answer : answers) {
+    lockstep::SchemaReport report;
+    if (!answer || !node::parse(report, *answer) || report.schema_hash() != machine.declared_hash()) return std::nullopt;
+  }
+  const std::optional<StoredSchema> schema = next_schema(machine);
+  if (!schema || drop_obstacle(machine, *schema)) return std::nullopt;
+  version_before_ = machine.header().version;
+  return schema_command(machine, *schema);
+}
+
+void SchemaMonitor::on_agreed() {
+  if (context_.machine.header().version > version_before_) log_version(context_);
+  if (has_own_schema(context_.machine)) world_.observer.log(io::Level::info, "stored the schema that all members declare");
+}
+
+}  // namespace service

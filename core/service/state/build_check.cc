@@ -1,0 +1,77 @@
+#include "core/service/state/build_check.h"
+
+#include "core/base/assert.h"
+
+namespace service::inline lockstep_internal {
+
+void BuildCheck::configure(AppliedNote* note, SkippedChecks skipped) {
+  ASSERT(!has_begun_);
+  note_ = note;
+  skipped_ = skipped;
+}
+
+void BuildCheck::begin() {
+  if (std::exchange(has_begun_, true)) return;
+  if (note_ != nullptr) note_->clear_torn_slots();
+  const std::optional<AppliedState> found = note_ != nullptr ? note_->read() : std::nullopt;
+  noted_ = found.value_or(AppliedState());
+  if (skipped_.replay || noted_.generation != machine_.generation()) forget_noted_entry();
+
+  // A flight recording has no note, so it keeps all that the member decides by.
+  io::ReplayHook& hook = world_.random.replay_hook();
+  noted_.entry.term = base::Term(hook.number(noted_.entry.term.value()));
+  noted_.entry.index = base::LogIndex(hook.number(noted_.entry.index.value()));
+  noted_.has_checked_indexes = hook.number(noted_.has_checked_indexes);
+  if (hook.verdict(found && found->build != build_)) withhold();
+}
+
+void BuildCheck::withhold() {
+  stored_.emplace(machine_.applied(), machine_.state_hash());
+  machine_.backend().withhold_batches(true);
+}
+
+void BuildCheck::on_store_replaced() {
+  forget_noted_entry();
+  if (withholds()) withhold();
+  // No one has sampled the indexes of the new store, so they cannot speak against the next build.
+  if (has_passed_) pass(false);
+}
+
+AppliedState BuildCheck::current_state() const {
+  return {.build = build_,
+          .has_checked_indexes = noted_.has_checked_indexes,
+          .generation = machine_.generation(),
+          .lineage = machine_.members().lineage().id(),
+          .entry = {machine_.backend().applied_term(), machine_.applied()},
+          .hash = machine_.state_hash()};
+}
+
+base::Status BuildCheck::on_applied() {
+  ASSERT(has_begun_);
+  if (machine_.applied() < noted_.entry.index) return {};
+  const AppliedState now = current_state();
+  const bool is_compared = withholds() && now.entry == noted_.entry;
+  if (!is_compared || !world_.random.replay_hook().verdict(now.lineage == noted_.lineage && now.hash != noted_.hash)) {
+    noted_ = now;
+    if (note_ != nullptr && !withholds()) note_->write(now);
+    return {};
+  }
+  has_failed_ = true;
+  return base::fail(base::Code::invalid,
+                    "this build gives another state than the previous one for the log entries " + to_text(stored_->first.next()) + " to " +
+                        to_text(now.entry.index) +
+                        ", which may have been acknowledged; nothing was stored, so start the previous build, and let the new one test "
+                        "`at.version` where it differs. If the previous build was the wrong one, pass --unsafe-skip-replay-check once");
+}
+
+void BuildCheck::pass(bool do_indexes_match) {
+  ASSERT(!is_replaying());
+  ASSERT(do_indexes_match || skipped_.indexes || !must_match_indexes());
+  has_passed_ = true;
+  noted_.has_checked_indexes = do_indexes_match ? 1 : 0;
+  noted_.build = build_;
+  if (note_ != nullptr) note_->write(noted_);
+  if (std::exchange(stored_, std::nullopt)) machine_.backend().withhold_batches(false);
+}
+
+}  // namespace service

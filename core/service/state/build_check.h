@@ -1,0 +1,72 @@
+// core/service/state/build_check.h: keeps a new build from changing the store until it has shown that it does what the previous one did.
+//
+//   replaying   Another build has applied entries that the store lacks. This one must reach the same state hash at the last of them.
+//   sampling    recovery/start_check.h compares a sample of each index with this build's functions.
+//   passed      The member notes each entry that it applies.
+//
+// Invariant: if the note is another build's, neither the note nor the store's files change before `passed`, and the member serves no client.
+// So if the process dies or refuses before that, either build finds the directory as the previous one has left it. Raft goes on meanwhile,
+// and snapshots come from the files.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "core/node/state/machine.h"
+#include "core/service/crash/applied_note.h"
+
+namespace service::inline lockstep_internal {
+
+// The operator's flags.
+struct SkippedChecks {
+  bool replay = false;
+  bool indexes = false;
+  bool schema = false;  // and as a leader, it replaces a stored schema that it does not fit
+};
+
+class BuildCheck {
+ public:
+  // Both references outlive it.
+  BuildCheck(const io::World& world, node::Machine& machine, std::uint64_t build) : world_(world), machine_(machine), build_(build) {}
+
+  // Before the store opens. `note` may be null.
+  void configure(AppliedNote* note, SkippedChecks skipped);
+  // Once the store is open, and before any command is applied. Later calls have no effect.
+  void begin();
+  // After each command. An error means that the member must stop.
+  base::Status on_applied();
+  // The note's state cannot be reached: its entry is of another log, an operator has skipped an entry, or a snapshot has come.
+  void forget_noted_entry() { noted_.entry = {}; }
+  void on_store_replaced();
+  // Requires: !is_replaying().
+  void pass(bool do_indexes_match);
+
+  bool is_replaying() const { return has_failed_ || (withholds() && machine_.applied() < noted_.entry.index); }
+  bool has_passed() const { return has_passed_; }
+  bool withholds() const { return stored_.has_value(); }
+  // The index and the hash of the state in the files. Requires: withholds().
+  const std::pair<base::LogIndex, base::Hash128>& stored() const { return *stored_; }
+  base::EntryId noted_entry() const { return noted_.entry; }
+  const SkippedChecks& skipped() const { return skipped_; }
+  // The previous build has matched the indexes, so a difference is the fault of this one.
+  bool must_match_indexes() const { return withholds() && noted_.has_checked_indexes != 0; }
+
+ private:
+  AppliedState current_state() const;
+  void withhold();
+
+  const io::World& world_;
+  node::Machine& machine_;
+  const std::uint64_t build_;
+  AppliedNote* note_ = nullptr;
+  SkippedChecks skipped_;
+
+  AppliedState noted_;  // the previous process's, until this one has applied more
+  std::optional<std::pair<base::LogIndex, base::Hash128>> stored_;
+  bool has_begun_ = false;
+  bool has_failed_ = false;
+  bool has_passed_ = false;
+};
+
+}  // namespace service

@@ -1,0 +1,87 @@
+#include "core/service/state/drops.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/service/state/work_tables.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+std::size_t rows_in(const Tables& tables, std::string_view name) { return tables.find(name) ? tables.size(*tables.find(name)) : 0; }
+
+// These return an empty string if there is no obstacle.
+
+// Nothing says which tables a task reads, so any may be a migration of this one. That includes tasks that the same version discards.
+std::string why_rows_stay(const WorkTables& work, const Tables& tables, const StoredSchema& after, const std::string& name) {
+  const auto may_need_it = [&](const std::string& handler) {
+    const StoredTable* const tasks = after.find(handler);
+    const bool may_run = tasks != nullptr && tasks->kind == TableKind::tasks && tasks->dropped_since >= after.find(name)->dropped_since;
+    return may_run && !after.find(name)->unrelated_tasks.contains(handler);
+  };
+  const std::string loss = ". If you discard that work, the leader erases the " + std::to_string(rows_in(tables, name)) + " rows of \"" +
+                           name + "\", whether they are copied or not";
+
+  const auto running =
+      std::ranges::find_if(after.tables, [&](const auto& one) { return may_need_it(one.first) && rows_in(tables, one.first) > 0; });
+  if (running != after.tables.end()) {
+    return "the tasks \"" + running->first + "\" may be copying it; let them finish, or name unrelated ones with despite_tasks()" + loss;
+  }
+  for (const FailedWork& failed : work.failed()) {
+    if (failed.kind != WorkKind::hook && !may_need_it(failed.handler)) continue;
+    return "work of " + failed.handler + " has failed, and may be its migration; remove the cause, and retry it" + loss;
+  }
+  return work.lost_count() > 0 ? "failed work is lost, and may have been its migration; see `lockstep crashes list`" + loss : "";
+}
+
+std::string why_work_stays(const WorkTables& work, const Tables& tables, const StoredSchema& after, const std::string& name) {
+  if (!after.find(name)->discards_work && rows_in(tables, name) > 0) {
+    return "it has pending work; let that finish, erase it with `edit`, or add discard_pending_work() to its drop()";
+  }
+  const bool has_failed = std::ranges::count(work.failed(), name, &FailedWork::handler) > 0;
+  return has_failed ? "it has failed work; retry or discard that, as `lockstep crashes list` shows it" : "";
+}
+
+}  // namespace
+
+// Tables come first, because the advice for the tasks of their migration would cost their rows.
+std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& tables, const StoredSchema* before,
+                                          const StoredSchema& after) {
+  const WorkTables work(schema, tables);
+  std::optional<DropObstacle> first;
+  for (const auto& [name, table] : after.tables) {
+    if (table.kind == TableKind::unknown || !after.is_dropped(name) || (before != nullptr && before->is_dropped(name))) continue;
+    std::string reason = table.has_work() ? why_work_stays(work, tables, after, name) : why_rows_stay(work, tables, after, name);
+    if (reason.empty()) continue;
+    if (table.is_plain()) return DropObstacle{name, std::move(reason)};
+    if (!first) first = {name, std::move(reason)};
+  }
+  return first;
+}
+
+std::vector<TableId> unerased_tables(const Tables& tables, const StoredSchema& stored) {
+  std::vector<TableId> found;
+  for (TableId table = 0; table < tables.table_count(); ++table) {
+    if (tables.size(table) > 0 && stored.is_dropped(tables.name(table))) found.push_back(table);
+  }
+  return found;
+}
+
+bool has_deadlines(const StoredSchema& stored, std::string_view table) {
+  const StoredTable* const found = stored.find(table);
+  return found != nullptr ? found->kind == TableKind::timers || found->kind == TableKind::tasks : table.ends_with(".fill");
+}
+
+void erase_dropped(Transaction& rows, const Tables& tables, const StoredSchema& stored, std::string_view table, std::uint64_t count) {
+  const std::optional<TableId> id = tables.find(table);
+  if (!id || !stored.is_dropped(table)) return;
+  const bool are_timers = has_deadlines(stored, table);
+  for (; count > 0 && tables.size(*id) > 0; --count) {
+    const std::string key(*rows.seek(*id, {}, lockstep::detail::Seek::at_or_after));
+    if (are_timers) rows.set_timer(*id, key, std::nullopt);
+    else rows.erase(*id, key);
+  }
+}
+
+}  // namespace service

@@ -1,0 +1,36 @@
+// core/service/state/drops.h: when a table may be dropped, and how its rows go.
+//
+//   planned   A build declares the drop. Its version waits while there is an obstacle.
+//   dropped   The cluster has that version. No handler uses the table, none of its work runs, and the leader erases its rows in steps.
+//
+// These rules depend only on a stored schema and the rows, and never on this build's declarations.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/service/evolution/stored_schema.h"
+#include "core/service/state/transaction.h"
+
+namespace service::inline lockstep_internal {
+
+struct DropObstacle {
+  std::string table;
+  std::string reason;  // with the remedy
+};
+
+// What keeps the state from going from the schema `before`, which may be null, to `after`.
+std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& tables, const StoredSchema* before,
+                                          const StoredSchema& after);
+
+// The dropped tables that still have rows.
+std::vector<TableId> unerased_tables(const Tables& tables, const StoredSchema& stored);
+// Whether erasing a row of this table reads the disk.
+bool has_deadlines(const StoredSchema& stored, std::string_view table);
+// Has no effect unless the table is dropped. `rows` is a transaction on `tables`.
+void erase_dropped(Transaction& rows, const Tables& tables, const StoredSchema& stored, std::string_view table, std::uint64_t count);
+
+}  // namespace service

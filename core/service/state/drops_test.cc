@@ -1,0 +1,153 @@
+#include "core/service/state/drops.h"
+
+#include <doctest/doctest.h>
+
+#include <functional>
+#include <memory>
+
+#include "core/node/level_list.h"
+#include "core/service/state/edits.h"
+#include "core/service/testing/features_cluster.h"
+
+namespace service::testing {
+
+namespace {
+
+struct Retiring : Features {
+  explicit Retiring(std::uint32_t version) : Features(version) { on_version(3, &Retiring::begin); }
+
+  void begin(lockstep::Write& at) {
+    for (int i = 0; i < 1000; ++i) old.put(i, i);
+    alarms.set(1, at.now + 1000h);
+    loops.start(1);
+  }
+  void ring(lockstep::Write& /*at*/, const int& /*key*/) {}
+  // It runs until a client puts the row `stop` or `fail`.
+  lockstep::Step loop(lockstep::Write& /*at*/, const int& /*key*/) {
+    if (rows.contains("fail")) rows.put("fail", row("not UTF-8: \xff"));
+    for (int i = 0; i < 2000; ++i) static_cast<void>(rows.contains("a slow step"));
+    return rows.contains("stop") ? lockstep::Step::done : lockstep::Step::again;
+  }
+
+  lockstep::Table<int, int> old{this, "old"};
+  lockstep::Timers<int> alarms{this, "alarms", &Retiring::ring};
+  lockstep::Tasks<int> loops{this, "loops", &Retiring::loop};
+};
+
+struct RetiringCluster : FeaturesCluster {
+  RetiringCluster() : FeaturesCluster(1, [] { return std::make_unique<Retiring>(3); }) { start(); }
+
+  // Returns the cluster's version a while after the start of version 4.
+  double deploy(const std::function<void(Retiring&)>& change) {
+    restart(0, [change] {
+      auto service = std::make_unique<Retiring>(4);
+      change(*service);
+      return service;
+    });
+    return settled_version();
+  }
+  double settled_version() {
+    sim.run_for(2500ms);
+    return metric(0, "lockstep_service_version");
+  }
+  double rows_of(const std::string& table) { return metric(0, "lockstep_service_table_rows{table=\"" + table + "\"}"); }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(RetiringCluster, "a table is dropped only when no task may need it") {
+  REQUIRE_EQ(deploy([](Retiring& service) { service.drop("old", lockstep::since(4)); }), 3);
+  CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="drop",name="old"})"), 1);
+  SUBCASE("the task ends") {
+    put(0, row("stop"));
+    CHECK_EQ(settled_version(), 4);
+    CHECK_EQ(rows_of("old"), 0);
+  }
+  SUBCASE("the task fails, and the operator rolls back") {
+    put(0, row("fail"));
+    CHECK_EQ(settled_version(), 3);
+    restart(0, [] { return std::make_unique<Retiring>(3); });
+    CHECK_EQ(rows_of("old"), 1000);
+  }
+  SUBCASE("the same version discards the task") {
+    const auto drop_both = [](Retiring& service) {
+      service.drop("old", lockstep::since(4));
+      service.drop("loops", lockstep::since(4)).discard_pending_work();
+    };
+    CHECK_EQ(deploy(drop_both), 3);
+  }
+  SUBCASE("the author says that the task is unrelated") {
+    CHECK_EQ(deploy([](Retiring& service) { service.drop("old", lockstep::since(4)).despite_tasks("loops"); }), 4);
+  }
+}
+
+TEST_CASE_FIXTURE(RetiringCluster, "pending timers are dropped only on request") {
+  put(0, row("stop"));
+  CHECK_EQ(deploy([](Retiring& service) { service.drop("alarms", lockstep::since(4)); }), 3);
+  CHECK_EQ(deploy([](Retiring& service) { service.drop("alarms", lockstep::since(4)).discard_pending_work(); }), 4);
+  CHECK_EQ(rows_of("alarms"), 0);
+}
+
+TEST_CASE_FIXTURE(RetiringCluster, "a dropped index is neither maintained nor readable") {
+  put(0, row("stop", "", "ann"));
+  REQUIRE_EQ(deploy([](Retiring& service) { service.drop("by_owner", lockstep::since(4)); }), 4);
+  put(0, row("a", "", "ann"));
+  CHECK_EQ(rows_of("by_owner"), 0);
+  CHECK_NE(run(0, "Owned", row("", "", "ann")).find("\"by_owner\" is dropped since version 4"), std::string::npos);
+  CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="dropped-in-use",name="by_owner"})"), 1);
+}
+
+TEST_CASE_FIXTURE(RetiringCluster, "a retry of a retired write still gets its first response") {
+  const std::string session = open_session(0);
+  REQUIRE_EQ(run(0, "Put", row("stop"), in_session(session, 1)), "");
+  REQUIRE_EQ(deploy([](Retiring& service) {
+               for (Method& method : lockstep::detail::definition_of(service).methods) method.until = 4;
+             }),
+             4);
+  CHECK_EQ(run(0, "Put", row("stop"), in_session(session, 1)), "");
+  CHECK_EQ(run(0, "Put", row("stop"), in_session(session, 2)), to_text(method_retired("Put")));
+  CHECK_EQ(run(0, "Watch", row("stop")), to_text(method_retired("Watch")));
+}
+
+TEST_CASE("a table cannot be dropped in the version whose hook may copy it") {
+  Retiring service(3);
+  service.drop("old", lockstep::since(3));
+  const base::Status valid = validate(service);
+  REQUIRE_FALSE(valid.has_value());
+  CHECK(valid.error().detail.ends_with("drop it in version 4"));
+}
+
+TEST_CASE_FIXTURE(RetiringCluster, "an edit erases a task between its steps") {
+  members[0]->options.has_edits = true;
+  restart(0, members[0]->make_service);
+  lockstep::EditRequest edit;
+  edit.set_schema_hash(declared_schema(Schema(members[0]->make_service())).hash());
+  lockstep::EditRequest::Row& task = *edit.add_rows();
+  task.set_table("loops");
+  task.set_key(lockstep::detail::encode(1));
+  task.set_expected_digest(row_digest(TableKind::tasks, "an earlier deadline"));
+  task.set_erases(true);
+  CHECK(static_cast<bool>(call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", edit)));
+  CHECK_EQ(rows_of("loops"), 0);
+}
+
+TEST_CASE("rows that a release without a schema has left behind get a warning, and can be dropped") {
+  FeaturesCluster cluster(1, [] { return std::make_unique<Retiring>(3); });
+  cluster[0].options.config.understood_level = node::Level::superseded_rows;
+  cluster.start();
+  cluster.put(0, row("stop"));
+  cluster.sim.run_for(1s);
+  cluster[0].options.config.understood_level = node::kNewestLevel;
+  cluster.restart(0, [] { return std::make_unique<Features>(3); });
+  cluster.wait_until([&] { return cluster[0].has_logged("a table that no build declares"); });
+  CHECK_EQ(cluster.metric(0, R"(lockstep_service_unfinished_work{kind="undeclared",name="old"})"), 1000);
+
+  cluster.restart(0, [] {
+    auto service = std::make_unique<Features>(4);
+    service->drop("old", lockstep::since(4));
+    return service;
+  });
+  CHECK_LT(cluster.wait_while(0, R"(lockstep_service_table_rows{table="old"})"), io::kTurnMax);
+}
+
+}  // namespace service::testing

@@ -1,0 +1,125 @@
+#include "sim/service/wrong_build.h"
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <tuple>
+#include <variant>
+
+namespace sim::service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::string_view kWrongBuildKey = "a key of a wrong build";
+// In the order of WrongBuild::Kind.
+constexpr std::array<const char*, WrongBuild::kKindCount> kWrongBuildNames = {"type",    "method", "skipped_step",
+                                                                              "cleaned", "write",  "index"};
+
+}  // namespace
+
+std::unique_ptr<WrongBuild> WrongBuild::make(Kind kind, const std::optional<::service::AppliedState>& noted, ServiceOracle& oracle,
+                                             Findings& findings) {
+  bool is_possible = oracle.replay().schema().has_value();
+  if (kind == Kind::cleaned) is_possible = is_possible && oracle.replay().version() == oracle.definition().version;
+  if (kind == Kind::write) is_possible = noted && oracle.effect_of(noted->entry.index) != nullptr && !oracle.definition().tables.empty();
+  if (kind == Kind::index) is_possible = noted && noted->has_checked_indexes != 0;
+  return is_possible ? std::make_unique<WrongBuild>(kind, noted.value_or(::service::AppliedState()), oracle, findings) : nullptr;
+}
+
+const io::World& WrongBuild::wrap(const io::World& machine) {
+  if (kind_ != Kind::write) return machine;
+  machine_ = &machine;
+  io::Observer& observer = *this;
+  return world_.emplace(io::World{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, observer});
+}
+
+void WrongBuild::change(Definition& definition, const io::World& world) {
+  const std::uint32_t newest = oracle_.definition().version;
+  switch (kind_) {
+    case Kind::type:
+      for (lockstep::detail::TableDefinition& table : definition.tables) {
+        const ::service::StoredTable* const stored = schema_->find(table.name);
+        if (stored == nullptr || !stored->is_plain()) continue;
+        table.key_shape = lockstep::detail::shape_of<std::tuple<bool, std::chrono::weeks, bool>>;
+        must_refuse_ = true;
+      }
+      if (must_refuse_) definition.version = newest + 1;
+      break;
+    case Kind::method: {
+      const auto is_needed = [this](const auto& method) {
+        return schema_->writes.contains(method.name) && method.until > 1 + schema_->version;
+      };
+      must_refuse_ = std::erase_if(definition.methods, is_needed) > 0;
+      if (must_refuse_) definition.version = newest + 1;
+      break;
+    }
+    case Kind::skipped_step:
+      definition.oldest_version = definition.version = newest + 1;
+      must_refuse_ = true;
+      break;
+    case Kind::cleaned: definition.oldest_version = definition.version; break;
+    case Kind::write: break;
+    case Kind::index:
+      // Within a handler it would be the kind `write`.
+      for (lockstep::detail::IndexDefinition& index : definition.indexes) {
+        index.prefix_of = [this, &definition, right = index.prefix_of](std::string_view value) -> std::optional<std::string> {
+          if (definition.rows != nullptr) return right(value);
+          must_refuse_ = true;
+          return "wrong";
+        };
+      }
+      break;
+  }
+  for (lockstep::detail::Method& method : definition.methods) {
+    if (!method.is_write) continue;
+    method.handler = [this, &definition, &hook = world.random.replay_hook(), right = method.handler](
+                         lockstep::Write& at, const google::protobuf::Message& request, std::string& out) {
+      on_write(definition, at, hook);
+      return right(at, request, out);
+    };
+  }
+}
+
+void WrongBuild::on_write(const Definition& definition, const lockstep::Write& at, io::ReplayHook& hook) {
+  if (at.version < definition.oldest_version) findings_.safety(kName, "a member runs a call below the oldest version of its build");
+  if (hook.verdict(at.index > last_wrong_write_)) return;
+  // The state hash covers a row that comes and goes, and no later handler stumbles over it.
+  definition.rows->put(0, kWrongBuildKey, {});
+  definition.rows->erase(0, kWrongBuildKey);
+}
+
+bool WrongBuild::on_change(std::string_view key) {
+  is_replaying_wrongly_ = is_replaying_wrongly_ || key == kWrongBuildKey;
+  return !is_replaying_wrongly_;
+}
+
+void WrongBuild::on_event(const io::Event& event) {
+  const auto* const recovered = std::get_if<io::Recovered>(&event);
+  if (recovered != nullptr && recovered->store.generation == noted_.generation && recovered->last.index >= noted_.entry.index) {
+    last_wrong_write_ = oracle_.effect_of(noted_.entry.index)->write_count;
+  }
+  const auto* const applied = std::get_if<io::Applied>(&event);
+  if (std::holds_alternative<io::Installed>(event)) {
+    last_wrong_write_ = 0;
+    is_replaying_wrongly_ = false;
+  }
+  if (applied == nullptr || !is_replaying_wrongly_) return machine_->observer.on_event(event);
+  findings_.exempt(Exemption::wrong_replay_hidden);
+  if (applied->id.index >= noted_.entry.index) findings_.safety(kName, "a member goes on after a replay that has given another state");
+}
+
+void WrongBuild::on_ready() {
+  if (must_refuse_)
+    findings_.safety(kName, std::string("a member serves with a wrong build (") + kWrongBuildNames[static_cast<std::size_t>(kind_)] + ")");
+}
+
+bool WrongBuild::on_refused(const base::Error& error) {
+  if (error.code != base::Code::invalid || error.detail.find("this build") == std::string::npos) return false;
+  if (!must_refuse_ && !is_replaying_wrongly_ && kind_ != Kind::cleaned) return false;
+  ++oracle_.counts()["wrong_builds_refused"];
+  ++oracle_.counts()[std::string("wrong_builds_refused_") + kWrongBuildNames[static_cast<std::size_t>(kind_)]];
+  return true;
+}
+
+}  // namespace sim::service
