@@ -11,6 +11,8 @@ if yaml_dep.found()
     'archive/service_archive.cc',
     'dump/backups.cc', 'dump/database.cc', 'dump/dump_command.cc', 'dump/json_output.cc', 'dump/options.cc', 'dump/read_only_disk.cc',
     'dump/row_sorter.cc', 'dump/sql_columns.cc', 'dump/sqlite_output.cc', 'dump/stopped_member.cc',
+    'evolution/edit_command.cc', 'evolution/edit_file.cc', 'evolution/last_reads.cc', 'evolution/schema_command.cc',
+    'evolution/scratch_service.cc', 'evolution/text_file.cc', 'evolution/upgrade_check.cc', 'evolution/upgrade_command.cc',
     'flight/replay/arguments.cc', 'flight/replay/child_text.cc', 'flight/replay/job_threads.cc', 'flight/replay/player.cc',
     'flight/replay/replay_command.cc', 'flight/replay/replayed_state.cc', 'flight/replay/scratch_files.cc',
     kwargs: judge_settings, dependencies: commands_deps)

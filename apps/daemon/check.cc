@@ -76,7 +76,9 @@ Parsed<std::string> check(const Settings& settings, const Member& member, const 
   std::string text = "member: " + config.name + "\n";
   text +=
       "data directory: " + options.data_directory + (has_log ? " (has data, so the initial cluster settings are ignored)\n" : " (new)\n");
-  text += import_text;
+  const base::Result<std::string> data_text = has_log ? settings.program->check_data(settings, options.data_directory) : std::string();
+  if (!data_text) return refuse(ExitCode::failed, data_text.error().detail);
+  text += import_text + *data_text;
   if (!options.log_directory.empty()) text += "WAL directory: " + place->directory + "\n";
   text += "client URLs: listens on " + joined_urls(config.listen_client) + ", advertises " + joined(config.advertise_client_urls) + "\n";
   if (!config.listen_http.empty()) text += "client HTTP URLs: " + joined_urls(config.listen_http) + "\n";

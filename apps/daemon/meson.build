@@ -12,7 +12,8 @@ shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_i
 # lockstep::serve().
 serve_deps = [shell_dep, commands_dep, absl_symbolize_dep]
 serve_lib = static_library('lockstep_serve', 'jwt_authenticator.cc', 'serve.cc', 'service_flags.cc', 'service_program.cc',
-  'handlers/crash_files.cc', 'handlers/handler_monitor.cc', 'handlers/handler_report.cc', 'handlers/stack_trace.cc',
+  'handlers/build_notes.cc', 'handlers/crash_files.cc',
+  'handlers/handler_monitor.cc', 'handlers/handler_report.cc', 'handlers/stack_trace.cc',
   kwargs: judge_settings, dependencies: serve_deps)
 serve_dep = declare_dependency(link_with: serve_lib, include_directories: root_inc, dependencies: serve_deps)
 

@@ -7,10 +7,12 @@
 
 #include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_flags.h"
+#include "apps/evolution/text_file.h"
 #include "apps/runs/executable_id.h"
 #include "apps/settings/options.h"
 #include "apps/settings/release.h"
 #include "core/base/text.h"
+#include "core/service/evolution/comparison.h"
 #include "core/service/request/callers.h"
 #include "core/service/server/application.h"
 #include "core/service/ui/rows_endpoint.h"
@@ -44,16 +46,17 @@ Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Mem
 }
 
 // Without --admin-names every client of a service without an authenticator is an administrator. Rows are not for all of a network.
-Parsed<bool> read_ui_rows(const Settings& settings, const node::Config& config, bool has_admins, bool has_authenticator) {
-  if (!boolean_of(settings, "enable-ui-rows")) return false;
-  if (!config.has_json_gateway) return refuse(ExitCode::failed, "--enable-ui-rows requires --enable-grpc-gateway");
+Parsed<bool> read_row_access(const Settings& settings, const std::string& flag, const node::Config& config, bool has_admins,
+                             bool has_authenticator) {
+  if (!boolean_of(settings, flag)) return false;
+  if (flag == "enable-ui-rows" && !config.has_json_gateway)
+    return refuse(ExitCode::failed, "--enable-ui-rows requires --enable-grpc-gateway");
   if (has_admins) return true;
-  if (has_authenticator)
-    return refuse(ExitCode::failed, "--enable-ui-rows shows rows only to administrators; name them with --admin-names");
+  if (has_authenticator) return refuse(ExitCode::failed, "--" + flag + " shows rows only to administrators; name them with --admin-names");
   for (const std::vector<io::Address>* const addresses : {&config.listen_client, &config.listen_http}) {
     for (const io::Address& address : *addresses) {
       if (io::is_unix_socket(address) || service::is_loopback_host(address.host)) continue;
-      return refuse(ExitCode::failed, "--enable-ui-rows would show rows to every client that reaches " + to_text(address) +
+      return refuse(ExitCode::failed, "--" + flag + " would show rows to every client that reaches " + to_text(address) +
                                           "; name the administrators with --admin-names, or listen for clients only on 127.0.0.1");
     }
   }
@@ -69,16 +72,26 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
                   {{"admin-names", Kind::text, Support::used, "",
                     "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
                     "--client-cert-auth and --trusted-ca-file; default: every client may"}});
-  add_flags_after("enable-pprof", {{"enable-ui-rows", Kind::boolean, Support::used, "false",
-                                    "let administrators read the tables' rows in /ui; requires --admin-names, unless the member listens "
-                                    "for clients only on the loopback interface"}});
+  add_flags_after(
+      "enable-pprof",
+      {{"enable-ui-rows", Kind::boolean, Support::used, "false",
+        "let administrators read the tables' rows in /ui; requires --admin-names, unless the member listens "
+        "for clients only on the loopback interface"},
+       {"enable-edit", Kind::boolean, Support::used, "false",
+        "let administrators read and change rows with the command `edit`; requires --admin-names, unless the member listens for clients only on the loopback interface"}});
   add_flags_after(
       "self-repair",
       {{"skip-crashed-entries", Kind::boolean, Support::used, "true",
         "let the cluster fail a request or drop a timer by itself if its handler has crashed on every member in the first "
         "attempt; otherwise an operator decides"},
        {"handler-timeout", Kind::duration, Support::used, "0s",
-        "end the process if a handler runs for this long, and count that as a crash of the handler; at least 100ms; 0: no limit"}});
+        "end the process if a handler runs for this long, and count that as a crash of the handler; at least 100ms; 0: no limit"},
+       {"unsafe-skip-schema-check", Kind::boolean, Support::used, "false",
+        "start even if this build does not fit the stored schema, and replace that once all members run it; rows are not converted"},
+       {"unsafe-skip-replay-check", Kind::boolean, Support::used, "false",
+        "start even if this build gives another state than the previous one for the last log entries, which may change acknowledged writes"},
+       {"unsafe-skip-index-check", Kind::boolean, Support::used, "false",
+        "start without comparing a sample of each index with its function in this build"}});
   if (has_authenticator_) {
     set_help("admin-names",
              "comma-separated names of the authenticated callers, or common names of client certificates, that may change the cluster and "
@@ -129,10 +142,27 @@ Parsed<bool> ServiceProgram::check_service(const Settings& settings) const {
 }
 
 std::string ServiceProgram::usage() const {
-  return name() + ": one member of the replicated service " + service() + "\n\nusage: " + name() + " [flags]\n       " + name() +
-         " replay RECORDING [flags]    run the service again on a flight recording; see `" + name() + " replay --help`\n       " + name() +
-         " dump SOURCE [flags]         print the service's tables; see `" + name() + " dump --help`\n       " + name() +
-         " archive COMMAND [flags]     restore or rehearse from a log archive; see `" + name() + " archive --help`\n";
+  std::string text = name() + ": one member of the replicated service " + service() + "\n\nusage: " + name() + " [flags]\n";
+  for (const std::string_view line :
+       {"replay RECORDING [flags]    run the service again on a flight recording", "dump SOURCE [flags]         print the service's tables",
+        "edit FILE [flags]           repair a few rows", "schema [flags]              print the schema, or compare this build with one",
+        "upgrade check BACKUP        run the upgrade to this build on a copy",
+        "archive COMMAND [flags]     restore or rehearse from a log archive"}) {
+    text.append("       " + name() + " ").append(line).append("; see `" + name() + " ").append(line.substr(0, line.find(' '))) +=
+        " --help`\n";
+  }
+  return text;
+}
+
+// The member may be running, so this reads the copy that it keeps beside its store.
+base::Result<std::string> ServiceProgram::check_data(const Settings& settings, const std::string& directory) const {
+  if (boolean_of(settings, "unsafe-skip-schema-check")) return "schema: not compared, because of --unsafe-skip-schema-check\n";
+  const base::Result<std::string> text = evolution::read_text_file(directory + "/" + kSchemaCopyPath);
+  const base::Result<service::StoredSchema> stored = text ? service::parse_schema(*text) : base::fail(text.error());
+  if (!stored) return "schema: not compared, because the member has not noted a stored one; a start compares it if there is one\n";
+  const base::Status fits = check_fit(*stored, service::declared_schema(service::Schema(make_service_())));
+  if (!fits) return base::fail(fits.error());
+  return "schema: this build fits the stored one of version " + std::to_string(stored->version) + "\n";
 }
 
 std::string ServiceProgram::version_text() const { return service() + " version " + std::to_string(version_) + "\n" + build_text() + "\n"; }
@@ -149,8 +179,10 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   }
   Parsed<std::vector<std::string>> admins = read_admins(settings, member, has_authenticator_);
   if (!admins) return tl::unexpected(admins.error());
-  const Parsed<bool> has_ui_rows = read_ui_rows(settings, member.config, !admins->empty(), has_authenticator_);
+  const Parsed<bool> has_ui_rows = read_row_access(settings, "enable-ui-rows", member.config, !admins->empty(), has_authenticator_);
   if (!has_ui_rows) return tl::unexpected(has_ui_rows.error());
+  const Parsed<bool> has_edits = read_row_access(settings, "enable-edit", member.config, !admins->empty(), has_authenticator_);
+  if (!has_edits) return tl::unexpected(has_edits.error());
   if (!are_variables_set_) filled = set_variables(own_flags_, settings);
   // A replay has neither the secrets nor the files, and calls no function that needs them.
   if (filled && !is_replay) filled = check_service(settings);
@@ -163,6 +195,9 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   service::Options options;
   options.admins = std::move(*admins);
   options.has_ui_rows = *has_ui_rows;
+  options.has_edits = *has_edits;
+  options.skipped_checks = {boolean_of(settings, "unsafe-skip-replay-check"), boolean_of(settings, "unsafe-skip-index-check"),
+                            boolean_of(settings, "unsafe-skip-schema-check")};
   options.skips_crashed_entries = boolean_of(settings, "skip-crashed-entries");
   options.handler_watch = monitor_;
   options.libraries = libraries_;

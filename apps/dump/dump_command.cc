@@ -19,6 +19,7 @@
 #include "apps/dump/sources.h"
 #include "apps/runs/progress_line.h"
 #include "core/base/text.h"
+#include "core/service/evolution/comparison.h"
 #include "core/service/state/header.h"
 
 namespace shell::dump::inline lockstep_internal {
@@ -83,6 +84,7 @@ class Dump final : private node::RowConsumer {
     if (row.bucket != sqlite::Bucket::key) return {};
     const std::optional<service::RowParts> parts = service::decode_row(row.value);
     if (!parts) return base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " belongs to no table");
+    if (parts->table == catalog_[schema_.stored_schema()].name) stored_schema_ = parts->key;
     reading_.show(++read_count_, 0);
     return options_.selection.has_row(parts->table, parts->key) ? sorter_->add(row.id, *parts) : base::Status();
   }
@@ -113,6 +115,11 @@ class Dump final : private node::RowConsumer {
       lines.push_back("the data has version " + std::to_string(header_.version) + ", but this build has only version " +
                       std::to_string(definition.version) + ", and omits the fields that it does not know");
     }
+    const base::Result<service::StoredSchema> stored = service::parse_schema(stored_schema_);
+    if (stored && header_.version <= definition.version) {
+      const base::Status fits = check_fit(*stored, service::declared_schema(schema_));
+      if (!fits) lines.push_back("values may be wrong, because " + fits.error().detail);
+    }
     for (const auto& [name, count] : undecoded_counts_) {
       const char* const why = service::find_table(catalog_, name) != nullptr ? "its types do not fit" : "this build lacks the table";
       const char* const where = options_.sqlite_path.empty() ? "raw_key and raw_value" : "the table \"$undecoded\"";
@@ -126,6 +133,7 @@ class Dump final : private node::RowConsumer {
   Options& options_;
   RowSorter* sorter_ = nullptr;  // during run()
   service::Header header_;
+  std::string stored_schema_;
   runs::ProgressLine reading_{"reading", "rows", true};
   std::uint64_t read_count_ = 0;
   std::uint64_t written_count_ = 0;

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <chrono>
 #include <cstdlib>
+#include <iterator>
 #include <utility>
 
 #include "apps/client/token.h"
@@ -56,6 +57,21 @@ base::Result<Selection> read_selection(const runs::Flags& flags, const std::vect
   return selection;
 }
 
+// The output replaces two files, and neither may be the source or a part of it.
+bool would_overwrite(const std::string& source, const std::string& output) {
+  return is_within(resolved_path(output), resolved_path(source)) || resolved_path(output + ".part") == resolved_path(source);
+}
+
+}  // namespace
+
+bool Selection::has_table(std::string_view table) const {
+  return ranges.empty() ? !service::is_internal_table(table) : ranges.contains(table);
+}
+
+bool Selection::has_row(std::string_view table, std::string_view key) const {
+  return has_table(table) && (ranges.empty() || service::is_within(ranges.find(table)->second, key));
+}
+
 base::Result<base::Duration> read_timeout(const runs::Flags& flags, std::string_view name) {
   constexpr base::Duration kTimeoutMax = std::chrono::hours(24 * 365);  // a deadline must not overflow
   const std::optional<base::Duration> time = parse_duration(flags.text(name));
@@ -88,35 +104,27 @@ base::Status read_cluster(const runs::Flags& flags, Options& options) {
   return {};
 }
 
-// The output replaces two files, and neither may be the source or a part of it.
-bool would_overwrite(const std::string& source, const std::string& output) {
-  return is_within(resolved_path(output), resolved_path(source)) || resolved_path(output + ".part") == resolved_path(source);
-}
-
-}  // namespace
-
-bool Selection::has_table(std::string_view table) const {
-  return ranges.empty() ? !service::is_internal_table(table) : ranges.contains(table);
-}
-
-bool Selection::has_row(std::string_view table, std::string_view key) const {
-  return has_table(table) && (ranges.empty() || service::is_within(ranges.find(table)->second, key));
-}
-
-std::vector<runs::Flag> dump_flags() {
+std::vector<runs::Flag> connection_flags() {
   return {
-      {"table", "NAME,...", "only these tables (default: all, except the internal ones, whose names begin with $)"},
-      {"prefix", "PREFIX", R"(only the string keys that begin with this text, or the tuples that begin with these elements: ["ann",7])"},
-      {"sqlite", "FILE", "write an SQLite database instead of JSON"},
-      {"endpoints", "HOST:PORT,...", "dump a running cluster, from the first of these members that responds; also https://HOST:PORT"},
       {"cacert", "FILE", "CA bundle (PEM) for server certificates; enables TLS (default: the system's CAs)"},
       {"cert", "FILE", "client certificate (PEM); enables TLS and requires --key"},
       {"key", "FILE", "private key (PEM) of the client certificate"},
       {"insecure-skip-tls-verify", "", "enable TLS, and accept any server certificate"},
       {"auth-jwt-token", "TOKEN", "bearer token for the service's authenticator"},
       {"dial-timeout", "TIME", "timeout for connecting to one member", "5s"},
-      {"command-timeout", "TIME", "timeout for the download from one member, such as 5m (default: none)"},
   };
+}
+
+std::vector<runs::Flag> dump_flags() {
+  std::vector<runs::Flag> flags = {
+      {"table", "NAME,...", "only these tables (default: all, except the internal ones, whose names begin with $)"},
+      {"prefix", "PREFIX", R"(only the string keys that begin with this text, or the tuples that begin with these elements: ["ann",7])"},
+      {"sqlite", "FILE", "write an SQLite database instead of JSON"},
+      {"endpoints", "HOST:PORT,...", "dump a running cluster, from the first of these members that responds; also https://HOST:PORT"},
+  };
+  std::ranges::copy(connection_flags(), std::back_inserter(flags));
+  flags.push_back({"command-timeout", "TIME", "timeout for the download from one member, such as 5m (default: none)"});
+  return flags;
 }
 
 base::Result<Options> read_options(const runs::Flags& flags, const std::vector<service::TableInfo>& catalog) {

@@ -34,6 +34,11 @@ struct Options {
   std::string sqlite_path;  // empty: JSON on stdout
 };
 
+// Other commands reach a cluster with the same flags. read_cluster() reads these, --endpoints and --command-timeout.
+std::vector<runs::Flag> connection_flags();
+base::Status read_cluster(const runs::Flags& flags, Options& options);
+base::Result<base::Duration> read_timeout(const runs::Flags& flags, std::string_view name);
+
 std::vector<runs::Flag> dump_flags();
 // Fails with `invalid` and a one-line message.
 base::Result<Options> read_options(const runs::Flags& flags, const std::vector<service::TableInfo>& catalog);

@@ -59,6 +59,10 @@ class Program {
   // The lines of --help that precede the syntax of flags.
   virtual std::string usage() const = 0;
   virtual std::string version_text() const = 0;
+  // For --check, of a directory that has data. Returns lines to print, or why this build would refuse that data.
+  virtual base::Result<std::string> check_data(const Settings& /*settings*/, const std::string& /*directory*/) const {
+    return std::string();
+  }
   // Validates the settings. A replay accepts invalid settings that only a first start uses.
   virtual Parsed<Member> make_member(const Settings& settings, const Host& host, bool is_replay) const = 0;
 

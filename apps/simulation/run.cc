@@ -6,6 +6,7 @@
 #include "apps/archive/service_archive.h"
 #include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_program.h"
+#include "apps/evolution/commands.h"
 #include "apps/runs/arguments.h"
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
@@ -67,10 +68,12 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   ::service::Options replay_options;
   replay_options.handler_watch = monitor;
   const archive::Application archived = archive::service_application(name, workload->make_service, replay_options);
+  const ::service::Schema schema(workload->make_service());
   const runs::CommandGroup real{
       "Test real members",
       {simulation::drive_command(*workload), simulation::check_command(*workload), simulation::stage_command(*workload, program, daemon),
-       archive::bisect_command(archived, invariants_of(given))}};
+       archive::bisect_command(archived, invariants_of(given)),
+       shell::evolution::upgrade_check_command(archived, schema, invariants_of(given))}};
   const runs::CommandTable table{name, about, {runs::simulator_commands(program), real}};
   return runs::dispatch(table, {argv + std::min(argc, 1), argv + argc});
 }

@@ -96,6 +96,7 @@ HandlerMonitor::~HandlerMonitor() {
 void HandlerMonitor::record_in(const std::string& data_directory, const lockstep::detail::Definition& definition) {
   flight::FatalSignals::ignore_children();
   if (!files_) files_.emplace(data_directory, definition);
+  if (!notes_) notes_.emplace(data_directory);
 }
 
 void HandlerMonitor::enter(const service::RunningHandler& handler) {

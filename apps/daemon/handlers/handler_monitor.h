@@ -20,6 +20,7 @@
 #include <thread>
 #include <utility>
 
+#include "apps/daemon/handlers/build_notes.h"
 #include "apps/daemon/handlers/crash_files.h"
 #include "apps/daemon/handlers/handler_report.h"
 #include "apps/flight/fatal_signals.h"
@@ -47,6 +48,10 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   void leave() override;
   void set_storing(const std::optional<service::CrashRecord>& place) override;
   bool is_suspect(const service::CrashRecord& delivery) override { return files_ && files_->is_suspect(delivery); }
+  service::AppliedNote* applied_note() override { return notes_ ? notes_->applied_note() : nullptr; }
+  void on_schema(const std::string& schema) override {
+    if (notes_) notes_->copy_schema(schema);
+  }
   void on_stopping() override;
 
  private:
@@ -66,6 +71,7 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   const pthread_t loop_thread_ = ::pthread_self();
   const pid_t loop_thread_id_ = ::gettid();
   std::optional<CrashFiles> files_;
+  std::optional<BuildNotes> notes_;
   std::atomic<std::uint64_t> runs_ = 0;  // counts each enter() and leave() of the loop's thread, so it is odd within a handler
 
   // What the watchdog wants of the loop's thread, if that is still in this run.

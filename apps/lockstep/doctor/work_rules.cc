@@ -1,5 +1,7 @@
 // Rules for a service's unfinished work. core/service/crash/crashes.proto lists its kinds.
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +12,45 @@
 namespace lockstep {
 
 namespace {
+
+// Each member reports these kinds for its own build and flags.
+std::optional<Finding> schema_finding(const std::string& kind, const std::string& name, const std::string& count) {
+  if (kind == "upgrade") {
+    return Finding{.cause = Cause::work_in_progress,
+                   .what = "An upgrade of the service has not finished",
+                   .todo = "The cluster takes a new version or schema once all members are up, and run the same build"};
+  }
+  if (kind == "drop") {
+    return Finding{
+        .cause = Cause::work_stuck,
+        .what = "The service's next version waits until " + name + " can be dropped",
+        .todo =
+            "Let the work that is in the way finish. Do not discard a migration, because the rows that it has not copied are then erased"};
+  }
+  if (kind == "erasing") {
+    return Finding{
+        .cause = Cause::work_in_progress, .what = "The leader is erasing " + name + ", which has " + count + " rows left", .todo = "Wait"};
+  }
+  if (kind == "dropped-in-use") {
+    return Finding{.cause = Cause::work_failed,
+                   .what = "A handler has failed because it uses " + name + ", which is dropped",
+                   .todo = "Run a build that tests `at.version` before it uses that"};
+  }
+  if (kind == "undeclared") {
+    return Finding{.cause = Cause::table_undeclared,
+                   .what = "The table " + name + " has " + count + " rows, but the service does not declare it",
+                   .todo = "If a release has renamed it, declare it again. Otherwise let the next version drop() it"};
+  }
+  if (kind == "wrong-index") {
+    return Finding{.cause = Cause::index_wrong,
+                   .what = "The index " + name + " does not match its table, so it may miss rows or admit duplicates",
+                   .todo = "Let the next version add an index with a new name, and drop() this one. `upgrade check` lists the rows"};
+  }
+  if (kind != "unchecked") return std::nullopt;
+  return Finding{.cause = Cause::check_skipped,
+                 .what = "A member runs with --unsafe-skip-" + name + "-check, so it would accept a wrong build",
+                 .todo = "Remove that flag, and restart the member"};
+}
 
 Finding work_finding(const ClusterFacts& facts, const std::string& kind, const std::string& name, const std::string& count) {
   const std::string list = command(facts, "crashes list");
@@ -92,16 +133,34 @@ const ProbeResult* leading_member(const ClusterFacts& facts) {
   return found;
 }
 
+std::string reason_of(const ProbeResult& source, const std::string& kind, const std::string& name) {
+  const auto reason = source.work_reasons.find({kind, name});
+  if (reason == source.work_reasons.end()) return "`lockstep crashes list` shows the reason to an administrator";
+  return (is_outbox_kind(kind) ? "the last error: " : "") + reason->second;
+}
+
+void add_schema_findings(const ClusterFacts& facts, Findings& findings) {
+  std::set<std::pair<std::string, std::string>> seen;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer) continue;
+    for (const Metrics::Sample& sample : member.answer->metrics.all("lockstep_service_unfinished_work")) {
+      const std::string kind(sample.label("kind"));
+      const std::string name(sample.label("name"));
+      if (sample.value <= 0 || !seen.emplace(kind, name).second) continue;
+      std::optional<Finding> finding = schema_finding(kind, name, std::to_string(static_cast<std::uint64_t>(sample.value)));
+      if (finding) findings.emplace_back(std::move(*finding)).seen = reason_of(*member.answer, kind, name);
+    }
+  }
+}
+
 void add_work_findings(const ClusterFacts& facts, const ProbeResult& source, bool of_outboxes, Findings& findings) {
   for (const Metrics::Sample& sample : source.metrics.all("lockstep_service_unfinished_work")) {
     const std::string kind(sample.label("kind"));
     const std::string name(sample.label("name"));
-    if (sample.value <= 0 || is_outbox_kind(kind) != of_outboxes) continue;
+    if (sample.value <= 0 || is_outbox_kind(kind) != of_outboxes || schema_finding(kind, name, {})) continue;
 
     Finding finding = work_finding(facts, kind, name, std::to_string(static_cast<std::uint64_t>(sample.value)));
-    const auto reason = source.work_reasons.find({kind, name});
-    if (reason == source.work_reasons.end()) finding.seen = "`lockstep crashes list` shows the reason to an administrator";
-    else finding.seen = (of_outboxes ? "the last error: " : "") + reason->second;
+    finding.seen = reason_of(source, kind, name);
     findings.push_back(std::move(finding));
   }
 }
@@ -111,6 +170,7 @@ void add_work_findings(const ClusterFacts& facts, const ProbeResult& source, boo
 void judge_work(const ClusterFacts& facts, Findings& findings) {
   if (const ProbeResult* const newest = most_applied(facts)) add_work_findings(facts, *newest, false, findings);
   if (const ProbeResult* const leader = leading_member(facts)) add_work_findings(facts, *leader, true, findings);
+  add_schema_findings(facts, findings);
 }
 
 }  // namespace lockstep

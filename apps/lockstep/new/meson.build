@@ -11,6 +11,7 @@ foreach template, path : {
   'lockstep.wrap': 'subprojects/lockstep.wrap',
   'main.cc': 'main.cc',
   'meson.build': 'meson.build',
+  'schema.txt': 'schema.txt',
   'service.h': 'service.h',
   'service.proto': '@name@.proto',
   'simulation.h': 'simulation.h',

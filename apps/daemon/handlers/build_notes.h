@@ -1,0 +1,33 @@
+// apps/daemon/handlers/build_notes.h: the files from which the next build learns what this member has applied, and by which schema.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "core/service/crash/applied_note.h"
+#include "io/real/descriptor.h"
+#include "io/real/mapped_file.h"
+
+namespace shell::inline lockstep_internal {
+
+// Within the data directory. Only --check reads it, and it is never synced.
+inline constexpr const char* kSchemaCopyPath = "crashes/schema-1";
+
+class BuildNotes {
+ public:
+  // Requires: this process has the data directory's lock, and has created `crashes`.
+  explicit BuildNotes(const std::string& data_directory);
+
+  // Null if the disk is full, or cannot map files.
+  service::AppliedNote* applied_note() const;
+  // Replaces the copy on another thread. An empty text removes it.
+  void copy_schema(const std::string& text);
+
+ private:
+  io::real::Descriptor directory_;
+  std::unique_ptr<io::real::MappedFile> note_;
+  std::jthread writer_;
+};
+
+}  // namespace shell
