@@ -84,6 +84,7 @@ subdir('fuzz')
 # The flight recorder of real members.
 subdir('flight')
 subdir('service')
+subdir('evolution')
 subdir('crashes')
 subdir('archive')
 subdir('campaign')

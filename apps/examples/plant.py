@@ -84,8 +84,8 @@ SWITCHED = {
     'accounts-row-looks-empty': ('lockstep/service.cc', 'if (rows.has_lost_row)',
                                  'if (!BUG && rows.has_lost_row)'),
     # A new cluster runs the hooks of all versions in one entry.
-    'accounts-versions-share-entry': ('core/service/leader/versions.cc', 'if (hook.version > machine',
-                                      'if (!BUG && hook.version > machine'),
+    'accounts-versions-share-entry': ('core/service/leader/versions.cc', 'if (version > machine',
+                                      'if (!BUG && version > machine'),
     # An index stays incomplete after a skipped step.
     'accounts-fill-not-resumed': ('core/service/leader/versions.cc', '&& !has_crashed(machine, task)',
                                   '&& !BUG && !has_crashed(machine, task)'),
@@ -116,6 +116,39 @@ SWITCHED = {
     # A restored cluster fires timers before it can skip one.
     'accounts-ticks-before-level': ('core/service/leader/ticker.cc', 'if (!may_fill',
                                     'if (!BUG && !may_fill'),
+    # A member runs a build that does not fit its stored schema.
+    'profiles-schema-not-compared': ('core/service/state/store.cc', 'return is_too_old(header_',
+                                     'return BUG || is_too_old(header_'),
+    # Another build may replay the log with another result.
+    'profiles-replay-not-checked': ('core/service/state/build_check.cc', 'if (!is_compared ||',
+                                    'if (BUG || !is_compared ||'),
+    # A replay that will be refused reaches the store.
+    'profiles-replay-is-stored': ('core/service/state/build_check.cc', 'withhold_batches(true)',
+                                  'withhold_batches(!BUG)'),
+    # A changed index function only gets a warning.
+    'profiles-index-not-sampled': ('core/service/state/index_comparison.cc', 'if (is_entry ? expected',
+                                   'if (BUG) return "";\n  if (is_entry ? expected'),
+    # A build runs calls below its oldest version.
+    'profiles-old-state-runs': ('core/service/state/machine_schema.cc', 'if (too_old_version() == 0) return',
+                                'if (BUG || too_old_version() == 0) return'),
+    # A drop does not wait for pending work.
+    'profiles-drop-ignores-work': ('core/service/state/drops.cc', 'if (!after.find(name)->discards_work',
+                                   'if (!BUG && !after.find(name)->discards_work'),
+    # Erasing dropped timers leaves their deadlines.
+    'profiles-drop-keeps-deadlines': ('core/service/state/drops.cc', 'if (are_timers)',
+                                      'if (!BUG && are_timers)'),
+    # The rows of a dropped table stay.
+    'profiles-drop-is-not-erased': ('core/service/leader/drop_eraser.cc', 'if (tables.empty())',
+                                    'if (BUG || tables.empty())'),
+    # A retired write still runs.
+    'profiles-retired-method-runs': ('core/service/state/machine_handlers.cc', '!known && is_retired',
+                                     '!BUG && !known && is_retired'),
+    # An edit overwrites a row that has changed since its preview.
+    'profiles-edit-overwrites': ('core/service/state/edits.cc', 'if (row_digest(',
+                                 'if (!BUG && row_digest('),
+    # An edit leaves the index entries of the rows that it erases.
+    'last-profiles-edit-skips-index': ('core/service/state/edits.cc', 'follow_in_indexes(table, row.key(), std',
+                                       'if (!BUG) follow_in_indexes(table, row.key(), std'),
     # A skip drops all timers of its tick.
     'skips-whole-tick': ('core/service/state/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
     # Crashes outside the log are not counted, so a read kills members for ever.
@@ -232,6 +265,8 @@ MAIN = '''int main(int argc, char** argv) {
   const std::string_view bug = kPlantedBug != nullptr ? kPlantedBug : "";
   lockstep::detail::Workload workload = bug.starts_with("bank-")       ? bank::BankSimulation().workload()
                                         : bug.starts_with("orders-")   ? shop::OrdersSimulation().workload()
+                                        : bug.starts_with("last-profiles-") ? service::testing::LastProfilesSimulation().workload()
+                                        : bug.starts_with("profiles-") ? service::testing::ProfilesSimulation().workload()
                                         : bug.starts_with("accounts-") ? service::testing::AccountsSimulation().workload()
                                         : bug.starts_with("features-") ? service::testing::FeaturesSimulation().workload()
                                                                        : jobs::QueueSimulation().workload();
@@ -258,7 +293,8 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
-                                         'property_tests/service/accounts_simulation.h')]
+                                         'property_tests/service/accounts_simulation.h',
+                                         'property_tests/evolution/profiles_simulation.h')]
     # The examples' headers are part of the text.
     texts = {path: re.sub(r'#pragma once|#include "apps/examples/.*"', '', path.read_text(encoding='utf-8')) for path in sources}
     for file, variable in VARIABLES.items():

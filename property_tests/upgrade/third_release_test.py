@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """A cluster of the release bbeee1ff is upgraded under load, with a rollback. It then has a lineage, and rejects a restored member.
+A service of that release, or of d22e892d, then also has a stored schema.
 
 usage: third_release_test.py SOURCE LOCKSTEPD QUEUED LOCKSTEP JOBS_SIM
 
@@ -24,7 +25,6 @@ from member import READY, WAIT_SECONDS_MAX, metric, retry, wait_until  # noqa: E
 from releases import build_released  # noqa: E402
 
 SOURCE, LOCKSTEPD, QUEUED, LOCKSTEP, JOBS_SIM = (Path(argument).resolve() for argument in sys.argv[1:6])
-RELEASED_LEVEL = 10
 ENTRIES_PER_STEP = 500
 
 
@@ -56,7 +56,7 @@ class ThirdReleaseTest(unittest.TestCase):
         cluster.wait_until_ready()
         return cluster
 
-    def upgrade_under_load(self, cluster: Cluster, current: Path, driver: Path) -> None:
+    def upgrade_under_load(self, cluster: Cluster, current: Path, driver: Path, released_level: int = 10) -> None:
         """The command `drive` of `driver` runs 16 clients throughout, and then checks their history."""
         def levels() -> list[float]:
             return [metric(cluster.client_url(name), 'lockstep_feature_level') for name in cluster.names]
@@ -74,13 +74,13 @@ class ThirdReleaseTest(unittest.TestCase):
         # Two members go back before the last one has followed.
         for name, program in (('m0', current), ('m1', current), ('m0', released), ('m1', released), ('m2', current), ('m0', current),
                               ('m1', current)):
-            self.assertEqual(levels(), [RELEASED_LEVEL] * 3)
+            self.assertEqual(levels(), [released_level] * 3)
             cluster.processes[name].stop()
             cluster.program = str(program)
             cluster.start(name)
             cluster.wait_until_ready(name)
             wait_for_entries()
-        wait_until(lambda: min(levels()) > RELEASED_LEVEL, 'a higher feature level')
+        wait_until(lambda: min(levels()) > released_level, 'a higher feature level')
         wait_for_entries()
         drive.process.send_signal(signal.SIGINT)
         code, output, errors = drive.finish(5 * WAIT_SECONDS_MAX)
@@ -123,8 +123,20 @@ class ThirdReleaseTest(unittest.TestCase):
     def test_a_service(self) -> None:
         cluster = self.start(build_released(SOURCE, 'bbeee1ff', self.builds, 'apps/examples/queue/queued'), '--enable-log-api')
         self.upgrade_under_load(cluster, QUEUED, JOBS_SIM)
+        self.check_schema(cluster)
         self.check_lineage(cluster, put_job)
+
+    def test_a_service_of_the_fourth_release(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        cluster = self.start(build_released(SOURCE, 'd22e892d', folder, 'apps/examples/queue/queued'), '--enable-log-api')
+        self.upgrade_under_load(cluster, QUEUED, JOBS_SIM, 15)
+        self.check_schema(cluster)
+
+    def check_schema(self, cluster: Cluster) -> None:
+        def has_schema(name: str) -> bool:
+            return b'this build fits' in subprocess.run([*cluster.command(name), '--check'], capture_output=True, check=True).stdout
+        wait_until(lambda: all(has_schema(name) for name in cluster.names), 'a stored schema on every member')
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    unittest.main(argv=sys.argv[:1] + sys.argv[6:], verbosity=2)

@@ -67,6 +67,17 @@ foreach bug, oracle : {
   'accounts-held-copy-delivers': 'backups',
   'accounts-stream-crosses-restore': 'backups',
   'accounts-ticks-before-level': 'backups',
+  'profiles-schema-not-compared': 'linearizability',
+  'profiles-replay-not-checked': 'builds',
+  'profiles-replay-is-stored': 'state hash',
+  'profiles-index-not-sampled': 'builds',
+  'profiles-old-state-runs': 'builds',
+  'profiles-drop-ignores-work': 'linearizability',
+  'profiles-drop-keeps-deadlines': 'backups',
+  'profiles-drop-is-not-erased': 'kept work',
+  'profiles-retired-method-runs': 'linearizability',
+  'profiles-edit-overwrites': 'store',
+  'last-profiles-edit-skips-index': 'store',
 }
   test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'life'])

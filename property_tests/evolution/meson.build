@@ -1,0 +1,16 @@
+# One service through five releases (docs/changing-a-service.md).
+profilesd_exe = executable('profilesd', 'profilesd.cc', dependencies: [features_dep, daemon_dep, without_lines])
+profiles_sim_exe = executable('profiles_sim', 'profiles_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
+  override_options: light_optimization)
+profiles_life = ['sim', '--scenario', 'life', '--traces', meson.current_build_dir(), '--seeds']
+test('profiles_life', profiles_sim_exe, args: profiles_life + '1..8', suite: 'sim', timeout: 300)
+test('last_profiles_life', profiles_sim_exe, args: profiles_life + '1..8', env: ['PROFILES_LAST=1'], suite: ['sim', 'slow'], timeout: 300)
+foreach name : [
+  'seed-13856658402314-old-state-applies-nothing',
+  'seed-13856658402140-old-state-keeps-its-log',
+]
+  test('life_' + name, profiles_sim_exe, suite: 'sim', args: ['replay', files('../../traces/life' / name + '.trace.json')])
+endforeach
+
+test('five_releases', python, args: [files('five_releases_test.py'), profilesd_exe, lockstep_exe, profiles_sim_exe], suite: 'process', timeout: 300)
+test('edit', python, args: [files('edit_test.py'), profilesd_exe, lockstep_exe, kindsd_exe], suite: 'process', timeout: 300)
