@@ -35,8 +35,8 @@ class SchemaComparison {
     for (const auto& [name, before] : stored_.tables) {
       const StoredTable* const found = build_.find(name);
       const StoredTable after = found != nullptr ? *found : StoredTable();
-      const std::string subject = "the " + std::string(to_text(before.kind != TableKind::unknown ? before.kind : TableKind::table));
-      subject_ = subject + " \"" + name + "\"";
+      subject_ = "the " + std::string(to_text(before.kind != TableKind::unknown ? before.kind : TableKind::table));
+      subject_ += " \"" + name + "\"";
       if (compare_drops(name, before, after)) compare_table(before, after);
     }
     for (const auto& [name, after] : build_.tables) {

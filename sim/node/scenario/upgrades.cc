@@ -7,6 +7,7 @@
 #include "core/api/level.pb.h"
 #include "core/node/command.h"
 #include "core/node/level_list.h"
+#include "core/node/parse.h"
 #include "sim/exemptions.h"
 #include "sim/features.h"
 #include "sim/node/checks/node_command.h"
