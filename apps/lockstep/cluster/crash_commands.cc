@@ -132,6 +132,7 @@ using EntryAction = base::Result<std::string> (*)(AdminClient& client, const Blo
 base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequest& request) {
   const std::string entry = "entry " + std::to_string(request.entry());
   bool is_accepted = false;
+  bool is_refused = false;
   std::optional<base::Result<std::string>> outcome;
   std::vector<std::string> failures;
   const auto ask = [&](const MemberCrashes& own) -> rpc::Status {
@@ -143,11 +144,13 @@ base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequ
     }
     if (outcome) return {};
     if (own.list.blocked().entry() != request.entry()) return AdminClient::refusal(entry + " does not block this member");
+    // A member has applied the entry, with the skip or without it. A repeated request would succeed whenever that member does not respond.
+    if (is_refused) return {};
     CrashesResponse response;
     rpc::Status status = call_crashes(client, "Skip", request, response);
+    is_refused = status.code == rpc::StatusCode::failed_precondition;
     is_accepted = is_accepted || status.code == rpc::StatusCode::ok || status.code == rpc::StatusCode::deadline_exceeded;
-    if (status.code == rpc::StatusCode::failed_precondition && !is_accepted)
-      outcome = base::fail(base::Code::invalid, without_program(status.message));
+    if (is_refused && !is_accepted) outcome = base::fail(base::Code::invalid, without_program(status.message));
     return status;
   };
   do {

@@ -187,6 +187,8 @@ void CrashRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
   find_unconfirmed(facts);
   if (!gate().has_reached_pending()) return;
   const CrashJudgement& judgement = judged_.emplace(gate().pending()->entry, judge_crash(facts)).second;
+  // The operator has not known this, and the request would take effect as soon as that member misses one of the leader's rounds.
+  if (judgement.kind == CrashJudgement::Kind::applied_elsewhere) operator_skips_until_ = {};
   if (!is_leader()) return;
   if (!judgement.voters_past_it.empty()) return hand_over(judgement.voters_past_it);
   const bool are_promises_fresh = round_term_ == context_.replica.status().term;
