@@ -83,6 +83,7 @@ void Member::start_anew() {
   if (!has_run_) return start();
   is_in_use_ = true;
   node_.wipe_disk();
+  course_.tenant.on_disk_wiped(number_);
   node_.restart();
 }
 
@@ -464,6 +465,7 @@ void Member::lose_disk(const Action& action) {
     is_ready_ = is_stopping_ = has_ended_ = false;
   }
   node_.wipe_disk();
+  course_.tenant.on_disk_wiped(number_);
   waiting_crash_ = nullptr;
   if (self_repair_of(course_.plan) > 1) {
     course_.oracles.promises().on_disk_lost(name());

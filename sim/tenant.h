@@ -105,6 +105,8 @@ class Tenant {
   // Members that have applied this index may repair themselves; nullopt: none may yet.
   virtual std::optional<base::LogIndex> repairs_from() const { return std::nullopt; }
 
+  // The machine has a new, empty disk. The tenant must forget what it keeps in the place of that machine's files.
+  virtual void on_disk_wiped(std::uint32_t /*member*/) {}
   // What lies on a member's disk before its first start; parents before their entries.
   virtual std::vector<io::sim::StoredFile> initial_files(std::uint32_t /*member*/) const { return {}; }
   // False: the members keep their Raft events from the engine, whose oracles can follow only a log that begins empty.

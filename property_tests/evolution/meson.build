@@ -6,6 +6,7 @@ profiles_life = ['sim', '--scenario', 'life', '--traces', meson.current_build_di
 test('profiles_life', profiles_sim_exe, args: profiles_life + '1..8', suite: 'sim', timeout: 300)
 test('last_profiles_life', profiles_sim_exe, args: profiles_life + '1..8', env: ['PROFILES_LAST=1'], suite: ['sim', 'slow'], timeout: 300)
 foreach name : [
+  'seed-4437838492217-note-outlives-its-disk',
   'seed-4437838492017-skip-outlives-its-reason',
   'seed-13856658402314-old-state-applies-nothing',
   'seed-13856658402140-old-state-keeps-its-log',

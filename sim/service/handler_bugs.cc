@@ -30,6 +30,11 @@ void HandlerBugs::read_note(std::uint32_t member, io::Disk& disk) {
   }
 }
 
+void HandlerBugs::erase_note(std::uint32_t member) {
+  notes_.erase(member);
+  crashes_.on_deaths_settled(member);
+}
+
 void HandlerBugs::on_returned(std::uint32_t member) {
   if (::service::RunningNote::Slot* const slot = std::exchange(notes_.at(member).running, nullptr)) ::service::RunningNote::leave(*slot);
 }

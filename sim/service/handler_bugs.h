@@ -56,6 +56,7 @@ class HandlerBugs {
   std::uint32_t start_process(std::uint32_t member);
   // Before that process opens its files, it turns its note into records.
   void read_note(std::uint32_t member, io::Disk& disk);
+  void erase_note(std::uint32_t member);
   // Whether the process must die in this handler. If so, it is dead, and may have written its record to `disk`.
   bool strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk);
   void on_returned(std::uint32_t member);

@@ -145,6 +145,12 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     NodeRun::use(machines);
     bugs_.use(machines);
   }
+  // A real member keeps both notes in files.
+  void on_disk_wiped(std::uint32_t member) override {
+    bugs_.erase_note(member);
+    notes_[member] = {};
+  }
+
   // A cluster that waits for its operator makes no steady progress, and needs more snapshots and elections.
   std::optional<RecoveryRules> recovery_rules() const override { return has_crashes_ ? std::nullopt : NodeRun::recovery_rules(); }
 
