@@ -158,7 +158,8 @@ class RestoredService final : public Restoration {
       if (remedy && cluster_.is_ready()) cluster_.call(remedy->path, remedy->request, response);
 
       const auto is_expected = [](const auto& work) {
-        return work.kind() == "held" || work.kind() == "retrying" || work.kind() == "outbox" || work.kind() == "drop";
+        return work.kind() == "held" || work.kind() == "retrying" || work.kind() == "outbox" || work.kind() == "drop" ||
+               work.kind() == "migrating";
       };
       const bool is_quiet = is_listed && cluster_.is_ready() && (has_last_version() || waits_for_drop(list)) &&
                             std::all_of(list.unfinished().begin(), list.unfinished().end(), is_expected);

@@ -404,9 +404,10 @@ TEST_CASE("each kind of unfinished work gives one finding") {
 }
 
 TEST_CASE("what one member finds about its build is reported, whichever member that is") {
-  const std::pair<std::string, std::string_view> cases[] = {{"upgrade", "work-in-progress"}, {"drop", "work-stuck"},
-                                                            {"erasing", "work-in-progress"}, {"undeclared", "table-undeclared"},
-                                                            {"wrong-index", "index-wrong"},  {"unchecked", "check-skipped"}};
+  const std::pair<std::string, std::string_view> cases[] = {{"upgrade", "work-in-progress"},    {"drop", "work-stuck"},
+                                                            {"migrating", "work-in-progress"},  {"erasing", "work-in-progress"},
+                                                            {"undeclared", "table-undeclared"}, {"wrong-index", "index-wrong"},
+                                                            {"unchecked", "check-skipped"}};
   for (std::size_t i = 0; i < std::size(cases); ++i) {
     ClusterFacts facts = healthy_cluster(3);
     set_metrics(facts, i % 3, "lockstep_service_unfinished_work{kind=\"" + cases[i].first + "\",name=\"x\"} 2\n");

@@ -20,9 +20,9 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
                    .what = "An upgrade of the service has not finished",
                    .todo = "The cluster takes a new version or schema once all members are up, and run the same build"};
   }
-  if (kind == "drop") {
+  if (kind == "drop" || kind == "migrating") {
     return Finding{
-        .cause = Cause::work_stuck,
+        .cause = kind == "drop" ? Cause::work_stuck : Cause::work_in_progress,
         .what = "The service's next version waits until " + name + " can be dropped",
         .todo =
             "Let the work that is in the way finish. Do not discard a migration, because the rows that it has not copied are then erased"};

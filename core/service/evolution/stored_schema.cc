@@ -140,9 +140,13 @@ const StoredTable* StoredSchema::find(std::string_view table) const {
   return found != tables.end() ? &found->second : nullptr;
 }
 
-bool StoredSchema::is_dropped(std::string_view table) const {
+std::string_view declared_name(std::string_view table) {
   const std::size_t dot = table.find('.');
-  const StoredTable* const found = find(is_internal_table(table) && dot != std::string_view::npos ? table.substr(1, dot - 1) : table);
+  return is_internal_table(table) && dot != std::string_view::npos ? table.substr(1, dot - 1) : table;
+}
+
+bool StoredSchema::is_dropped(std::string_view table) const {
+  const StoredTable* const found = find(declared_name(table));
   return found != nullptr && found->dropped_since <= version;
 }
 

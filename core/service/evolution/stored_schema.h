@@ -88,4 +88,7 @@ std::string to_text(const StoredSchema& schema);
 // `invalid` names the line.
 base::Result<StoredSchema> parse_schema(std::string_view text);
 
+// The index for one of its own tables, such as `$by_owner.state`. Any other name is returned unchanged.
+std::string_view declared_name(std::string_view table);
+
 }  // namespace service

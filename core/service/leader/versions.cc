@@ -90,8 +90,7 @@ StoredSchema schema_at(const Machine& machine, std::uint32_t version) {
   // Releases without a schema may have left tables behind. Of an empty index, only `$NAME.state` is left.
   const Tables& tables = machine.tables();
   for (TableId table = machine.schema().stored_schema() + 1; table < tables.table_count(); ++table) {
-    const std::string& name = tables.name(table);
-    if (tables.size(table) > 0) next.tables.try_emplace(is_internal_table(name) ? name.substr(1, name.find('.') - 1) : name);
+    if (tables.size(table) > 0) next.tables.try_emplace(std::string(declared_name(tables.name(table))));
   }
   return next;
 }

@@ -47,7 +47,7 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
   if (machine.stores_schema() && machine.is_founded() && !has_own_schema(machine)) {
     const std::optional<StoredSchema> next = machine.schema().definition().drops.empty() ? std::nullopt : next_schema(machine);
     const std::optional<DropObstacle> obstacle = next ? drop_obstacle(machine, *next) : std::nullopt;
-    if (obstacle) add_unfinished(all, "drop", obstacle->table, 1, obstacle->reason);
+    if (obstacle) add_unfinished(all, obstacle->is_running_task ? "migrating" : "drop", obstacle->table, 1, obstacle->reason);
     else add_unfinished(all, "upgrade", "", 1, "the cluster does not have the version or the schema of this member's build yet");
   }
   for (TableId table = 0; table < tables.table_count(); ++table) {

@@ -11,10 +11,14 @@ namespace {
 
 std::size_t rows_in(const Tables& tables, std::string_view name) { return tables.find(name) ? tables.size(*tables.find(name)) : 0; }
 
-// These return an empty string if there is no obstacle.
+struct Unfinished {
+  std::vector<FailedWork> failed;
+  std::uint64_t lost_count = 0;
+};
 
 // Nothing says which tables a task reads, so any may be a migration of this one. That includes tasks that the same version discards.
-std::string why_rows_stay(const WorkTables& work, const Tables& tables, const StoredSchema& after, const std::string& name) {
+std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& tables, const StoredSchema& after,
+                                          const std::string& name) {
   const auto may_need_it = [&](const std::string& handler) {
     const StoredTable* const tasks = after.find(handler);
     const bool may_run = tasks != nullptr && tasks->kind == TableKind::tasks && tasks->dropped_since >= after.find(name)->dropped_since;
@@ -26,21 +30,26 @@ std::string why_rows_stay(const WorkTables& work, const Tables& tables, const St
   const auto running =
       std::ranges::find_if(after.tables, [&](const auto& one) { return may_need_it(one.first) && rows_in(tables, one.first) > 0; });
   if (running != after.tables.end()) {
-    return "the tasks \"" + running->first + "\" may be copying it; let them finish, or name unrelated ones with despite_tasks()" + loss;
+    return DropObstacle{
+        name, "the tasks \"" + running->first + "\" may be copying it; let them finish, or name unrelated ones with despite_tasks()" + loss,
+        true};
   }
-  for (const FailedWork& failed : work.failed()) {
+  for (const FailedWork& failed : work.failed) {
     if (failed.kind != WorkKind::hook && !may_need_it(failed.handler)) continue;
-    return "work of " + failed.handler + " has failed, and may be its migration; remove the cause, and retry it" + loss;
+    return DropObstacle{name, "work of " + failed.handler + " has failed, and may be its migration; remove the cause, and retry it" + loss};
   }
-  return work.lost_count() > 0 ? "failed work is lost, and may have been its migration; see `lockstep crashes list`" + loss : "";
+  if (work.lost_count == 0) return std::nullopt;
+  return DropObstacle{name, "failed work is lost, and may have been its migration; see `lockstep crashes list`" + loss};
 }
 
-std::string why_work_stays(const WorkTables& work, const Tables& tables, const StoredSchema& after, const std::string& name) {
+std::optional<DropObstacle> why_work_stays(const Unfinished& work, const Tables& tables, const StoredSchema& after,
+                                           const std::string& name) {
   if (!after.find(name)->discards_work && rows_in(tables, name) > 0) {
-    return "it has pending work; let that finish, erase it with `edit`, or add discard_pending_work() to its drop()";
+    return DropObstacle{name, "it has pending work; let that finish, erase it with `edit`, or add discard_pending_work() to its drop()",
+                        after.find(name)->kind == TableKind::tasks};
   }
-  const bool has_failed = std::ranges::count(work.failed(), name, &FailedWork::handler) > 0;
-  return has_failed ? "it has failed work; retry or discard that, as `lockstep crashes list` shows it" : "";
+  if (std::ranges::count(work.failed, name, &FailedWork::handler) == 0) return std::nullopt;
+  return DropObstacle{name, "it has failed work; retry or discard that, as `lockstep crashes list` shows it"};
 }
 
 }  // namespace
@@ -48,14 +57,15 @@ std::string why_work_stays(const WorkTables& work, const Tables& tables, const S
 // Tables come first, because the advice for the tasks of their migration would cost their rows.
 std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& tables, const StoredSchema* before,
                                           const StoredSchema& after) {
-  const WorkTables work(schema, tables);
+  std::optional<Unfinished> work;  // decoded once, and only for a drop
   std::optional<DropObstacle> first;
   for (const auto& [name, table] : after.tables) {
     if (table.kind == TableKind::unknown || !after.is_dropped(name) || (before != nullptr && before->is_dropped(name))) continue;
-    std::string reason = table.has_work() ? why_work_stays(work, tables, after, name) : why_rows_stay(work, tables, after, name);
-    if (reason.empty()) continue;
-    if (table.is_plain()) return DropObstacle{name, std::move(reason)};
-    if (!first) first = {name, std::move(reason)};
+    if (!work) work = Unfinished{WorkTables(schema, tables).failed(), WorkTables(schema, tables).lost_count()};
+    std::optional<DropObstacle> obstacle =
+        table.has_work() ? why_work_stays(*work, tables, after, name) : why_rows_stay(*work, tables, after, name);
+    if (obstacle && table.is_plain()) return obstacle;
+    if (!first) first = std::move(obstacle);
   }
   return first;
 }

@@ -19,7 +19,8 @@ namespace service::inline lockstep_internal {
 
 struct DropObstacle {
   std::string table;
-  std::string reason;  // with the remedy
+  std::string reason;            // with the remedy
+  bool is_running_task = false;  // it ends by itself
 };
 
 // What keeps the state from going from the schema `before`, which may be null, to `after`.

@@ -57,7 +57,7 @@ struct RetiringCluster : FeaturesCluster {
 
 TEST_CASE_FIXTURE(RetiringCluster, "a table is dropped only when no task may need it") {
   REQUIRE_EQ(deploy([](Retiring& service) { service.drop("old", lockstep::since(4)); }), 3);
-  CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="drop",name="old"})"), 1);
+  CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="migrating",name="old"})"), 1);
   SUBCASE("the task ends") {
     put(0, row("stop"));
     CHECK_EQ(settled_version(), 4);

@@ -17,6 +17,7 @@ function describeWork({kind, name}, count) {
     case 'retrying': return [`The outbox ${name} is retrying ${counted(count, 'request')}`, error];
     case 'outbox': return [`The outbox ${name} cannot finish ${counted(count, 'request')}`, error];
     case 'upgrade': return ['An upgrade of the service has not finished', 'It goes on once all members run the same build.'];
+    case 'migrating': return [`The next version waits for tasks before it drops ${name}`, 'It goes on when they have finished.'];
     case 'drop': return [`The next version waits until ${name} can be dropped`, see];
     case 'erasing': return [`The dropped table ${name} has ${counted(count, 'row')} left`, 'The leader is erasing them.'];
     case 'dropped-in-use': return [`A handler uses ${name}, which is dropped`, 'Run a build that tests `at.version` first.'];
@@ -27,7 +28,7 @@ function describeWork({kind, name}, count) {
   }
 }
 
-const HARMLESS_WORK = ['filling', 'retrying', 'held', 'upgrade', 'erasing', 'undeclared'];
+const HARMLESS_WORK = ['filling', 'retrying', 'held', 'upgrade', 'migrating', 'erasing', 'undeclared'];
 
 function serviceCauses(metrics) {
   const causes = [];
