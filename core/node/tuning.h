@@ -79,6 +79,8 @@ struct Tuning {
   // The application's wording, in the error of a member that has no memory for a request and in the log line about the quota.
   std::string_view overload_text = "etcdserver: too many requests";
   bool marks_errors = false;  // as rpc::ServerOptions
+  // The response headers that a page of an allowed origin may read. Such a page may also send any header. Empty: CORS is as in etcd.
+  std::string_view exposed_headers;
   std::string_view how_to_free_space = "run etcdctl compact";
 };
 

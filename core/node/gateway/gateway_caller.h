@@ -1,6 +1,6 @@
 // core/node/gateway/gateway_caller.h: presents an HTTP client to the services as a caller.
 //
-// The token comes in `Authorization`, and other metadata in `Grpc-Metadata-…` headers. GatewayStyle has the exceptions.
+// The token and the trace context have their own headers. Other metadata comes in `Grpc-Metadata-…` headers. GatewayStyle has the exceptions.
 #pragma once
 
 #include <optional>
@@ -27,7 +27,7 @@ class HttpCaller : public Call {
 
   std::optional<std::string_view> metadata(std::string_view name) const override {
     const rpc::HttpRequest& request = call_->request();
-    if (name == "authorization" || style_.is_standard) {
+    if (name == "authorization" || name == "traceparent" || name == "tracestate" || style_.is_standard) {
       if (const std::optional<std::string_view> token = request.header(name)) return token;
     }
     return request.header("grpc-metadata-" + std::string(name));

@@ -40,6 +40,8 @@ void JsonCall::on_request(base::Result<std::string> request) {
   if (!request) return refuse({rpc::StatusCode::invalid_argument, request.error().detail});
   counted_.begin(*counts_, connection(), rpc_path_);
   counted_.receive(*request);
+  observed_.begin(context_.options.watch, *this, *request, context_.service.world.clock.now());
+  observed_.keep_request();
   handler_->handle(*this, *request);
 }
 
@@ -52,34 +54,43 @@ bool JsonCall::may_build(std::size_t bytes, io::MemoryWaiter& builder) {
 
 void JsonCall::respond(std::vector<std::string> parts) {
   counted_.send(parts);
+  std::size_t size = 0;
+  for (const std::string& part : parts) size += part.size();
+  const bool is_small = parts.size() == 1 && size <= rpc::ObservedCall::kKeptBytes;
+  observed_.answer(is_small ? parts.front() : std::string_view(), size);
+  observed_.end(*this, rpc_path_, {}, context_.service.world.clock.now());
+
   output_.push(std::move(parts));
-  end_serving(rpc::StatusCode::ok);
+  end_serving({});
   output_.close({});
 }
 
 void JsonCall::fail(const rpc::Status& status) {
   counted_.end(status.code, status.message);
-  end_serving(status.code);
+  end_serving(status);
   output_.close(status);
 }
 
-void JsonCall::end_serving(rpc::StatusCode code) {
+void JsonCall::end_serving(const rpc::Status& status) {
   service_ = nullptr;
-  counted_.end(code);
+  counted_.end(status.code);
+  observed_.end(*this, rpc_path_, status, context_.service.world.clock.now());
   context_.service.world.clock.disarm(*this);
   if (builder_ != nullptr) memory_->end_building(*std::exchange(builder_, nullptr));
 }
 
 void JsonCall::on_timer() {
-  counted_.end(rpc::StatusCode::deadline_exceeded);
-  refuse({rpc::StatusCode::deadline_exceeded, "context deadline exceeded"});
+  const rpc::Status status{rpc::StatusCode::deadline_exceeded, "context deadline exceeded"};
+  counted_.end(status.code);
+  observed_.end(*this, rpc_path_, status, context_.service.world.clock.now());
+  refuse(status);
 }
 
 void JsonCall::refuse(const rpc::Status& status) { release_call().respond(gateway_error(status)); }
 
 rpc::HttpCall& JsonCall::release_call() {
   rpc::CallCancelled* const service = service_;
-  end_serving(rpc::StatusCode::cancelled);  // unless the service has answered
+  end_serving({rpc::StatusCode::cancelled, "context canceled"});  // unless the service has answered
   if (service != nullptr) service->on_cancelled();
   input_.stop();
   output_.stop();

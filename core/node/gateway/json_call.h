@@ -16,6 +16,7 @@
 #include "core/node/gateway/json_input.h"
 #include "core/node/gateway/json_output.h"
 #include "core/node/pool.h"
+#include "core/rpc/call_observer.h"
 #include "core/rpc/http.h"
 #include "io/clock.h"
 
@@ -40,6 +41,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   void respond(std::vector<std::string> parts) override;
   void fail(const rpc::Status& status) override;
   void on_cancel(rpc::CallCancelled& waiting) override { service_ = &waiting; }
+  rpc::CallSteps* steps() override { return observed_.steps(); }
   bool may_build(std::size_t bytes, io::MemoryWaiter& builder) override;
 
   void on_request(base::Result<std::string> request) override;
@@ -47,7 +49,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   rpc::HttpCall& release_call() override;                      // and returns to the pool
   void on_cancelled() override { release_call(); }
   void on_timer() override;  // the deadline
-  void end_serving(rpc::StatusCode code);
+  void end_serving(const rpc::Status& status);
   void refuse(const rpc::Status& status);
 
   GatewayContext& context_;
@@ -55,6 +57,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   JsonInput input_;
   JsonOutput output_;
   CountedCall counted_;
+  rpc::ObservedCall observed_;
   rpc::HttpCall* call_ = nullptr;  // null: idle
   io::MemoryLedger* memory_ = nullptr;
   rpc::UnaryHandler* handler_ = nullptr;

@@ -13,10 +13,16 @@ bool allows(const std::vector<std::string>& list, std::string_view one) {
   return list.empty() || std::any_of(list.begin(), list.end(), [one](const std::string& each) { return each == "*" || each == one; });
 }
 
-std::vector<rpc::HttpHeader> headers_for(std::string_view origin) {
-  return {{"Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"},
-          {"Access-Control-Allow-Origin", std::string(origin)},
-          {"Access-Control-Allow-Headers", "accept, content-type, authorization"}};
+// A browser omits the scheme's default port from an origin, and our URLs always have one.
+std::string with_port(std::string_view origin) {
+  const bool has_port = origin.rfind(':') != origin.find(':') && !origin.ends_with(']');
+  return std::string(origin) + (has_port ? "" : origin.starts_with("https:") ? ":443" : ":80");
+}
+
+std::string without_localhost(std::string url) {
+  constexpr std::string_view kLocalhost = "://localhost:";
+  if (const std::size_t at = url.find(kLocalhost); at != std::string::npos) url.replace(at, kLocalhost.size(), "://127.0.0.1:");
+  return url;
 }
 
 }  // namespace
@@ -46,14 +52,43 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
     return {{}, std::move(refusal)};
   }
   rpc::HttpAdmission admission;
-  const std::string_view origin = request.header("origin").value_or(std::string_view());
-  if (allows(config.cors_origins, "*")) {
-    admission.headers = headers_for("*");
-  } else if (allows(config.cors_origins, origin)) {
-    admission.headers = headers_for(origin);
-  }
+  admission.headers = cors_headers(request);
   if (request.method == "OPTIONS") admission.answer.emplace();
   return admission;
+}
+
+// The page /ui of one member requests the status of the others.
+bool HttpAccess::is_from_ui(const rpc::HttpRequest& request, std::string_view origin) const {
+  if (request.path != "/v3/maintenance/status") return false;
+  const std::string page = without_localhost(with_port(origin));
+  for (const auto& [id, member] : context_.machine.members().all()) {
+    for (const std::string& url : member.member_attributes().client_urls()) {
+      if (without_localhost(url) == page) return true;
+    }
+  }
+  return false;
+}
+
+std::vector<rpc::HttpHeader> HttpAccess::cors_headers(const rpc::HttpRequest& request) const {
+  const std::vector<std::string>& listed = context_.config.cors_origins;
+  const bool is_as_etcd = context_.tuning.exposed_headers.empty();
+  const std::string_view origin = allows(listed, "*") ? "*" : request.header("origin").value_or("");
+  const bool is_listed = allows(listed, origin) || (!is_as_etcd && allows(listed, with_port(origin)));
+  if (!is_listed && !is_from_ui(request, origin)) return {};
+
+  std::vector<rpc::HttpHeader> headers = {{"Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"},
+                                          {"Access-Control-Allow-Origin", std::string(origin)},
+                                          {"Access-Control-Allow-Headers", "accept, content-type, authorization"}};
+  if (is_as_etcd || !request.header("origin")) return headers;
+
+  // No fixed list could name the headers that a service's authenticator reads.
+  if (const std::string_view wanted = request.header("access-control-request-headers").value_or(""); !wanted.empty()) {
+    headers.back().value.append(", ").append(wanted);
+    headers.push_back({"Access-Control-Max-Age", "600"});
+  }
+  headers.push_back({"Access-Control-Expose-Headers", std::string(context_.tuning.exposed_headers)});
+  headers.push_back({"Vary", "Origin"});
+  return headers;
 }
 
 void HttpAccess::log_refusal(std::string_view host) {

@@ -25,6 +25,8 @@ class HttpAccess final : public rpc::HttpAccess {
   rpc::HttpAdmission admit(const rpc::HttpCall& call) override;
 
  private:
+  bool is_from_ui(const rpc::HttpRequest& request, std::string_view origin) const;
+  std::vector<rpc::HttpHeader> cors_headers(const rpc::HttpRequest& request) const;
   void log_refusal(std::string_view host);
 
   const Context& context_;

@@ -86,6 +86,7 @@ node::Tuning Options::default_tuning() {
   tuning.limits_key_memory = true;
   tuning.overload_text = "lockstep: this member is overloaded";
   tuning.marks_errors = true;
+  tuning.exposed_headers = "lockstep-position, lockstep-cursor, www-authenticate";
   tuning.how_to_free_space = "erase rows";
   return tuning;
 }
