@@ -77,6 +77,7 @@ std::set<base::MemberId> CrashGate::sources() const {
 
 bool CrashGate::accepts_snapshot(base::MemberId from) {
   if (!is_loaded_) return false;
+  offered_by_ = from;
   is_snapshot_confirmed_ = pending() != nullptr && sources().contains(from);
   return pending() == nullptr || is_snapshot_confirmed_;
 }

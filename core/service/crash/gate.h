@@ -54,6 +54,8 @@ class CrashGate final : public replica::ApplyGate {
   std::set<base::MemberId> sources() const;
   // The last snapshot that was accepted came from a source.
   bool is_snapshot_confirmed() const { return is_snapshot_confirmed_; }
+  // The last member that has offered a snapshot.
+  base::MemberId offered_by() const { return offered_by_; }
 
   // Crashes of this build outside the log, oldest first.
   const std::vector<CrashRecord>& uncounted() const { return uncounted_; }
@@ -93,6 +95,7 @@ class CrashGate final : public replica::ApplyGate {
   base::LogIndex admitted_;                                      // the entry that may run
   std::pair<base::LogIndex, std::set<base::MemberId>> sources_;  // with the entry that they are for
   bool is_snapshot_confirmed_ = false;
+  base::MemberId offered_by_;
 };
 
 }  // namespace service

@@ -204,6 +204,11 @@ void CrashRecovery::find_unconfirmed(const CrashFacts& facts) {
       continue;
     if (member.id == context_.leadership.leader() || (unconfirmed_ == base::MemberId::none && sources.empty())) unconfirmed_ = member.id;
   }
+
+  // A leader that has joined after the end of this member's log takes part in no poll, and only its snapshot could bring that news.
+  const base::MemberId leader = context_.leadership.leader();
+  const bool is_unlisted = leader != base::MemberId::none && context_.replica.configuration().find(leader) == nullptr;
+  if (is_unlisted && gate().offered_by() == leader && !sources.contains(leader)) unconfirmed_ = leader;
 }
 
 // The voters take turns, because one that responds may be unable to lead: its disk may hang. A leader appends nothing while it hands over,
