@@ -11,6 +11,7 @@
 
 #include "apps/daemon/check.h"
 #include "apps/daemon/daemon.h"
+#include "apps/daemon/dev/dev_command.h"
 #include "apps/daemon/process/handover.h"
 #include "apps/daemon/process/loaded_libraries.h"
 #include "apps/daemon/process/machine.h"
@@ -70,6 +71,7 @@ std::vector<std::string> environment() {
 
 int run(const Program& program, const std::vector<std::string>& arguments, const Importer* importer) {
   open_missing_descriptors();
+  if (!arguments.empty() && arguments.front() == "dev") return run_dev_command(program, arguments);
   const LoadedLibraries libraries;
   Parsed<Settings> settings = parse_arguments(program, arguments);
   if (!settings) return report_refusal(program, settings.error());

@@ -63,6 +63,15 @@ Parsed<bool> read_row_access(const Settings& settings, const std::string& flag, 
   return true;
 }
 
+// In JSON. Empty: a first call omits the field.
+std::string_view sample_value(const google::protobuf::FieldDescriptor& field) {
+  using Field = google::protobuf::FieldDescriptor;
+  const bool is_plain = !field.is_repeated() && field.containing_oneof() == nullptr && field.message_type() == nullptr;
+  if (!is_plain || field.type() == Field::TYPE_ENUM || field.type() == Field::TYPE_BOOL) return {};
+  if (field.type() == Field::TYPE_BYTES) return "\"aGVsbG8=\"";
+  return field.type() == Field::TYPE_STRING ? "\"hello\"" : "1";
+}
+
 }  // namespace
 
 ServiceProgram::ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service,
@@ -144,7 +153,8 @@ Parsed<bool> ServiceProgram::check_service(const Settings& settings) const {
 std::string ServiceProgram::usage() const {
   std::string text = name() + ": one member of the replicated service " + service() + "\n\nusage: " + name() + " [flags]\n";
   for (const std::string_view line :
-       {"replay RECORDING [flags]    run the service again on a flight recording", "dump SOURCE [flags]         print the service's tables",
+       {"dev [flags]                 run three members on this machine",
+        "replay RECORDING [flags]    run the service again on a flight recording", "dump SOURCE [flags]         print the service's tables",
         "edit FILE [flags]           repair a few rows", "schema [flags]              print the schema, or compare this build with one",
         "upgrade check BACKUP        run the upgrade to this build on a copy",
         "archive COMMAND [flags]     restore or rehearse from a log archive"}) {
@@ -152,6 +162,23 @@ std::string ServiceProgram::usage() const {
         " --help`\n";
   }
   return text;
+}
+
+std::string ServiceProgram::first_call(const std::string& endpoint) const {
+  const std::unique_ptr<lockstep::Service> sample = make_service_();
+  const lockstep::detail::Definition& definition = lockstep::detail::definition_of(*sample);
+  const auto responds = [&definition](const auto& one) { return !one.may_wait && !one.is_stream && one.until > definition.version; };
+  const auto found = std::ranges::find_if(definition.methods, responds);
+  const lockstep::detail::Method& method = found != definition.methods.end() ? *found : definition.methods.front();
+
+  std::string fields;
+  for (int i = 0; i < method.request->GetDescriptor()->field_count(); ++i) {
+    const google::protobuf::FieldDescriptor& field = *method.request->GetDescriptor()->field(i);
+    const std::string_view value = sample_value(field);
+    if (!value.empty()) fields.append(fields.empty() ? "\"" : ", \"").append(field.name()).append("\": ").append(value);
+  }
+  const std::string credentials = definition.authenticator ? " -H \"Authorization: Bearer $TOKEN\"" : "";
+  return "curl" + credentials + " -d '{" + fields + "}' " + endpoint + "/" + service() + "/" + method.name;
 }
 
 // The member may be running, so this reads the copy that it keeps beside its store.

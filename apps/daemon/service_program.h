@@ -26,6 +26,7 @@ class ServiceProgram final : public Program {
   void use_monitor(std::shared_ptr<HandlerMonitor> monitor);
 
   std::string usage() const override;
+  std::string first_call(const std::string& endpoint) const override;
   std::string version_text() const override;
   base::Result<std::string> check_data(const Settings& settings, const std::string& directory) const override;
   Parsed<Member> make_member(const Settings& settings, const Host& host, bool is_replay) const override;

@@ -62,7 +62,10 @@ class EtcdProgram final : public Program {
     adapt_shared_flags();
   }
 
-  std::string usage() const override { return "lockstepd: an etcd v3 server\n\nusage: lockstepd [flags]\n"; }
+  std::string usage() const override {
+    return "lockstepd: an etcd v3 server\n\nusage: lockstepd [flags]\n"
+           "       lockstepd dev [flags]    run three members on this machine; see `lockstepd dev --help`\n";
+  }
   std::string version_text() const override;
   Parsed<Member> make_member(const Settings& settings, const Host& host, bool is_replay) const override;
 

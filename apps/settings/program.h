@@ -59,6 +59,8 @@ class Program {
   // The lines of --help that precede the syntax of flags.
   virtual std::string usage() const = 0;
   virtual std::string version_text() const = 0;
+  // A shell command that calls the member at `host:port`, for a newcomer.
+  virtual std::string first_call(const std::string& endpoint) const { return "etcdctl --endpoints " + endpoint + " put greeting hello"; }
   // For --check, of a directory that has data. Returns lines to print, or why this build would refuse that data.
   virtual base::Result<std::string> check_data(const Settings& /*settings*/, const std::string& /*directory*/) const {
     return std::string();

@@ -124,7 +124,8 @@ TABLE = {
     'apps/flight/replay': ['apps/flight', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
     'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
     'apps/daemon/handlers': ['apps/flight', 'core/service/server'],
-    'apps/daemon': ['apps/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/evolution'],
+    'apps/daemon/dev': ['apps/settings', 'apps/runs'],  # of apps/runs, only the command table
+    'apps/daemon': ['apps/daemon/dev', 'apps/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/evolution'],
     'apps/evolution': ['apps/archive', 'apps/dump'],
     'apps/archive': ['apps/client', 'apps/settings', 'apps/runs', 'core/archive', 'core/service/server'],
     'apps/dump': ['apps/client', 'apps/directory', 'apps/runs', 'core/service/server'],  # of apps/runs, only the command table
