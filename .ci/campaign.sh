@@ -16,8 +16,8 @@ shift
 
 # Each simulator, and its share of the time in percent. The service of features_sim uses every feature of the framework.
 simulators=(apps/lockstep/lockstep property_tests/service/features_sim property_tests/service/accounts_sim apps/examples/queue/jobs_sim
-            apps/examples/orders/orders_sim)
-shares=(50 20 15 7 8)
+            apps/examples/orders/orders_sim property_tests/service/keys_sim)
+shares=(50 10 15 7 8 10)
 
 require_packages "${packages_build[@]}" libcurl4-openssl-dev
 configure build g++

@@ -14,7 +14,8 @@ packages_test=(etcd-client python3-etcd3 python3-cryptography nghttp2-client cur
 packages_clang=(clang clang-tidy-14)
 # The sanitizers' runtimes. The test of the packages verifies the service's unit, and builds a project with CMake. HAProxy, which is
 # only unpacked, needs the last two.
-packages_all=(libclang-rt-14-dev systemd cmake liblua5.3-0 libopentracing-c-wrapper0)
+# One example has tests in GoogleTest, and one test runs gdb.
+packages_all=(libgtest-dev gdb libclang-rt-14-dev systemd cmake liblua5.3-0 libopentracing-c-wrapper0)
 # A browser for the pages of `lockstep report` and of servers, a proxy, and an application of etcd. The release a10446b, which an upgrade
 # test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it. That of a new project's image makes its own base.
 packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun debootstrap)

@@ -4,11 +4,13 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <deque>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -18,6 +20,7 @@
 #include "lockstep/context.h"
 #include "lockstep/delivery.h"
 #include "lockstep/field_order.h"
+#include "lockstep/key_options.h"
 #include "lockstep/result.h"
 #include "lockstep/shape.h"
 
@@ -61,6 +64,22 @@ class Rows {
   ~Rows() = default;
 };
 
+// Where a debugger stops in a handler. Null unless that is a member function that is not virtual (Itanium C++ ABI §2.3.2).
+template <typename Handler>
+const void* address_of([[maybe_unused]] const Handler& handler) {
+  if constexpr (std::is_member_function_pointer_v<Handler>) {
+    struct {
+      const void* function;
+      std::uintptr_t adjustment;
+    } parts{};
+    static_assert(sizeof parts == sizeof handler);
+    std::memcpy(&parts, &handler, sizeof parts);
+    // x86-64 marks a virtual function in the first part, and ARM in the second.
+    if (((reinterpret_cast<std::uintptr_t>(parts.function) | parts.adjustment) & 1U) == 0) return parts.function;
+  }
+  return nullptr;
+}
+
 struct Method {
   std::string name;
   const google::protobuf::Message* request = nullptr;  // prototypes
@@ -77,6 +96,7 @@ struct Method {
   bool sees_caller = true;
   bool allows_stale = false;
   std::uint32_t until = kNoVersion;  // the first version without it
+  const void* address = nullptr;
 };
 
 struct TableDefinition {
@@ -91,7 +111,8 @@ struct TableDefinition {
   Shape (*key_shape)() = shape_of<void>;
   Shape (*value_shape)() = shape_of<void>;  // of an outbox: that of its requests
   std::uint32_t dropped_since = kNoVersion;
-  bool was_used_after_drop = false;  // in this process
+  bool was_used_after_drop = false;       // in this process
+  const void* handler_address = nullptr;  // of timers, tasks or an outbox
 };
 
 struct Drop {
@@ -130,6 +151,7 @@ struct Hook {
   std::string name;  // `on_version(2)`, or `index by_owner since(2)`; the log names it
   std::uint32_t version = 1;
   std::function<void(Write& at)> run;
+  const void* address = nullptr;
 };
 
 struct MetricDefinition {
@@ -150,6 +172,8 @@ struct Definition {
   std::uint32_t version = 1;
   std::uint32_t oldest_version = 1;
   Duration session_timeout = std::chrono::minutes(10);
+  std::uint32_t keys_since = kNoVersion;
+  KeyOptions keys;
   std::deque<Method> methods;
   std::vector<TableDefinition> tables;
   std::deque<Drop> drops;

@@ -126,6 +126,7 @@ Method make_method(const Definition& definition, std::string name, typename Sign
   using Request = typename Parts::Request;
   using Response = typename Parts::Response;
   Method method{std::move(name), &Request::default_instance(), &Response::default_instance(), Parts::kIsWrite, Parts::kMayWait, 1, {}};
+  method.address = address_of(handler);
   if constexpr (Parts::kIsCursor) {
     method.cursor = [&owner, handler](Write& at, google::protobuf::Message& request, google::protobuf::Message& response) {
       return Parts::deliver((owner.*handler)(at, static_cast<Request&>(request)), static_cast<Response&>(response));

@@ -30,7 +30,7 @@ namespace lockstep {
 struct Since {
   std::uint32_t version = 1;
 };
-// The version of the service in which an index is new, or from which a table is dropped.
+// The version of the service in which an index or idempotency keys are new, or from which a table is dropped.
 constexpr Since since(std::uint32_t version) { return {version}; }
 
 namespace detail {

@@ -95,6 +95,7 @@ class Outbox final : public detail::RawOutbox {
       const auto erased_handler = [this, service, handler](Write& at, std::string_view request, std::string_view response) {
         std::invoke(handler, *service, at, decoded<Request>(request), decoded<Response>(response));
       };
+      definition_.tables[id_].handler_address = detail::address_of(handler);
       definition_.outboxes.push_back(
           {id_, options, erased_delivery, erased_handler, detail::bytes_text<Response>, detail::shape_of<Response>});
     }

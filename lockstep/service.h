@@ -135,7 +135,7 @@ class Service {
     static_assert(!std::is_void_v<Owner>, "on_version() takes a member function `void name(lockstep::Write& at)`");
     if constexpr (!std::is_void_v<Owner>) {
       const auto run = [this, handler](Write& at) { (static_cast<Owner&>(*this).*handler)(at); };
-      definition_.hooks.push_back({"on_version(" + std::to_string(version) + ")", version, run});
+      definition_.hooks.push_back({"on_version(" + std::to_string(version) + ")", version, run, detail::address_of(handler)});
     }
   }
 
@@ -174,6 +174,13 @@ class Service {
   // table's types. Without this the handler goes on with an empty result, which may crash it. Either way the handler then waits or fails,
   // even if it catches the exception. Call it unless your handlers read in destructors or in `noexcept` functions.
   void reads_may_throw() { definition_.reads_may_throw = true; }
+
+  // From this version on, a write may have the header `Idempotency-Key`, and its retries then get its first response
+  // (docs/your-clients.md). Builds without this call ignore the header, so a released service needs a new version.
+  void idempotency_keys(Since first, KeyOptions options = {}) {
+    definition_.keys_since = first.version;
+    definition_.keys = options;
+  }
 
   // How long a session lasts after its last write; ten minutes by default. A client can retry a write for this long.
   void session_timeout(Duration timeout) { definition_.session_timeout = timeout; }

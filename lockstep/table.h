@@ -223,6 +223,7 @@ class Timers final : public detail::Ordered<Key, Time> {
     static_assert(kIsHandler, "a timer's handler must be a member function `void name(lockstep::Write& at, const Key& key)`");
     if constexpr (kIsHandler) {
       static_assert(std::is_void_v<std::invoke_result_t<Handler, Owner&, Write&, const Key&>>, "a timer's handler must return void");
+      this->definition_.tables[this->id_].handler_address = detail::address_of(handler);
       this->definition_.tables[this->id_].on_timer = [this, service, handler](Write& at, std::string_view key) {
         std::invoke(handler, *service, at, this->template decoded<Key>(key));
       };
@@ -252,6 +253,7 @@ class Tasks final : public detail::Ordered<Key, void> {
       // A task is a timer that is always due. It is absent during its own step.
       detail::TableDefinition& table = this->definition_.tables[this->id_];
       table.has_tasks = true;
+      table.handler_address = detail::address_of(handler);
       table.on_timer = [this, service, handler](Write& at, std::string_view bytes) {
         const Key key = this->template decoded<Key>(bytes);
         if (std::invoke(handler, *service, at, key) == Step::again) start(key);

@@ -14,7 +14,7 @@
 
 namespace lockstep::detail {
 
-// The results are one short line. Parentheses are escaped, because the simulator compares failures without their text in parentheses.
+// The results are one short line. Unpaired parentheses are escaped, because the simulator compares failures without their text in parentheses.
 std::string string_text(std::string_view bytes);
 std::string message_text(const google::protobuf::Message& message);
 std::string duration_text(std::chrono::nanoseconds time);

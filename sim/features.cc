@@ -29,6 +29,7 @@ std::string_view feature_name(Feature feature) {
     case Feature::drops: return "drops";
     case Feature::edits: return "edits";
     case Feature::wrong_builds: return "wrong_builds";
+    case Feature::idempotency_keys: return "idempotency_keys";
   }
   ASSERT(false && "a feature outside the enumeration");
   return {};

@@ -35,6 +35,7 @@ enum class Feature : std::uint8_t {
   drops,
   edits,
   wrong_builds,  // a member refused one
+  idempotency_keys,
 };
 
 std::string_view feature_name(Feature feature);

@@ -15,6 +15,7 @@
 #include "core/base/log_text.h"
 #include "core/service/inspect/catalog.h"
 #include "core/service/inspect/row_json.h"
+#include "core/service/schema.h"
 #include "core/service/state/machine.h"
 
 namespace archive::inline lockstep_internal {
@@ -123,7 +124,7 @@ std::string take_change_text(base::ByteReader& in, const std::vector<service::Ta
   if (is_put) service::append_json_member(json, "value", table.value, value);
   constexpr std::size_t kShownBytesMax = 1000;
   return (is_put ? "puts {" : "erases {") + base::shortened(json.empty() ? json : json.substr(1), kShownBytesMax) + "} in the table " +
-         base::escaped_utf8(name) + (name == "$sessions" ? ", which stores the response" : "");
+         base::escaped_utf8(name) + (service::stores_responses(name) ? ", which stores the response" : "");
 }
 
 std::string difference_text(const Outcome& ours, const Outcome& theirs, const std::vector<service::TableInfo>& catalog) {

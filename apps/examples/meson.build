@@ -3,6 +3,7 @@ example_build = '-DEXAMPLE_BUILD="' + build_text + '"'
 # Tenants of the framework that are not etcd's, and know nothing of it.
 subdir('queue')
 subdir('orders')
+subdir('counter')
 subdir('kv')
 subdir('bank')
 subdir('sharded')

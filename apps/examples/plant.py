@@ -26,6 +26,7 @@ BUGS = {
 
 QUEUE, BANK = 'apps/examples/queue/queue.h', 'apps/examples/bank/bank.cc'
 ORDERS = 'apps/examples/orders/orders.h'
+KEYS, METHODS = 'core/service/state/idempotency_keys.cc', 'core/service/request/methods.cc'
 # The file, the correct text, and a text that is wrong only if `BUG` is true.
 SWITCHED = {
     # The cluster's clock compares a new leader's first stamp with its predecessor's last one.
@@ -131,6 +132,20 @@ SWITCHED = {
     # A build runs calls below its oldest version.
     'profiles-old-state-runs': ('core/service/state/machine_schema.cc', 'if (too_old_version() == 0) return',
                                 'if (BUG || too_old_version() == 0) return'),
+    # A member drops the key from a write.
+    'keys-header-is-ignored': (METHODS, 'if (!header) return', 'if (BUG || !header) return'),
+    # All callers share their keys.
+    'keys-shared-by-callers': (KEYS, 'hash.add(caller);', 'if (!BUG) hash.add(caller);'),
+    # Another request with a used key gets the first one's response.
+    'keys-request-not-compared': (KEYS, '&& is_same_request(command, hash))', '&& (BUG || is_same_request(command, hash)))'),
+    # A full store evicts its oldest key.
+    'keys-evicted-when-full': (KEYS, 'if (is_full(command) && oldest()', 'if (!BUG && is_full(command) && oldest()'),
+    # A key lasts for a tenth of its lifetime.
+    'keys-expire-early': (METHODS, '(definition.keys.lifetime)', '(definition.keys.lifetime / (BUG ? 10 : 1))'),
+    # After a restart or a snapshot, a member does not find the stored keys.
+    'keys-index-not-loaded': ('core/service/state/store.cc', 'key_index_.load(', 'if (!BUG) key_index_.load('),
+    # The timer is not set again while keys are left.
+    'keys-timer-stops': (KEYS, 'if (rows_.size(schema_.keys()) == 0)', 'if (BUG || rows_.size(schema_.keys()) == 0)'),
     # A drop does not wait for pending work.
     'profiles-drop-ignores-work': ('core/service/state/drops.cc', 'if (!after.find(name)->discards_work',
                                    'if (!BUG && !after.find(name)->discards_work'),
@@ -268,6 +283,7 @@ MAIN = '''int main(int argc, char** argv) {
                                         : bug.starts_with("last-profiles-") ? service::testing::LastProfilesSimulation().workload()
                                         : bug.starts_with("profiles-") ? service::testing::ProfilesSimulation().workload()
                                         : bug.starts_with("accounts-") ? service::testing::AccountsSimulation().workload()
+                                        : bug.starts_with("keys-") ? service::testing::KeysSimulation().workload()
                                         : bug.starts_with("features-") ? service::testing::FeaturesSimulation().workload()
                                                                        : jobs::QueueSimulation().workload();
   if (const char* const checks = std::getenv("LOCKSTEP_CHECKS"); checks != nullptr && std::string_view(checks) == "none") {

@@ -47,6 +47,7 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
     cli_lib, flight_files_lib, flight_lib, settings_lib, release_lib, shell_lib, serve_lib, endpoint_lib, client_lib, archive_lib, commands_lib,
     # The linker takes a template's instance from the first object that has it. So what a service's daemon does not need comes last.
     plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib,
+    reference_lib, unit_run_lib,
     io_sim_lib, sim_lib, sim_node_lib, sim_service_lib, sim_etcd_lib, runs_lib, incident_lib, simulation_lib, property_lib,
   ])
 test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe])

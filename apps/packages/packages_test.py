@@ -177,7 +177,7 @@ class PackagesTest(unittest.TestCase):
         listed = code_block('cmake').replace('tally', 'hit_count').splitlines()
         self.assertLessEqual(set(listed), set((project / 'CMakeLists.txt').read_text(encoding='utf-8').splitlines()))
         self.assertNotIn('warning', self.build_with_cmake('/run/hit-count'))
-        self.assertIn('0 tests failed out of 3', self.root.run('ctest', '--test-dir', '/run/hit-count/build'))
+        self.assertIn('0 tests failed out of 4', self.root.run('ctest', '--test-dir', '/run/hit-count/build'))
         check_new_project(self, project, lambda *words: self.root.command('env', '-C', '/run/hit-count', *words))
 
         def rebuild_and_run(*words: str) -> str:

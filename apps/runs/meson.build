@@ -1,7 +1,7 @@
 # The commands that run scenarios, for the tool and for the simulators of other state machines.
 runs_deps = [sim_dep, json_dep]
 # The page of a report stands in the program, so that the program needs no files. The parts of the script follow each other.
-page_scripts = ['data.js', 'state.js', 'view.js', 'diagram.js', 'overview.js', 'panels.js', 'steps.js', 'cause.js', 'main.js']
+page_scripts = ['data.js', 'state.js', 'view.js', 'diagram.js', 'overview.js', 'panels.js', 'steps.js', 'cause.js', 'service.js', 'main.js']
 page_script_files = files()
 page_script_paths = []
 foreach name : page_scripts

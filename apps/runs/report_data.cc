@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "apps/runs/report_page.h"
+#include "apps/runs/report_text.h"
 #include "sim/report/words.h"
 
 namespace runs::inline lockstep_internal {
@@ -146,6 +147,14 @@ Json messages_of(const sim::Story& story, base::Duration from, Texts& texts) {
   return out;
 }
 
+Json service_steps_of(const sim::Story& story) {
+  constexpr std::size_t kServiceStepsMax = 500;
+  Json out = Json::array();
+  if (story.steps.empty()) return out;
+  for (const sim::StoryStep& step : application_steps(story, kServiceStepsMax)) out.push_back({step.when.at.count(), step.text, step.rows});
+  return out;
+}
+
 Json subject_of(const sim::Story& story) {
   const sim::Subject& subject = story.subject;
   Json out;
@@ -209,6 +218,7 @@ Json everything(const ReportInput& input, base::Duration window) {
   }
   json["single_faults"] = Json::array();
   for (const sim::StorySingleFault& fault : story.single_faults) json["single_faults"].push_back({fault.when.at.count(), fault.lane, fault.text});
+  json["service_steps"] = service_steps_of(story);
   json["operations"] = operations_of(story, texts);
   json["schedule"] = schedule_of(input.trace.plan, story.end.at);
   json["glossary"] = glossary_of(input.glossary);

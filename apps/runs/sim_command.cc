@@ -266,6 +266,7 @@ class Totals final : public ReportListener {
     std::string out = "operations:";
     std::string probes = "\nprobes of the workload:";
     for (const auto& [name, count] : counts_) {
+      if (name.starts_with(sim::kWarningPrefix)) continue;
       const bool is_probe = name.starts_with(sim::kProbePrefix);
       add(is_probe ? probes : out, is_probe ? '"' + name.substr(sim::kProbePrefix.size()) + '"' : name, to_string(count));
     }
@@ -292,6 +293,7 @@ class Totals final : public ReportListener {
     std::size_t reached = 0;
     std::string missed;
     for (const auto& [name, count] : counts_) {
+      if (name.starts_with(sim::kWarningPrefix)) missed += name + " (in " + std::to_string(count) + " of the runs)\n";
       if (!name.starts_with(sim::kProbePrefix)) continue;
       ++all;
       if (count > 0) ++reached;

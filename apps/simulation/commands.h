@@ -1,4 +1,4 @@
-// apps/simulation/commands.h: the commands of a service's simulator that work on real members and on their records.
+// apps/simulation/commands.h: the commands of a service's simulator that other simulators lack.
 #pragma once
 
 #include "apps/runs/command_table.h"
@@ -11,6 +11,7 @@ namespace simulation::inline lockstep_internal {
 // All arguments must outlive the entries.
 runs::Command drive_command(const sim::service::Workload& workload);
 runs::Command check_command(const sim::service::Workload& workload);
+runs::Command debug_command(const sim::service::Workload& workload, const runs::Program& program);
 runs::Command stage_command(const sim::service::Workload& workload, const runs::Program& program, const shell::Program& daemon);
 
 }  // namespace simulation

@@ -208,6 +208,7 @@ std::optional<Call> write_in(const Definition& definition, const base::Entry& en
   call.method = sim::service::find_method(definition, command->name);
   if (call.method == nullptr || !call.method->is_write) return std::nullopt;
   call.request = sim::service::parse_as(*call.method->request, command->payload);
+  if (command->key) call.key = command->key->text;
   call.caller = replica::decode_command(entry.bytes())->requester.user;
   return call.request != nullptr ? std::optional(call) : std::nullopt;
 }

@@ -2,10 +2,12 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <ostream>
+#include <set>
 #include <sstream>
 #include <string>
 
@@ -14,8 +16,10 @@
 #include <rapidcheck/state.h>
 
 #include "apps/daemon/handlers/handler_monitor.h"
+#include "apps/simulation/system_watch.h"
 #include "io/sim/decisions.h"
 #include "lockstep/simulation.h"
+#include "sim/probes.h"
 #include "sim/service/draw.h"
 #include "sim/service/local_run.h"
 #include "sim/service/workload.h"
@@ -72,10 +76,12 @@ std::string find_counterexample(const Workload& given, int test_count) {
   const std::unique_lock has_monitor(monitor_mutex, std::try_to_lock);
   std::optional<shell::HandlerMonitor> monitor;
   if (has_monitor) monitor.emplace(shell::HandlerMonitor::Output::standard_error, how_to_repeat).start_watchdog({});
-  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given, monitor ? &*monitor : nullptr);
+  const base::Result<sim::service::Workload> workload =
+      sim::service::Workload::make(given, monitor ? &*monitor : nullptr, simulation::watch_system);
   if (!workload) return workload.error().detail;
   if (test_count < 1) return "find_counterexample() needs a test count of at least 1";
   std::string failure;  // rapidcheck keeps each failing test as the smallest so far, so the last one counts
+  std::set<std::string> warnings;
   const auto property = [&] {
     const auto mix = *rc::gen::noShrink(rc::gen::resize(kFullSize, rc::gen::arbitrary<std::uint64_t>()));
     const auto command = [&workload, mix](const NoState& /*state*/) {
@@ -85,7 +91,15 @@ std::string find_counterexample(const Workload& given, int test_count) {
     LocalRun run(*workload, mix % 2 == 0, mix);
     rc::state::runAll(commands, NoState(), run);
     run.finish();
-    if (run.verdict().is_failure()) failure = run.verdict().oracle + ": " + run.verdict().message + "\n" + run.history();
+    for (const auto& [name, count] : run.counts()) {
+      if (name.starts_with(sim::kWarningPrefix) && warnings.insert(name).second) std::fprintf(stderr, "%s\n", name.c_str());
+    }
+    if (run.verdict().is_failure()) {
+      const std::string finding = run.verdict().oracle + ": " + run.verdict().message + "\n";
+      // Shrinking may take longer than the user or the test's timeout waits.
+      if (failure.empty()) std::fprintf(stderr, "%s%sShrinking this failure...\n", finding.c_str(), how_to_repeat.c_str());
+      failure = finding + run.history();
+    }
     RC_ASSERT(!run.verdict().is_failure());
   };
   rc::detail::TestListenerAdapter silent;

@@ -12,6 +12,7 @@
 #include "apps/runs/program.h"
 #include "apps/settings/release.h"
 #include "apps/simulation/commands.h"
+#include "apps/simulation/system_watch.h"
 #include "lockstep/simulation.h"
 #include "sim/service/scenario.h"
 #include "sim/service/workload.h"
@@ -51,7 +52,7 @@ std::vector<archive::Invariant> invariants_of(const Workload& workload) {
 int run_simulation(const Workload& given, int argc, char** argv) {
   const std::string name = argc > 0 ? argv[0] : "simulation";  // with its path, so that printed commands can be pasted
   const auto monitor = std::make_shared<shell::HandlerMonitor>(shell::HandlerMonitor::Output::standard_error);
-  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given, monitor.get());
+  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given, monitor.get(), simulation::watch_system);
   if (!workload) {
     std::fprintf(stderr, "%s: %s\n", name.c_str(), workload.error().detail.c_str());
     return 2;
@@ -74,7 +75,9 @@ int run_simulation(const Workload& given, int argc, char** argv) {
       {simulation::drive_command(*workload), simulation::check_command(*workload), simulation::stage_command(*workload, program, daemon),
        archive::bisect_command(archived, invariants_of(given)),
        shell::evolution::upgrade_check_command(archived, schema, invariants_of(given))}};
-  const runs::CommandTable table{name, about, {runs::simulator_commands(program), real}};
+  runs::CommandGroup simulated = runs::simulator_commands(program);
+  simulated.commands.push_back(simulation::debug_command(*workload, program));
+  const runs::CommandTable table{name, about, {simulated, real}};
   return runs::dispatch(table, {argv + std::min(argc, 1), argv + argc});
 }
 

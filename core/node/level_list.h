@@ -28,8 +28,9 @@ enum class Level : std::uint32_t {
   precise_limits = 16,    // a service counts crashes by request and time, and its growth during a NOSPACE alarm in bytes
   kept_work = 17,         // a service keeps its failed work in a list, and its waiting timers keep their deadlines
   stored_schema = 18,     // a service stores its schema, and has the commands that erase dropped tables and edit rows
+  idempotency_keys = 19,  // a call of a service may have an idempotency key
 };
-inline constexpr Level kNewestLevel = Level::stored_schema;
+inline constexpr Level kNewestLevel = Level::idempotency_keys;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

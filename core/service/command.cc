@@ -21,6 +21,24 @@ constexpr std::uint64_t kByOperator = 2;
 // A schema precedes the hooks in the form of a hook of this version, at which earlier releases stop.
 constexpr std::uint64_t kSchemaMarker = std::uint64_t{1} << 32U;
 
+void append_call_key(std::string& bytes, const CallKey& key) {
+  base::append_varint(bytes, key.id);
+  base::append_varint(bytes, static_cast<std::uint64_t>(key.lifetime.count()));
+  base::append_varint(bytes, key.count_max);
+  base::append_varint(bytes, key.text.size());
+  bytes.append(key.text);
+}
+
+std::optional<CallKey> take_call_key(std::string_view& payload) {
+  constexpr std::uint64_t kLifetimeMaxMs = std::uint64_t{1} << 40U;  // fits in nanoseconds
+  const std::optional<std::uint64_t> id = base::take_varint(payload);
+  const std::optional<std::uint64_t> lifetime = base::take_varint(payload);
+  const std::optional<std::uint64_t> count_max = base::take_varint(payload);
+  const std::optional<std::string_view> text = base::wire::take_bytes(payload);
+  if (!id || !lifetime || *lifetime > kLifetimeMaxMs || !count_max || !text) return std::nullopt;
+  return CallKey{*text, *id, std::chrono::milliseconds(*lifetime), *count_max};
+}
+
 std::string_view take_schema(std::string_view& payload) {
   std::string_view rest = payload;
   const std::optional<std::string_view> schema = base::take_varint(rest) == kSchemaMarker ? base::wire::take_bytes(rest) : std::nullopt;
@@ -31,7 +49,11 @@ std::string_view take_schema(std::string_view& payload) {
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::edit;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind{kCallWithKey};
+}
+
+bool is_call(std::string_view bytes) {
+  return bytes.starts_with(static_cast<char>(CommandKind::call)) || bytes.starts_with(char{kCallWithKey});
 }
 
 std::string encode(const Command& command) {
@@ -41,6 +63,12 @@ std::string encode(const Command& command) {
   base::append_varint(bytes, command.number);
   base::append_varint(bytes, command.name.size());
   bytes.append(command.name);
+  if (command.key) {
+    ASSERT(command.kind == CommandKind::call);
+    ASSERT(command.session == 0);
+    bytes.front() = char{kCallWithKey};
+    append_call_key(bytes, *command.key);
+  }
   if (command.fingerprint) {
     bytes.push_back(kFingerprintMarker);
     base::ByteWriter(bytes).u32(*command.fingerprint);
@@ -62,6 +90,11 @@ std::optional<Command> decode(std::string_view bytes) {
   if (!reader.ok() || !session || !number || !name_size || *name_size > rest.size()) return std::nullopt;
   Command command{
       kind, *session, *number, rest.substr(0, *name_size), rest.substr(*name_size), {base::Instant(base::Duration(monotonic)), {wall}}};
+  if (kind == CommandKind{kCallWithKey}) {
+    command.kind = CommandKind::call;
+    command.key = take_call_key(command.payload);
+    if (!command.key || command.session != 0) return std::nullopt;
+  }
   if (command.payload.starts_with(kFingerprintMarker)) {
     base::ByteReader payload(command.payload.substr(1));
     command.fingerprint = payload.u32();

@@ -1,6 +1,7 @@
 // core/service/command.h: the log entries of a service (docs/formats/service.md).
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -38,6 +39,9 @@ enum class CommandKind : std::uint8_t {
   edit = 79,           // `payload` is a lockstep::EditRequest
 };
 
+// From feature level 19 on, the first byte of a call with an idempotency key. decode() gives it the kind `call`.
+inline constexpr std::uint8_t kCallWithKey = 80;
+
 constexpr bool is_about_crash(CommandKind kind) { return kind >= CommandKind::skip && kind <= CommandKind::enable; }
 
 // The `name` of a tick whose handlers may not make the tables grow, from feature level 16 on (state/growth.h).
@@ -49,6 +53,14 @@ struct Stamp {
   base::WallTime wall;
 };
 
+// See state/idempotency_keys.h.
+struct CallKey {
+  std::string_view text;
+  std::uint64_t id = 0;
+  std::chrono::milliseconds lifetime{};
+  std::uint64_t count_max = 0;
+};
+
 struct Command {
   CommandKind kind = CommandKind::tick;
   std::uint64_t session = 0;  // 0: none
@@ -56,10 +68,15 @@ struct Command {
   std::string_view name = {};
   std::string_view payload = {};  // last in the encoding, so the caller may append it instead
   Stamp stamp = {};
-  std::optional<std::uint32_t> fingerprint = {};  // of a call in a session, from feature level 12 on (fingerprint.h)
+  std::optional<std::uint32_t> fingerprint = {};  // of a call that may be retried, from feature level 12 on (fingerprint.h)
+  std::optional<CallKey> key = {};                // only of a call without a session
+
+  // What the attempts of one call have in common; 0 if it must not be retried.
+  std::uint64_t retry_id() const { return key ? key->id : session; }
 };
 
 bool is_service_command(std::string_view bytes);
+bool is_call(std::string_view bytes);
 std::string encode(const Command& command);
 // The result points into `bytes`. nullopt: malformed, or of another kind.
 std::optional<Command> decode(std::string_view bytes);

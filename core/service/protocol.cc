@@ -1,5 +1,6 @@
 #include "core/service/protocol.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/base/text.h"
@@ -30,11 +31,32 @@ std::optional<std::uint64_t> parse_session(std::string_view text) {
   return session;
 }
 
+std::optional<std::string_view> parse_key(std::string_view value) {
+  constexpr std::size_t kKeyBytesMax = 255;
+  if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"')) value = value.substr(1, value.size() - 2);
+  const bool is_printable = std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~'; });
+  return is_printable && !value.empty() && value.size() <= kKeyBytesMax ? std::optional(value) : std::nullopt;
+}
+
 rpc::Status failure(rpc::StatusCode code, std::string_view text) { return {code, "lockstep: " + std::string(text)}; }
 
 rpc::Status session_expired() {
   return failure(rpc::StatusCode::failed_precondition,
                  "the session has expired, or this client did not open it; call lockstep.Sessions/Open for a new one");
+}
+
+rpc::Status too_many_keys() {
+  return failure(rpc::StatusCode::resource_exhausted,
+                 "the cluster holds too many idempotency keys; retry when some have expired, or raise the service's count_max");
+}
+
+rpc::Status key_reused() {
+  return failure(rpc::StatusCode::invalid_argument,
+                 "this Idempotency-Key was used for a different request; a retry must be unchanged, and a new write needs a new key");
+}
+
+rpc::Status invalid_key() {
+  return failure(rpc::StatusCode::invalid_argument, "an Idempotency-Key must have 1 to 255 printable ASCII characters, such as a UUID");
 }
 
 rpc::Status method_retired(std::string_view method) {
@@ -97,7 +119,7 @@ rpc::Status status_of(node::ErrorId id) {
     if (wording.id == id) return failure(wording.code, wording.text);
   }
   // The rest are kinds of timeout.
-  return failure(StatusCode::unavailable, "the request timed out, and a write may still take effect; retry it in a session");
+  return failure(StatusCode::unavailable, "the request timed out, and a write may still take effect; retry with its key or session");
 }
 
 }  // namespace service

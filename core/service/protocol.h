@@ -19,6 +19,7 @@ inline constexpr std::string_view kSequenceHeader = "lockstep-sequence";
 inline constexpr std::string_view kOpenSessionPath = "/lockstep.Sessions/Open";
 inline constexpr std::string_view kCloseSessionPath = "/lockstep.Sessions/Close";
 
+inline constexpr std::string_view kKeyHeader = "idempotency-key";
 // A call asks for a stale read with the value `true`.
 inline constexpr std::string_view kStaleHeader = "lockstep-stale";
 // In the responses of a service that has stale reads. A stale read that sends one back sees no older state.
@@ -39,10 +40,16 @@ std::optional<Position> parse_position(std::string_view text);
 std::string session_text(std::uint64_t session);
 std::optional<std::uint64_t> parse_session(std::string_view text);
 
+// The key in the value of that header, which may be in quotes. nullopt: it is empty, too long, or not printable ASCII.
+std::optional<std::string_view> parse_key(std::string_view value);
+
 // An error of the framework, which clients can tell from a handler's by the prefix `lockstep: `.
 rpc::Status failure(rpc::StatusCode code, std::string_view text);
 // This attempt had no effect. An earlier attempt of the same write may have had one.
 rpc::Status session_expired();
+rpc::Status too_many_keys();
+rpc::Status key_reused();
+rpc::Status invalid_key();
 rpc::Status foreign_position();
 rpc::Status invalid_position();
 rpc::Status no_such_work();

@@ -26,10 +26,10 @@ std::optional<std::size_t> Schema::find_method(std::string_view name) const {
 
 std::vector<std::string> Schema::table_names() const {
   std::vector<std::string> names;
-  names.reserve(definition_.tables.size() + 10);
+  names.reserve(definition_.tables.size() + 12);
   for (const lockstep::detail::TableDefinition& table : definition_.tables) names.push_back(table.name);
   names.insert(names.end(), {"$deadlines", "$sessions", "$session_timeouts", "$skipped", "$crashes", "$parked", "$failed", "$lost",
-                             "$failed_timers", "$schema"});
+                             "$failed_timers", "$keys", "$key_timer", "$schema"});
   return names;
 }
 

@@ -40,7 +40,9 @@ class Schema {
   TableId failed() const { return own_table_count() + 6; }            // see state/work_tables.h
   TableId lost() const { return own_table_count() + 7; }              // likewise
   TableId failed_timers() const { return own_table_count() + 8; }     // likewise
-  TableId stored_schema() const { return own_table_count() + 9; }     // its one key is the text (evolution/stored_schema.h)
+  TableId keys() const { return own_table_count() + 9; }              // see state/idempotency_keys.h
+  TableId key_timer() const { return own_table_count() + 10; }        // likewise
+  TableId stored_schema() const { return own_table_count() + 11; }    // its one key is the text (evolution/stored_schema.h)
   std::vector<std::string> table_names() const;
 
   // The error for data of another service, or of a later version. `where` is such as "this data directory".
@@ -51,6 +53,8 @@ class Schema {
   lockstep::detail::Definition& definition_;
   const bool has_stale_reads_;
 };
+
+inline bool stores_responses(std::string_view table) { return table == "$sessions" || table == "$keys"; }
 
 // An operator's edit runs the functions of indexes, so it counts as a handler of this name.
 inline constexpr std::string_view kEditHandler = "(edit)";

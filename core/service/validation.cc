@@ -153,6 +153,17 @@ std::string check_drops(const Definition& definition) {
   return {};
 }
 
+std::string check_keys(const Definition& definition) {
+  if (definition.keys_since == lockstep::detail::kNoVersion) return {};
+  if (definition.keys_since == 0 || definition.keys_since > definition.version) {
+    return "idempotency_keys() needs since() with a version from 1 up to the service's own";
+  }
+  if (definition.keys.lifetime < std::chrono::seconds(1) || definition.keys.lifetime > std::chrono::years(1)) {
+    return "the lifetime of idempotency keys must be between a second and a year";
+  }
+  return definition.keys.count_max == 0 ? "idempotency_keys() needs a count_max of at least 1" : "";
+}
+
 std::string check_definition(const Definition& definition) {
   if (!definition.problem.empty()) return definition.problem;
   const google::protobuf::ServiceDescriptor* const descriptor =
@@ -181,7 +192,7 @@ std::string check_definition(const Definition& definition) {
     if (table.is_internal) continue;
     if (std::string wrong = check_name("table", table.name, tables); !wrong.empty()) return wrong;
   }
-  for (const auto check : {check_hooks, check_drops, check_outboxes, check_metrics}) {
+  for (const auto check : {check_hooks, check_drops, check_outboxes, check_metrics, check_keys}) {
     if (std::string wrong = check(definition); !wrong.empty()) return wrong;
   }
   return {};

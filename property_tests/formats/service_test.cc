@@ -14,6 +14,7 @@
 #include "core/service/state/deadlines.h"
 #include "core/service/state/edits.h"
 #include "core/service/state/header.h"
+#include "core/service/state/idempotency_keys.h"
 #include "lockstep/encoding.h"
 #include "property_tests/formats/golden.h"
 
@@ -175,6 +176,20 @@ TEST_CASE("a stored schema, its commands and the applied note are those of featu
   const std::string_view payload = service::decode(golden["set_version"]).value().payload;
   CHECK(service::parse_schema(service::schema_in(payload)).value().hash() == schema.hash());
   CHECK(service::decode_hooks(payload).value().size() == 1);
+}
+
+TEST_CASE("a call with an idempotency key is that of feature level 19") {
+  const service::CallKey key{"order-7", service::key_id("ann", "order-7"), std::chrono::minutes(10), 1'000'000};
+  Pieces pieces("docs/formats/service.md and docs/formats/schema.md, feature level 19");
+  pieces.add("call",
+             service::encode({.kind = service::CommandKind::call, .name = "Put", .payload = "\x08\x01", .fingerprint = 6, .key = key}));
+  pieces.add("schema", to_text(service::StoredSchema{.service = "jobs.Queue", .version = 3, .keys_since = 2}));
+  check_golden("service-level-19.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-19.txt"));
+  CHECK(service::encode(service::decode(golden["call"]).value()) == golden["call"]);
+  CHECK(service::decode(golden["call"]).value().key.value().text == "order-7");
+  CHECK(service::parse_schema(golden["schema"]).value().keys_since == 2);
 }
 
 }  // namespace formats

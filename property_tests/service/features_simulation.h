@@ -17,7 +17,8 @@ struct FirstFeatures : Features {
 struct FeaturesSimulation : lockstep::Simulation<Features> {
   using Row = features::Row;
 
-  FeaturesSimulation() {
+  explicit FeaturesSimulation(std::function<std::unique_ptr<Features>()> make = [] { return std::make_unique<Features>(); })
+      : Simulation(std::move(make)) {
     upgrade_from<FirstFeatures>();
     fake(&Features::sends, [](lockstep::TestContext& test, const Row& /*row*/, const lockstep::Delivery& /*delivery*/) {
       using Response = lockstep::Result<std::string>;
@@ -74,6 +75,26 @@ struct FeaturesSimulation : lockstep::Simulation<Features> {
     for (int count = client.between(1, 4); count > 0 && stream.next(); --count) {
       if (client.chance(10)) client.sleep(std::chrono::milliseconds(client.between(1, 1000)));
     }
+  }
+};
+
+// Version 2 also has idempotency keys. The simulator gives them to any write, and one action repeats a write with a key of its own.
+struct KeysSimulation : FeaturesSimulation {
+  KeysSimulation() : FeaturesSimulation(make_with_keys) {
+    action("send-twice", 3, [](lockstep::TestClient& client) {
+      const Row row = draw_row(client);
+      client.set_metadata("idempotency-key", client.unique());
+      const lockstep::Result<Row> first = client.call<Row>("Send", row);
+      client.sleep(std::chrono::milliseconds(client.pick({0, 0, 300, 3000})));
+      const lockstep::Result<Row> second = client.call<Row>("Send", row);
+      if (first && second) client.check(first->key() == second->key(), "a retry gets the first response");
+    });
+  }
+
+  static std::unique_ptr<Features> make_with_keys() {
+    auto service = std::make_unique<Features>();
+    service->idempotency_keys(lockstep::since(2));
+    return service;
   }
 };
 

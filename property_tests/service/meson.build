@@ -1,8 +1,9 @@
 # The public API of services, and the job queue as real processes.
 test('service_compile_errors', python, timeout: 120,
   args: [files('compile_errors_test.py'), meson.project_source_root(), cpp.get_id(), cpp.cmd_array()])
-test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_order_test.cc', script_code.process('../../core/service/script.proto'),
-  dependencies: [jobs_dep, simulation_dep, test_dep]))
+test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_order_test.cc', 'unit_api_test.cc',
+  script_code.process('../../core/service/script.proto'),
+  dependencies: [jobs_dep, features_dep, simulation_dep, test_dep]))
 
 # Streams, outboxes, tasks, indexes and authentication.
 featuresd_exe = executable('featuresd', 'featuresd.cc', dependencies: [features_dep, daemon_dep, without_lines])
@@ -12,6 +13,10 @@ accounts_sim_exe = executable('accounts_sim', 'accounts_sim.cc', dependencies: [
   override_options: light_optimization)
 test('accounts_life', accounts_sim_exe, suite: 'sim', timeout: 300,
   args: ['sim', '--scenario', 'life', '--seeds', '1..8', '--traces', meson.current_build_dir()])
+keys_sim_exe = executable('keys_sim', 'keys_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
+  override_options: light_optimization)
+test('keys_life', keys_sim_exe, suite: 'sim', timeout: 300,
+  args: ['sim', '--scenario', 'life', '--seeds', '1..6', '--traces', meson.current_build_dir()])
 features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep, without_lines])
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
 test('orders', python, args: [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
@@ -21,6 +26,7 @@ test('features_silent_voter', features_sim_exe, suite: 'sim',
 test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['replay', files('../../traces/service/pages-during-a-repair.trace.json')])
 # Failures that were fixed (traces/README.md).
 foreach name, program : {
+  'seed-16078416867308-blocked-member-lacks-its-leader': keys_sim_exe,
   'seed-4274687952968-successor-of-a-stopped-member': accounts_sim_exe,
   'seed-4274687950759-crash-in-the-start-of-an-index': accounts_sim_exe,
   'seed-2848106298520-new-member-hides-its-version': accounts_sim_exe,
@@ -49,6 +55,11 @@ drive_test = [files('drive_test.py'), queued_exe, jobs_sim_exe, planted_sim_exe,
 test('service_check', python, args: drive_test + ['CheckTest'], timeout: 120)
 test('service_drive', python, args: drive_test + ['DriveTest'], suite: 'process', timeout: 300)
 test('service_stage', python, args: drive_test + ['StageTest'], suite: 'process', timeout: 300)
+
+test('dev', python, args: [files('dev_test.py'), counterd_exe, lockstepd_exe], suite: 'process', timeout: 300)
+test('web_headers', python, args: [files('web_test.py'), counterd_exe, 'HeadersTest'], suite: ['process', 'slow'], timeout: 120)
+test('web_browser', python, args: [files('web_test.py'), counterd_exe, 'BrowserTest'], suite: 'long', timeout: 300)
+test('stock_clients', python, args: [files('stock_clients_test.py'), counterd_exe], suite: 'long', timeout: 1800, is_parallel: false)
 
 # The Python client, installed with pip: beside Debian's grpcio and protobuf, and with the newest ones.
 python_client_test = [files('python_install_test.py'), meson.project_source_root() / 'apps/python', featuresd_exe, ordersd_exe]

@@ -38,6 +38,8 @@ class Recorder final : public OperationListener, private TurnCounter {
 
   void on_asked(const OperationName& operation, std::string what) override;
   void on_ended(const OperationName& operation, OperationEnd end, std::string answer) override;
+  void on_step(std::string what, std::vector<std::string> rows) override { story_.steps.push_back({now(), std::move(what), std::move(rows)}); }
+  void on_fault(std::string what) override { story_.single_faults.push_back({now(), kNoLane, std::move(what)}); }
 
   Story take(const Verdict& verdict, const Subject& subject);
 

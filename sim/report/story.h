@@ -140,6 +140,13 @@ struct OwnTurn {
   std::uint64_t turn = 0;  // 0: that machine has no recording
 };
 
+// See OperationListener::on_step().
+struct StoryStep {
+  StoryMoment when;
+  std::string text;
+  std::vector<std::string> rows = {};
+};
+
 struct Story {
   std::vector<StoryLane> lanes;
   std::vector<StoryEvent> events;
@@ -154,6 +161,8 @@ struct Story {
   // Of a story of flight recordings.
   base::Duration detail_from{};         // before this only the picture is told
   std::vector<OwnTurn> own_turns = {};  // for each turn of the story
+  // Of a service.
+  std::vector<StoryStep> steps = {};
 };
 
 }  // namespace sim

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/ids.h"
 #include "sim/verdict.h"
@@ -24,6 +25,10 @@ class OperationListener {
  public:
   virtual void on_asked(const OperationName& operation, std::string what) = 0;
   virtual void on_ended(const OperationName& operation, OperationEnd end, std::string answer) = 0;
+  // A service has run a handler that has changed these rows, or has called an outside system.
+  virtual void on_step(std::string /*what*/, std::vector<std::string> /*rows*/) {}
+  // The tenant has injected a fault of its own.
+  virtual void on_fault(std::string /*what*/) {}
 
  protected:
   ~OperationListener() = default;

@@ -8,6 +8,7 @@
 #include "core/base/hash.h"
 #include "lockstep/encoding.h"
 #include "lockstep/text.h"
+#include "sim/service/key_memory.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -119,6 +120,7 @@ Call ActionRun::make_call(std::string_view method, const google::protobuf::Messa
   if (call.request == nullptr) fail("sends a " + name + " request with a string that is not UTF-8; declare that field as bytes");
   call.caller = memory_.caller;
   call.metadata = metadata_;
+  if (!read_key(workload_.definition(), call)) fail("sets an idempotency key that is empty or too long");
   workload_.authenticate(call);
   return call;
 }
@@ -180,6 +182,7 @@ void ActionRun::reached(std::string_view probe) {
 }
 
 void ActionRun::report(const std::string& problem) {
+  if (counts_.contains(kLateRetries)) return;
   const std::string after = last_call_.empty() ? "" : " (after " + last_call_ + ")";
   findings_.safety(kName, "the action \"" + line_.action->name + "\" " + problem + after, {.operation = subject});
 }

@@ -19,7 +19,10 @@ std::unique_ptr<google::protobuf::Message> parse_as(const google::protobuf::Mess
   return message;
 }
 
-std::string call_text(const Call& call) { return call.method->name + " " + lockstep::detail::message_text(*call.request); }
+std::string call_text(const Call& call) {
+  const std::string text = call.method->name + " " + lockstep::detail::message_text(*call.request);
+  return call.key.empty() ? text : text + " with the key " + lockstep::detail::string_text(call.key);
+}
 
 std::string answer_text(const Call& call, const Answer& answer) {
   if (answer.code != 0) return std::string(rpc::to_text(static_cast<rpc::StatusCode>(answer.code)));

@@ -27,6 +27,7 @@ struct Call {
   std::optional<lockstep::Code> rejection = {};  // by the service's authenticator
   // For a streaming method the call reads the next message of this stream, numbered within its action.
   std::uint32_t stream = 0;
+  std::string key = {};  // the idempotency key of a write, if the service has keys
 };
 
 // A response, or the code of an error.

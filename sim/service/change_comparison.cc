@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/service/schema.h"
+
 namespace sim::service::inline lockstep_internal {
 
 void ChangeComparison::on_change(const std::string& member, const std::string& table, std::string_view key,
@@ -12,7 +14,7 @@ void ChangeComparison::on_change(const std::string& member, const std::string& t
 
 std::string ChangeComparison::change_text(const Changes& changes, Changes::const_iterator change) const {
   if (change == changes.end()) return "no further change";
-  return change->table == "$sessions" ? "its own response, which the session stores" : changes_text(definition_, {*change});
+  return ::service::stores_responses(change->table) ? "its own response, which the session stores" : changes_text(definition_, {*change});
 }
 
 std::string ChangeComparison::on_applied(const std::string& member, base::LogIndex index) {

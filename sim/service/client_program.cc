@@ -11,6 +11,8 @@
 #include "lockstep/sessions.pb.h"
 #include "sim/addresses.h"
 #include "sim/disturbances.h"
+#include "sim/exemptions.h"
+#include "sim/service/sizes.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -84,6 +86,12 @@ void ClientProgram::go_on() {
   if (call == nullptr || time_left <= base::Duration()) return wait_for_line();
   call_ = *call;
   call_.timeout = std::min(call_.timeout, time_left);
+  if (call_.key.empty()) {
+    draw_key();
+  } else if (!may_send_key()) {
+    run_->on_result({rpc::StatusCode::unimplemented, "lockstep: not every member has idempotency keys yet"}, {}, false);
+    return alarms_.after(kRepeatDelay, [this] { go_on(); });
+  }
   if (run_->subject) state_.current->number = new_number();
   run_->subject = state_.current;
   const std::string action = line_.what.substr(0, line_.what.find(' '));
@@ -91,6 +99,28 @@ void ClientProgram::go_on() {
   if (call_.method->is_stream) return read_stream(text);
   context_.oracle.on_called(*state_.current, call_, now());
   send("/" + context_.workload.definition().name + "/" + call_.method->name, lockstep::detail::encode(*call_.request), text);
+}
+
+bool ClientProgram::may_send_key() {
+  const auto has_keys = [this](const auto& member) { return member.second >= context_.workload.definition().keys_since; };
+  if (context_.oracle.replay().allows_keys() && std::ranges::all_of(context_.versions, has_keys)) return true;
+  return !context_.findings.exempt(Exemption::keys_wait_for_upgrade);
+}
+
+// Gives some writes a key. Different callers use the same keys, and now and then a faulty client reuses its last one.
+void ClientProgram::draw_key() {
+  const std::uint64_t draw = base::mix64(context_.plan.seed + number_, static_cast<std::uint64_t>(now().count()));
+  if (!call_.method->is_write || draw % 100 >= size_or(context_.plan, kKeysSize, 0) || !may_send_key()) return;
+
+  Call& last = state_.last_with_key;
+  if (draw / 100 % 16 == 0 && !last.key.empty() && lockstep::detail::encode(*last.request) != lockstep::detail::encode(*call_.request)) {
+    call_.key = std::exchange(last.key, {});
+  } else {
+    const bool may_share_caller = context_.workload.definition().authenticator.has_value();
+    call_.key = "$" + std::to_string(++state_.key_count) + (may_share_caller ? "-" + std::to_string(number_) : "");
+    last = call_;
+  }
+  ::service::set_item(call_.metadata, std::string(::service::kKeyHeader), call_.key);
 }
 
 void ClientProgram::read_stream(const std::string& text) {

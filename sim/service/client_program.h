@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,6 +34,8 @@ struct ClientState {
   std::optional<OperationName> current;  // the newest call of the line that is running
   std::uint32_t added_count = 0;         // of the numbers that the plan does not have
   ClientMemory memory;
+  std::uint64_t key_count = 0;
+  Call last_with_key = {};  // without a key once a second request has used that
 };
 
 // What all clients of a run share.
@@ -44,6 +47,7 @@ struct ClientContext {
   Machines* machines = nullptr;
   OperationListener* listener = nullptr;  // null unless the run is reported
   bool has_written_after_faults = false;
+  std::map<std::uint32_t, std::uint32_t> versions = {};  // of the last process on each machine
 };
 
 class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
@@ -58,6 +62,8 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   void begin_line();
   void go_on();
   void send(const std::string& path, const std::string& request, const std::string& text);
+  bool may_send_key();
+  void draw_key();
   void read_stream(const std::string& text);
   void on_message(std::string_view message) override { response_ = message; }
   void on_metadata(std::string_view name, std::string_view value) override { client_.on_metadata(name, value); }

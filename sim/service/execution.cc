@@ -120,11 +120,17 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
   bool has_returned = false;
   MemoryTransaction transaction(definition, tables, may_write, out);
   transaction.at = &at;
-  Outcome outcome = lockstep::detail::catch_exceptions([&] {
-    Outcome returned = handler(at, out.answer.response);
-    has_returned = true;
-    return returned;
-  });
+  Outcome outcome;
+  const auto run = [&] {
+    outcome = lockstep::detail::catch_exceptions([&] {
+      Outcome returned = handler(at, out.answer.response);
+      has_returned = true;
+      return returned;
+    });
+  };
+  if (moment.system_watch != nullptr) out.system_reads = moment.system_watch(moment.clock_shift, run);
+  else run();
+
   if (transaction.interruption) {
     outcome = std::move(*transaction.interruption);
     has_returned = true;  // an exception after the interruption is its consequence
@@ -133,6 +139,7 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
   if (outcome.index() == 0) return out;
   Execution failed;
   failed.bug = out.bug;
+  failed.system_reads = out.system_reads;
   failed.scans = out.scans;
   failed.is_skip = std::holds_alternative<lockstep::Skip>(outcome);
   failed.is_end = std::holds_alternative<lockstep::End>(outcome);

@@ -16,6 +16,17 @@
 
 namespace sim::service::inline lockstep_internal {
 
+// The date at which a run without a cluster begins, around the start of 2026.
+inline constexpr lockstep::Duration kFirstDate = std::chrono::years(56);
+
+// What a handler has read from the operating system. Each names a function, or is empty.
+struct SystemReads {
+  std::string_view clock;
+  std::string_view randomness;
+};
+// Runs a handler while the system's clocks seem to be ahead by `shift`.
+using SystemWatch = SystemReads (*)(std::chrono::seconds shift, const std::function<void()>& handler);
+
 // What a handler finds in `at`, apart from the caller.
 struct Moment {
   std::uint64_t index = 0;
@@ -27,6 +38,9 @@ struct Moment {
   // For the report of a crash.
   base::LogIndex entry = {};  // the last one that the reference has reached
   ::service::HandlerWatch* watch = nullptr;
+
+  SystemWatch system_watch = nullptr;
+  std::chrono::seconds clock_shift{};
 };
 
 // The part of a forward scan that a handler has looked at.
@@ -42,6 +56,7 @@ struct Execution {
   std::optional<std::string> waits_for;  // the condition; empty for Read::wait()
   std::string bug;                       // not empty: the handler threw an exception, or misused a table
 
+  SystemReads system_reads;
   // Of a cursor.
   bool is_skip = false;
   bool is_end = false;

@@ -6,6 +6,7 @@
 #include "core/base/hash.h"
 #include "lockstep/encoding.h"
 #include "lockstep/outbox.h"
+#include "sim/service/key_memory.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -19,6 +20,7 @@ lockstep::Result<std::string> Fakes::deliver(const std::string& outbox, std::str
   last_draw_ = base::mix64(base::hash64(request, seed_), count);
   lockstep::Result<std::string> response = lockstep::detail::run_outside_handlers([&] { return fake->deliver(*this, request, delivery); });
   subject_.clear();
+  if (response) answered_.insert(delivery.key);
   return response;
 }
 
@@ -28,7 +30,7 @@ std::uint32_t Fakes::call_count(const std::string& key) const {
 }
 
 void Fakes::check(bool holds, std::string_view what) {
-  if (!holds) report("found that \"" + std::string(what) + "\" does not hold");
+  if (!holds && !counts_.contains(kLateRetries)) report("found that \"" + std::string(what) + "\" does not hold");
 }
 
 void Fakes::reached(std::string_view probe) {

@@ -6,6 +6,7 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,7 @@ class Fakes final : public lockstep::TestContext {
   lockstep::Result<std::string> deliver(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery);
   // How often a fake has seen the request with this key.
   std::uint32_t call_count(const std::string& key) const;
+  bool has_responded(const std::string& key) const { return answered_.contains(key); }
 
  private:
   void check(bool holds, std::string_view what) override;
@@ -42,6 +44,7 @@ class Fakes final : public lockstep::TestContext {
   Counts& counts_;
   std::list<std::any> objects_;
   std::map<std::string, std::uint32_t> call_counts_;  // by Delivery::key
+  std::set<std::string> answered_;                    // likewise
   // Of the running call.
   std::string subject_;
   std::uint64_t last_draw_ = 0;

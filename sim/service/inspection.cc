@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/varint.h"
+#include "core/service/schema.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -28,7 +29,7 @@ void StoredTables::on_row(const sqlite::RowView& row) {
   const std::optional<std::string> key = take_part(rest);
   has_malformed_row_ = has_malformed_row_ || !table || !key;
   if (has_malformed_row_) return;
-  rows_[*table][*key] = *table == "$sessions" ? std::string_view() : rest;
+  rows_[*table][*key] = ::service::stores_responses(*table) ? std::string_view() : rest;
   ++row_counts_[{*table, *key}];
 }
 

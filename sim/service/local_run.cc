@@ -15,7 +15,6 @@ namespace sim::service::inline lockstep_internal {
 namespace {
 
 constexpr base::Duration kStepTimeMax = std::chrono::hours(24);  // of a sleep or a timeout
-constexpr base::Duration kFirstDate = std::chrono::years(56);
 // Timers that set themselves again could take any number of steps.
 constexpr int kTimersPerAdvanceMax = 1000;
 // Of a task's step, and of a delivery. Clients may act in between.
@@ -28,18 +27,14 @@ constexpr int kFollowedMessagesMax = 1000;  // a cursor may be endless
 LocalRun::LocalRun(const Workload& workload, bool is_upgrading, std::uint64_t seed) : workload_(workload), seed_(seed) {
   const std::uint32_t version = workload.definition().version;
   const std::uint32_t previous = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version : version - 1;
-  reference_.moment = {.index = 1, .wall_time = kFirstDate, .watch = workload.watch()};
+  reference_.moment.index = 1;
+  reference_.moment.wall_time = kFirstDate;
   reach_version(is_upgrading && previous >= workload.definition().oldest_version ? previous : version);
 }
 
 void LocalRun::reach_version(std::uint32_t version) {
   const Definition& definition = workload_.definition();
-  std::set<std::uint32_t> stops = {version};
-  for (const lockstep::detail::Hook& hook : definition.hooks) stops.insert(hook.version);
-  for (const lockstep::detail::Drop& drop : definition.drops) stops.insert({drop.since - 1, drop.since});
-
-  for (const std::uint32_t stop : stops) {
-    if (stop <= version_ || stop > version) continue;
+  for (const std::uint32_t stop : version_stops(definition, version_, version)) {
     // As a cluster does before its next version.
     reference_.fill_indexes();
     reference_.finish_work_before(stop);
@@ -107,10 +102,11 @@ bool LocalRun::attempt(Client& client, const Call& call) {
     client.run->on_result({static_cast<rpc::StatusCode>(*call.rejection), "rejected"}, {}, true);
     return true;
   }
-  if (call.method->since > version_) reach_version(workload_.definition().version);
+  if (call.method->since > version_ || (!call.key.empty() && workload_.definition().keys_since > version_))
+    reach_version(workload_.definition().version);
   if (call.method->is_write) ++reference_.moment.index;
-  const Execution execution =
-      call.method->is_stream ? read(client.streams.try_emplace(call.stream, reference_, call).first->second) : reference_.perform(call);
+  const Execution execution = call.method->is_stream ? read(client.streams.try_emplace(call.stream, reference_, call).first->second)
+                                                     : reference_.perform_once(call);
   note(who + call_text(call) + " -> " + result_text(call, execution));
   notify(execution);
   if (execution.waits_for) {
@@ -157,7 +153,10 @@ void LocalRun::follow_cursors() {
 }
 
 void LocalRun::notify(const Execution& execution) {
-  if (!execution.changes.empty()) follow_cursors();
+  if (!execution.changes.empty()) {
+    history_ += "      " + changes_text(workload_.definition(), execution.changes) + "\n";
+    follow_cursors();
+  }
   for (auto& [number, client] : clients_) {
     const bool has_condition =
         std::find(execution.notified.begin(), execution.notified.end(), client.condition) != execution.notified.end();

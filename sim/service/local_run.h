@@ -36,7 +36,8 @@ class LocalRun {
   void finish();
 
   const Verdict& verdict() const { return findings_.verdict(); }
-  // One line for each call, timer and delivery so far.
+  const Counts& counts() const { return counts_; }
+  // One line for each call, timer and delivery so far, and one for the rows that it has changed.
   const std::string& history() const { return history_; }
 
  private:

@@ -57,6 +57,8 @@ class ServiceMember final : public MemberSetup {
     definition.version = version_;
     std::erase_if(definition.methods, [this](const lockstep::detail::Method& method) { return method.since > version_; });
     definition.session_timeout = settings_.session_timeout.value_or(definition.session_timeout);
+    if (definition.keys_since > version_) definition.keys_since = lockstep::detail::kNoVersion;
+    definition.keys = settings_.keys.value_or(definition.keys);
     outside_->connect(definition);
     if (events_.wrong_build != nullptr) events_.wrong_build->change(definition, world);
     ::service::Options options = settings_.options;

@@ -13,6 +13,7 @@
 #include "sim/report/words.h"
 #include "sim/service/action_run.h"
 #include "sim/service/crash_oracle.h"
+#include "sim/service/sizes.h"
 #include "sim/service/wrong_build.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -42,6 +43,11 @@ bool is_refusal_after_crashes(const rpc::Status& status) {
   return status == ::service::handler_disabled() || status == ::service::request_refused();
 }
 
+bool is_refusal_in_log(const rpc::Status& status) {
+  const bool is_for_key = status == ::service::key_reused() || status == ::service::too_many_keys();
+  return is_for_key || status == ::service::handler_crashed() || is_refusal_after_crashes(status);
+}
+
 const char* count_name(Replay::Fate fate) {
   switch (fate) {
     case Replay::Fate::other_entry: break;
@@ -50,6 +56,7 @@ const char* count_name(Replay::Fate fate) {
     case Replay::Fate::superseded: return "writes_superseded";
     case Replay::Fate::waited: return "writes_that_waited_in_the_log";
     case Replay::Fate::without_session: return "writes_in_expired_sessions";
+    case Replay::Fate::refused_for_key: return "writes_refused_for_their_keys";
     case Replay::Fate::retired: return "writes_of_retired_methods";
     case Replay::Fate::refused_by_alarm: return "writes_refused_by_alarms";
   }
@@ -93,7 +100,9 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   for (std::string& handler : replay_.disabled()) ever_disabled_.insert(std::move(handler));
   if (!effect.problem.empty()) findings_.safety(kLinearizability, "entry " + base::to_text(index) + " " + effect.problem, subject);
   if (effect.fate == Replay::Fate::without_session) writes_[key_of(effect.call)].without_session = index;
-  if (effect.fate == Replay::Fate::executed) {
+  if (!effect.call.key.empty()) {
+    check_key_use(committed, index);
+  } else if (effect.fate == Replay::Fate::executed) {
     EqualWrites& writes = writes_[key_of(effect.call)];
     writes.unclaimed.emplace(index, effect.answer);
     if (writes.unclaimed.size() > writes.began.size()) {
@@ -107,12 +116,42 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   for (auto& open : calls_) note_reference(open.second, now);
 }
 
+// Any entry with a call's key may give that call its response.
+void ServiceOracle::check_key_use(Committed& committed, base::LogIndex index) {
+  const Replay::Effect& effect = committed.effect;
+  const bool is_executed = effect.fate == Replay::Fate::executed;
+  if (!is_executed && effect.fate != Replay::Fate::repeated && effect.fate != Replay::Fate::refused_for_key) return;
+  ++counts_[is_executed ? "writes_with_keys" : "writes_decided_by_their_keys"];
+  EqualWrites& writes = writes_[key_of(effect.call)];
+  const auto report = [&](const std::string& problem) {
+    findings_.safety(kRetries, "entry " + base::to_text(index) + " has a write (" + call_text(effect.call) + ") " + problem,
+                     {.index = index});
+  };
+  if (!writes.key_called_at) return report("with an idempotency key that no client has given it");
+  writes.unclaimed.emplace(index, effect.answer);
+  committed.asked_by = writes.newest;
+
+  if (!is_executed || !std::exchange(writes.has_used_key, true)) return;
+  const base::Duration age_max = committed.at - *writes.key_called_at + drift_gain(plan_, *writes.key_called_at, committed.at);
+  if (age_max < key_options_of(plan_, definition_).lifetime) report("that is executed twice within the lifetime of its idempotency key");
+}
+
+void ServiceOracle::report_to(OperationListener& listener) {
+  listener_ = &listener;
+  reference_.report_to(std::bind_front(&OperationListener::on_step, &listener));
+}
+
+void ServiceOracle::on_outside_fault(const std::string& what) {
+  if (listener_ != nullptr) listener_->on_fault(what);
+}
+
 void ServiceOracle::check_not_early(const Replay::Timer& timer, base::Duration now) {
   const lockstep::detail::TableDefinition* const table = find_table(definition_, timer.table);
-  ++counts_[table == nullptr     ? "session_timers_fired"
-            : table->is_internal ? "index_fill_steps"
-            : table->has_tasks   ? "task_steps"
-                                 : "timers_fired"];
+  ++counts_[timer.table == "$key_timer" ? "key_timers_fired"
+            : table == nullptr          ? "session_timers_fired"
+            : table->is_internal        ? "index_fill_steps"
+            : table->has_tasks          ? "task_steps"
+                                        : "timers_fired"];
   const base::Duration set_after = log_[timer.since.value() - 1].appended_after;
   if (now - set_after + drift_gain(plan_, set_after, now) >= timer.duration) return;
   findings_.safety(kTimers,
@@ -139,7 +178,7 @@ std::optional<OperationName> ServiceOracle::asked_by(base::LogIndex index) const
 // --- calls ------------------------------------------------------------------------------------------
 
 ServiceOracle::WriteKey ServiceOracle::key_of(const Call& call) {
-  return {call.method->name, lockstep::detail::encode(*call.request), call.caller};
+  return {call.method->name, lockstep::detail::encode(*call.request), call.caller, call.key};
 }
 
 void ServiceOracle::on_called(OperationName name, const Call& call, base::Duration now) {
@@ -152,6 +191,7 @@ void ServiceOracle::on_called(OperationName name, const Call& call, base::Durati
     EqualWrites& writes = writes_[key_of(call)];
     writes.began.insert(now);
     writes.newest = name;
+    if (!call.key.empty() && !writes.key_called_at) writes.key_called_at = now;
   }
   if (call.method->may_wait) reference_.begin_waiting(name.client, call);
   note_reference(open->second, now);
@@ -200,7 +240,7 @@ bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, co
   const Answer answer{static_cast<std::uint8_t>(status.code), response};
   if (open.call.rejection) {
     check_rejection(open.name, open.call, status);
-  } else if (open.call.method->is_write && (status == ::service::handler_crashed() || is_refusal_after_crashes(status))) {
+  } else if (open.call.method->is_write && is_refusal_in_log(status)) {
     check_write(open, answer);
     return false;  // no action expects these
   } else if (status.message.starts_with("lockstep: ")) {
@@ -254,7 +294,7 @@ lockstep::Result<std::string> ServiceOracle::on_delivery(const std::string& outb
                                                          const lockstep::Delivery& delivery, bool reaches_fake, base::Duration now) {
   ++counts_[reference_.fakes().call_count(delivery.key) == 0 ? "outbox_first_attempts" : "outbox_repeated_attempts"];
   lockstep::Result<std::string> response = lockstep::Error{lockstep::Code::unavailable, "simulated: the request was lost"};
-  if (reaches_fake) response = reference_.fakes().deliver(outbox, request, delivery);
+  if (reaches_fake) response = reference_.deliver(outbox, request, delivery);
   outboxes_.on_attempt(outbox, request, delivery, response, now);
   return response;
 }

@@ -7,7 +7,7 @@
 //   - A call fails exactly if the service's authenticator rejects it, and it is then not executed.
 //   - An error of the framework is one that the run's faults can explain.
 // Under `retries`:
-//   - A call is executed at most once.
+//   - A call is executed at most once. One with an idempotency key may be executed again after the lifetime of that key.
 // Under `timers`:
 //   - A timer's duration has passed in true time before it fires, apart from the drift of the members' clocks.
 //   - After the faults, timers fire on time.
@@ -30,6 +30,7 @@
 #include "core/base/log_entry.h"
 #include "core/rpc/status.h"
 #include "sim/plan/plan.h"
+#include "sim/report/teller.h"
 #include "sim/service/call.h"
 #include "sim/service/crash_oracle.h"
 #include "sim/service/outbox_oracle.h"
@@ -64,6 +65,10 @@ class ServiceOracle {
         is_simulated_(members == Members::simulated),
         reference_(workload, is_simulated_ ? std::optional(plan.seed) : std::nullopt, findings, counts_),
         work_(workload, replay_, findings) {}
+
+  // Passes the service's steps and the faults of its outside systems to a report.
+  void report_to(OperationListener& listener);
+  void on_outside_fault(const std::string& what);
 
   // `skips` as for Replay::apply().
   void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
@@ -112,13 +117,15 @@ class ServiceOracle {
     std::optional<base::Duration> ready_since = {};  // of a call that may wait: its handler would not have waited since then
     bool is_orphaned = false;                        // its member has restarted, and after a power loss the client may never learn that
   };
-  // Entries do not name their calls, so the oracle matches them among the writes that have the same method, request and caller.
-  using WriteKey = std::tuple<std::string, std::string, std::string>;
+  // Entries do not name their calls, so the oracle matches them among the writes that have the same method, request, caller and key.
+  using WriteKey = std::tuple<std::string, std::string, std::string, std::string>;
   struct EqualWrites {
     std::multiset<base::Duration> began;         // of the calls that have no response
     std::map<base::LogIndex, Answer> unclaimed;  // executions that no response has matched; never more than `began`
     base::LogIndex without_session;              // the last entry that met an expired session
     OperationName newest;
+    std::optional<base::Duration> key_called_at;  // of the first call with this idempotency key
+    bool has_used_key = false;
   };
   struct Committed {
     Replay::Effect effect;
@@ -140,6 +147,7 @@ class ServiceOracle {
   void check_stale_read(const OpenCall& open, const Answer& answer);
   void note_seen(const OpenCall& open, base::LogIndex index);
   void check_write(const OpenCall& open, const Answer& answer);
+  void check_key_use(Committed& committed, base::LogIndex index);
   void check_not_early(const Replay::Timer& timer, base::Duration now);
   void check_progress(base::Duration now);
   std::optional<base::Duration> wait_limit(const Call& call) const;
@@ -162,6 +170,7 @@ class ServiceOracle {
   std::vector<Committed> log_;               // from index 1
   std::map<std::uint32_t, OpenCall> calls_;  // by client
   std::map<WriteKey, EqualWrites> writes_;
+  OperationListener* listener_ = nullptr;
   bool had_corrupt_alarm_ = false;
   std::set<std::string> ever_disabled_;               // handlers
   base::Duration faults_until_ = plan_.faults_until;  // or the last late fault or moment with an active alarm

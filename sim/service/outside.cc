@@ -46,24 +46,32 @@ bool Outside::is_faulty(std::string_view purpose) {
   return now_() < plan_.faults_until && draw_below(purpose, 400) < size_or(plan_, kOutboxFaultsSize, 0);
 }
 
-base::Duration Outside::draw_delay() {
+base::Duration Outside::draw_delay(std::string_view part) {
   const bool is_long = is_faulty("outside is slow");
-  if (is_long) ++oracle_.counts()["outbox_delays"];
-  return std::chrono::microseconds(1 + draw_below("outside delay", is_long ? kLongDelayUsMax : kUsualDelayUsMax));
+  const base::Duration delay = std::chrono::microseconds(1 + draw_below("outside delay", is_long ? kLongDelayUsMax : kUsualDelayUsMax));
+  if (!is_long) return delay;
+  ++oracle_.counts()["outbox_delays"];
+  oracle_.on_outside_fault("the " + std::string(part) + " of an outbox's delivery is delayed by " + seconds_text(delay) +
+                           "; the leader repeats a delivery after its timeout of at most " + seconds_text(kOutboxTimeMax));
+  return delay;
 }
 
 std::unique_ptr<io::ExternalCall> Outside::call(std::function<std::string()> function, io::ExternalCallListener& listener) {
   io::sim::DelayedCall::Delays delays;
-  delays.request = draw_delay();
-  delays.response = draw_delay();
+  delays.request = draw_delay("request");
+  delays.response = draw_delay("response");
   return std::make_unique<io::sim::DelayedCall>(machine_->clock, delays, std::move(function), listener);
 }
 
 lockstep::Result<std::string> Outside::deliver(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery) {
   const bool reaches_fake = !is_faulty("outside loses request");
+  const std::string which =
+      "attempt " + std::to_string(delivery.attempt) + " of the outbox \"" + outbox + "\" with the key " + delivery.key;
+  if (!reaches_fake) oracle_.on_outside_fault(which + " is lost before it reaches the outside system");
   lockstep::Result<std::string> response = oracle_.on_delivery(outbox, request, delivery, reaches_fake, now_());
   if (!response || !is_faulty("outside loses response")) return response;
   ++oracle_.counts()["outbox_responses_lost"];
+  oracle_.on_outside_fault("the response to " + which + " is lost");
   return lockstep::Error{lockstep::Code::unavailable, "simulated: the response was lost"};
 }
 

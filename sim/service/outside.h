@@ -35,7 +35,7 @@ class Outside final : private io::Workers {
   lockstep::Result<std::string> deliver(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery);
   std::uint64_t draw_below(std::string_view purpose, std::uint64_t limit);
   bool is_faulty(std::string_view purpose);
-  base::Duration draw_delay();
+  base::Duration draw_delay(std::string_view part);
 
   const Plan& plan_;
   ServiceOracle& oracle_;

@@ -1,12 +1,14 @@
 #include "sim/service/reference.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 #include <vector>
 
 #include "lockstep/encoding.h"
 #include "lockstep/text.h"
+#include "sim/exemptions.h"
 #include "sim/service/index_check.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -18,6 +20,26 @@ using lockstep::detail::definition_of;
 
 // Two copies of a map with two entries have the same order about every second time.
 constexpr std::size_t kRepetitionsWithMaps = 8;
+// One for each repetition of a handler that reads from the system.
+// The shifts change the year in both directions. The first seven reach each day of the week, and the others each part of the day.
+constexpr std::array<std::chrono::seconds, 14> kClockShifts = [] {
+  std::array<std::chrono::seconds, 14> shifts{};
+  for (int i = 0; i < 14; ++i) {
+    const std::chrono::weeks years_away(i % 2 == 0 ? 59 + 150 * i : -200 * i);
+    const std::chrono::seconds within_day = std::max(i - 6, 0) * (std::chrono::hours(3) + std::chrono::seconds(433));
+    shifts[static_cast<std::size_t>(i)] = years_away + std::chrono::days(i) + within_day;
+  }
+  return shifts;
+}();
+
+// Empty if the handler has read neither.
+std::string system_cause(const SystemReads& reads) {
+  std::string cause;
+  if (!reads.clock.empty()) cause = "it reads the system's clock with " + std::string(reads.clock) + ", so use `at.now` or `at.wall_time`";
+  if (reads.randomness.empty()) return cause;
+  return cause + (cause.empty() ? "" : "; ") + "it takes random numbers from " + std::string(reads.randomness) +
+         ", so derive them from `at.index`, or let the client send them";
+}
 
 bool declares_map(const google::protobuf::Descriptor& type) {
   for (int i = 0; i < type.nested_type_count(); ++i) {
@@ -83,6 +105,31 @@ Reference::Reference(const Workload& workload, std::optional<std::uint64_t> seed
       has_maps_(declares_map(*google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(workload.definition().name)->file())) {
   counts_.merge(workload.probes());
   moment.watch = workload.watch();
+  moment.system_watch = workload.system_watch();
+}
+
+void Reference::on_late_retry() {
+  if (findings_.exempt(Exemption::retry_after_key_expired)) ++counts_[kLateRetries];
+}
+
+Execution Reference::perform_once(const Call& call) {
+  if (call.key.empty()) return perform(call);
+  const lockstep::KeyOptions& options = workload_.definition().keys;
+  while (keys_.erase_expired(moment.now)) continue;
+  if (std::optional<Execution> known = keys_.find(call, moment.now, options.count_max)) return std::move(*known);
+  Execution own = perform(call);
+  if (!own.waits_for) keys_.add(call, own, {moment.now + options.lifetime, moment.index});
+  return own;
+}
+
+Execution Reference::inspect(const std::function<void(const lockstep::Service&)>& reader) {
+  return execute_reader(*service_, tables_, moment, [&](const lockstep::Read& /*at*/) { reader(*service_); });
+}
+
+void Reference::take_state(Reference& previous) {
+  moment = previous.moment;
+  tables_ = std::move(previous.tables_);
+  keys_ = std::move(previous.keys_);
 }
 
 Execution Reference::fire(const std::string& table, const std::string& key) {
@@ -110,6 +157,7 @@ Execution Reference::edit(const Changes& rows) {
   };
   Execution own = edit_in(*service_, tables_);
   if (own.changes.empty()) return own;
+  describe("entry " + base::to_text(moment.entry) + ": an operator edits rows", own.changes);
   if (model_ != nullptr) edit_in(*model_, model_tables_);
   check_state({Step::Kind::hook, nullptr, "an operator's edit"}, own);
   return own;
@@ -143,7 +191,6 @@ std::vector<Execution> Reference::read_at(Tables& tables, const Moment& then, co
 }
 
 std::optional<Reference::Request> Reference::next_request() const {
-  constexpr std::uint32_t kFakeCallsMax = 50;
   std::optional<Request> next;
   std::uint32_t fewest_calls = kFakeCallsMax;
   for (const lockstep::detail::OutboxDefinition& outbox : workload_.definition().outboxes) {
@@ -160,7 +207,21 @@ std::optional<Reference::Request> Reference::next_request() const {
 }
 
 lockstep::Result<std::string> Reference::deliver(const Request& request) {
-  return fakes_.deliver(request.outbox, request.value.request, {request.value.key, fakes_.call_count(request.value.key) + 1});
+  return deliver(request.outbox, request.value.request, {request.value.key, fakes_.call_count(request.value.key) + 1});
+}
+
+lockstep::Result<std::string> Reference::deliver(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery) {
+  lockstep::Result<std::string> response = fakes_.deliver(outbox, request, delivery);
+  if (response) ++counts_[delivery_count(outbox)];
+  if (!listener_) return response;
+
+  const Definition& definition = workload_.definition();
+  const std::string row = lockstep::detail::encode(std::pair(delivery.key, std::string(request)));
+  const std::string result = response ? find_outbox(definition, outbox)->response_text(*response)
+                                      : "the error " + lockstep::detail::string_text(response.error().message) + ", so it tries again";
+  describe("the outbox " + outbox + " delivers " + find_table(definition, outbox)->value_text(row) + " (attempt " +
+           std::to_string(delivery.attempt) + ", key " + delivery.key + ") -> " + result);
+  return response;
 }
 
 std::optional<Reference::Timer> Reference::first_timer() const {
@@ -229,7 +290,10 @@ Execution Reference::run_without_row(lockstep::Service& service, Tables& tables,
 }
 
 Execution Reference::perform(const Step& step) {
+  const bool is_read = step.call != nullptr && !step.call->method->is_write;
+  const std::string place = is_read ? "" : begin_step(step);
   Execution own = *run(*service_, tables_, step);
+  if (!is_read) describe_step(place, step, own);
   if (!own.bug.empty()) report(kHandlers, own.bug + " (in " + step_text(step) + ")");
   check_determinism(step, own);
   compare_with_previous(step, own);
@@ -280,13 +344,21 @@ void Reference::check_progress(const Step& step, const Execution& own) {
 // order from the address of the map's hash table, so each repetition keeps blocks of those sizes, and the next one gets other addresses.
 void Reference::check_determinism(const Step& step, const Execution& own) {
   std::vector<std::vector<void*>> kept_blocks;
-  for (std::size_t repetition = 0; repetition < (has_maps_ ? kRepetitionsWithMaps : 1); ++repetition) {
+  const std::string cause = system_cause(own.system_reads);
+  const std::size_t repetitions = !cause.empty() ? kClockShifts.size() : has_maps_ ? kRepetitionsWithMaps : 1;
+  for (std::size_t repetition = 0; repetition < repetitions; ++repetition) {
     for (std::size_t size = 2; has_maps_ && size <= 64; size *= 2) kept_blocks.emplace_back(size);
     const Call call = step.call != nullptr ? with_copied_request(*step.call) : Call();
     Step copy = step;
     if (step.call != nullptr) copy.call = &call;
+    moment.clock_shift = kClockShifts[repetition];
     const Execution again = *run(*workload_.make_service(), tables_, copy);
+    moment.clock_shift = {};
     if (is_same_effect(own, again)) continue;
+
+    if (!cause.empty()) {
+      return report(kDeterminism, "a handler did something else when it ran again (" + contrast_text(step, again, own) + "); " + cause);
+    }
     return report(kDeterminism, "a handler did something else in a new object of the service, with the same tables and arguments (" +
                                     contrast_text(step, again, own) +
                                     "); it must not use clocks, random numbers, flags or variables outside the tables" +
@@ -337,7 +409,7 @@ void Reference::check_state(const Step& step, const Execution& own) {
   for (const Check& check : workload_.checks) {
     if (check.uses_fakes && !is_simulated_) continue;
     if (check.kind == Check::Kind::sometimes && check.holds && holds(check)) ++counts_[probe_count(check.name)];
-    if (check.kind != Check::Kind::always || holds(check)) continue;
+    if (check.kind != Check::Kind::always || counts_.contains(kLateRetries) || holds(check)) continue;
     report(kInvariants,
            "the invariant \"" + check.name + "\" does not hold (after " + step_text(step) + ": " + effect_text(step, own) + ")");
   }
@@ -352,38 +424,12 @@ bool Reference::holds(const Check& check) {
   return result;
 }
 
-std::string Reference::step_text(const Step& step) const {
-  const Definition& definition = workload_.definition();
-  switch (step.kind) {
-    case Step::Kind::call: break;
-    case Step::Kind::timer:
-      return (find_table(definition, step.name)->has_tasks ? "the task " : "the timer ") + row_name(definition, step.name, step.key);
-    case Step::Kind::hook: return step.name;
-    case Step::Kind::result:
-      return "the result handler of the outbox request " + row_name(definition, step.name, step.key) + " with the response " +
-             find_outbox(definition, step.name)->response_text(step.response);
-  }
-  return call_text(*step.call);
-}
-
-// Names only the first difference.
-std::string Reference::contrast_text(const Step& step, const Execution& one, const Execution& other) const {
-  if (step.call != nullptr && result_text(*step.call, one) != result_text(*step.call, other)) {
-    return step_text(step) + " gives " + result_text(*step.call, one) + " instead of " + result_text(*step.call, other);
-  }
-  const auto [first, second] = std::mismatch(one.changes.begin(), one.changes.end(), other.changes.begin(), other.changes.end());
-  if (first == one.changes.end() && second == other.changes.end()) return step_text(step) + " gives results that differ near their end";
-  const auto text = [this](Changes::const_iterator change, const Changes& all) {
-    return change == all.end() ? "nothing" : changes_text(workload_.definition(), {*change});
-  };
-  return "change " + std::to_string(first - one.changes.begin() + 1) + " of " + step_text(step) + " is " + text(first, one.changes) +
-         " instead of " + text(second, other.changes);
-}
-
-std::string Reference::effect_text(const Step& step, const Execution& execution) const {
-  std::string changes = changes_text(workload_.definition(), execution.changes);
-  if (step.call == nullptr) return changes;
-  return result_text(*step.call, execution) + (execution.changes.empty() ? "" : " with " + changes);
+std::set<std::uint32_t> version_stops(const Definition& definition, std::uint32_t from, std::uint32_t to) {
+  std::set<std::uint32_t> stops = {to};
+  for (const lockstep::detail::Hook& hook : definition.hooks) stops.insert(hook.version);
+  for (const lockstep::detail::Drop& drop : definition.drops) stops.insert({drop.since - 1, drop.since});
+  std::erase_if(stops, [from, to](std::uint32_t stop) { return stop <= from || stop > to; });
+  return stops;
 }
 
 }  // namespace sim::service

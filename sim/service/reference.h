@@ -3,7 +3,8 @@
 // It runs the user's handlers, and checks them at each step:
 //
 //   handlers       No handler throws an exception or misuses a table.
-//   determinism    A new object of the service does the same as this one, which has seen all earlier calls, whatever the order of maps.
+//   determinism    A new object of the service does the same as this one, which has seen all earlier calls, whatever the order of maps
+//                  and the system's clocks.
 //   versions       So does the previous release, until the cluster has adopted the new version.
 //   model          The model gives the same result, and has the same rows in the tables that it shares.
 //   waiting calls  When a waiting call could go on, its condition is notified. It does not wait for time alone.
@@ -27,6 +28,7 @@
 #include "sim/service/call.h"
 #include "sim/service/execution.h"
 #include "sim/service/fakes.h"
+#include "sim/service/key_memory.h"
 #include "sim/service/rows.h"
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
@@ -61,6 +63,14 @@ class Reference {
   // The caller sets it before each step.
   Moment moment;
 
+  // Describes each later write, timer, task step, hook and delivery, with the rows that it has changed.
+  using StepListener = std::function<void(std::string what, std::vector<std::string> rows)>;
+  void report_to(StepListener listener) { listener_ = std::move(listener); }
+  // Continues where the reference of the previous release has stopped.
+  void take_state(Reference& previous);
+  // A write is about to be executed again, because its idempotency key has expired.
+  void on_late_retry();
+
   // What the call would do now. It changes nothing.
   Execution trial(const Call& call) { return execute(*service_, tables_, moment, call); }
   // Likewise for a timer.
@@ -73,6 +83,10 @@ class Reference {
   }
   // Runs a write or a read, with all checks.
   Execution perform(const Call& call) { return perform(Step{Step::Kind::call, &call}); }
+  // Likewise, but it also follows the call's idempotency key. That is for runs without a log.
+  Execution perform_once(const Call& call);
+  // Runs a function that may read the tables.
+  Execution inspect(const std::function<void(const lockstep::Service&)>& reader);
   // The answers that a member may give now. There are two if the previous release reads differently.
   std::set<Answer> read(const Call& call);
   // What a read may do on a member that has these rows; no checks. It leaves them as they were.
@@ -105,6 +119,7 @@ class Reference {
   Fakes& fakes() { return fakes_; }
   // Calls the request's fake, as a leader would.
   lockstep::Result<std::string> deliver(const Request& request);
+  lockstep::Result<std::string> deliver(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery);
 
   // A client is in a call that may wait, until it ends or the client begins another.
   void begin_waiting(std::uint32_t client, Call call) { waiting_[client] = std::move(call); }
@@ -118,6 +133,9 @@ class Reference {
   const Tables& tables() const { return tables_; }
 
  private:
+  // A fake that has failed a request this often is taken to fail it for ever.
+  static constexpr std::uint32_t kFakeCallsMax = 50;
+
   struct Step {
     enum class Kind : std::uint8_t { call, timer, hook, result };
     Kind kind = Kind::call;
@@ -140,7 +158,13 @@ class Reference {
   bool go_on();
   void check_tasks_end();
   void check_conditions();
+  void check_outboxes_deliver();
   bool holds(const lockstep::detail::Check& check);
+
+  // In reference_text.cc.
+  std::string begin_step(const Step& step);
+  void describe_step(const std::string& place, const Step& step, const Execution& own);
+  void describe(std::string what, const Changes& changes = {});
   std::string step_text(const Step& step) const;
   std::string contrast_text(const Step& step, const Execution& one, const Execution& other) const;
   std::string effect_text(const Step& step, const Execution& execution) const;
@@ -158,6 +182,15 @@ class Reference {
   Tables tables_;
   Tables model_tables_;
   std::map<std::uint32_t, Call> waiting_;  // by client
+  KeyMemory keys_;                         // of perform_once()
+
+  StepListener listener_;
+  std::optional<int> last_descriptions_left_;  // during finish(), whose many steps would hide those of the run
+  base::LogIndex counted_entry_;
+  std::uint32_t handler_count_ = 0;  // in that entry
 };
+
+// The versions in (from, to] at which a cluster stops on its way, because they have hooks or drops. `to` is the last one.
+std::set<std::uint32_t> version_stops(const Definition& definition, std::uint32_t from, std::uint32_t to);
 
 }  // namespace sim::service

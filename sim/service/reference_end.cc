@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/probes.h"
 #include "sim/service/reference.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -13,15 +14,19 @@ namespace {
 
 // Timers that set themselves again never end.
 constexpr int kLastStepsMax = 2000;
+constexpr int kLastDescriptionsMax = 12;
 
 }  // namespace
 
 void Reference::finish() {
   // The model's members cannot be restored, so it takes no part.
   auto present = std::tuple(tables_, moment, std::exchange(waiting_, {}), std::move(model_));
+  last_descriptions_left_ = kLastDescriptionsMax;
   fill_indexes();
   check_tasks_end();
-  check_conditions();
+  if (!counts_.contains(kLateRetries)) check_conditions();
+  if (is_simulated_) check_outboxes_deliver();
+  last_descriptions_left_.reset();
   std::tie(tables_, moment, waiting_, model_) = std::move(present);
 }
 
@@ -73,6 +78,23 @@ void Reference::check_tasks_end() {
                                           " still runs after " + std::to_string(kLastStepsMax) + " more steps)");
     }
     go_on();
+  }
+}
+
+// A fake may mean to fail for ever, so this is only a warning.
+void Reference::check_outboxes_deliver() {
+  for (const lockstep::detail::Fake& fake : workload_.fakes) {
+    for (const auto& [row, value] : tables_[fake.outbox]) {
+      const Request request{fake.outbox, row, *lockstep::detail::decode_outbox_row(value)};
+      const std::string& key = request.value.key;
+      while (findings_.is_clean() && !fakes_.has_responded(key) && fakes_.call_count(key) < kFakeCallsMax)
+        static_cast<void>(deliver(request));
+      if (fakes_.has_responded(key) || !findings_.is_clean()) continue;
+      counts_[std::string(kWarningPrefix) + "the outbox \"" + fake.outbox +
+              "\" never delivers a request, because each attempt gives an error. Return a final refusal as a response. To get a failing "
+              "run, add eventually() with the condition that the outbox is empty"] = 1;
+      break;
+    }
   }
 }
 

@@ -270,6 +270,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
     if (command.number == session->second.sequence) return Fate::repeated;
     if (command.number < session->second.sequence) return Fate::superseded;
   }
+  if (const std::optional<Fate> decided = command.key ? check_key(*command.key) : std::nullopt) return *decided;
   if (effect_.call.method->until <= version_) return Fate::retired;
   if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
   Execution execution;
@@ -288,6 +289,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
     }
   }
   note(execution);
+  if (command.key && !waits) store_key(*command.key, execution);
   effect_.answer = execution.answer;
   return waits ? Fate::waited : Fate::executed;
 }
@@ -301,7 +303,8 @@ void Replay::tick(const ::service::Command& command) {
     if (due_at(timer) > now()) break;
     effect_.fired.push_back(timer);
     ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
-    if (timer.table != kSessionTimers) fire(timer, effect_.fired.size() - 1, may_grow);
+    if (timer.table == "$key_timer") on_key_timer();
+    else if (timer.table != kSessionTimers) fire(timer, effect_.fired.size() - 1, may_grow);
     else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now()) set_session_timer(timer.key);
     else close_session(timer.key);
     ++reference_.moment.index;

@@ -37,7 +37,17 @@ class Replay {
   };
   using Timers = std::map<std::pair<std::string, std::string>, Timer>;  // by table and key
 
-  enum class Fate : std::uint8_t { other_entry, executed, repeated, superseded, waited, without_session, refused_by_alarm, retired };
+  enum class Fate : std::uint8_t {
+    other_entry,
+    executed,
+    repeated,
+    superseded,
+    waited,
+    without_session,
+    refused_by_alarm,
+    retired,
+    refused_for_key
+  };
   struct Result {
     std::string outbox;
     std::string row;
@@ -53,13 +63,13 @@ class Replay {
     Fate fate = Fate::other_entry;
     std::string_view what = {};  // if it is not a call
     Call call = {};
-    Answer answer = {};  // if it was executed
+    Answer answer = {};  // if it was executed, or if its key has decided it
     std::vector<Timer> fired = {};
     std::optional<Result> result = {};
     std::optional<bool> is_edited = {};  // of an edit: it has changed its rows
     std::uint64_t write_count = 0;       // lockstep::Write::index after the entry
     std::vector<WorkEvent> work = {};
-    Changes changes = {};      // of all tables, also the framework's. Rows of sessions have no values
+    Changes changes = {};      // of all tables, also the framework's. Rows of sessions and keys have no values
     std::string problem = {};  // not empty: no correct cluster commits this entry
   };
 
@@ -82,6 +92,7 @@ class Replay {
   bool allows_skips() const;
   bool allows_several_garbage_rows() const;
   bool keeps_work() const;
+  bool allows_keys() const;
   // A handler is disabled, work has failed, or the filling of an index has crashed.
   bool needs_operator() const;
   bool has_timer_without_space() const;
@@ -129,6 +140,12 @@ class Replay {
   void erase_dropped(const std::string& table, std::uint64_t count);
   void edit(const ::service::Command& command, std::string_view caller);
 
+  // In replay_keys.cc.
+  std::optional<Fate> check_key(const ::service::CallKey& key);
+  void store_key(const ::service::CallKey& key, const Execution& execution);
+  bool erase_expired_key();
+  void on_key_timer();
+
   // In replay_work.cc.
   void set_failed(std::uint64_t id, std::optional<Failed> work);
   std::optional<std::uint64_t> first_pending_hook() const;
@@ -175,6 +192,8 @@ class Replay {
   std::uint64_t lineage_ = 0;
   Timers timers_;
   std::map<std::string, Session> sessions_;  // by encoded ID
+  KeyMemory keys_;
+  std::set<std::pair<std::string, std::string>> used_keys_;  // by caller and key, also the expired ones
   AlarmLog alarms_;
   std::optional<::service::StoredSchema> schema_;
   Tables dropped_;  // the rows that the reference no longer has, and the stores still do

@@ -167,4 +167,24 @@ TEST_CASE("members that apply an entry differently are named with the method, th
   }
 }
 
+TEST_CASE("a release may add an authenticator, and that may limit the rate of calls") {
+  lockstep::detail::Workload given = script_workload();
+  given.make_previous = [] { return std::make_unique<Script>(1); };
+  given.make_service = [count = std::make_shared<int>()] {
+    auto service = std::make_unique<Script>(2);
+    lockstep::detail::definition_of(*service).authenticator = lockstep::Authenticator([count](const lockstep::Metadata& /*metadata*/) {
+      using Caller = lockstep::Result<std::string>;
+      return ++*count % 3 == 0 ? Caller(lockstep::Error{lockstep::Code::resource_exhausted, "slow down"}) : Caller("ann");
+    });
+    return service;
+  };
+  Plan plan = mixed_versions();
+  plan.operations.clear();
+  for (std::uint32_t i = 0; i < 12; ++i) plan.operations.push_back({0, i, 2s + 2s * i, "put 2000ms @m2 #" + std::to_string(i)});
+  const Workload workload = Workload::make(given).value();
+  const Outcome outcome = run(*make_scenarios(workload).front(), plan, {}, nullptr).value();
+  CHECK_MESSAGE(!outcome.verdict.is_failure(), outcome.verdict.message);
+  CHECK(outcome.counts.at("writes_executed") > 0);
+}
+
 }  // namespace sim::service

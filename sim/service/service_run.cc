@@ -79,6 +79,7 @@ class WorkloadClients final : public ClientKind {
     return std::nullopt;
   }
 
+  void set_version(std::uint32_t member, std::uint32_t version) { context_.versions[member] = version; }
   bool has_written_after_faults() const { return context_.has_written_after_faults; }
 
  private:
@@ -184,6 +185,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     findings.on_feature(Feature::index_fills, all["index_fill_steps"] > 0);
     findings.on_feature(Feature::drops, all["drops_with_rows"] > 0);
     findings.on_feature(Feature::edits, all["edits_applied"] > 0);
+    findings.on_feature(Feature::idempotency_keys, all["writes_with_keys"] > 0);
     findings.on_feature(Feature::wrong_builds, all["wrong_builds_refused"] > 0);
   }
 
@@ -201,6 +203,8 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     settings.options.config = config;
     settings.options.config.tracing = spans_->tracing_of(member);
     settings.options.tuning.peer.further_fields = further_fields_of(plan_, member);
+    settings.keys = key_options_of(plan_, workload_.definition());
+    clients_->set_version(member, level);
     auto outside = std::make_unique<Outside>(plan_, oracle_, [this] { return now(); });
     const std::uint32_t build = bugs_.start_process(member);
     settings.options.config.build = "build " + std::to_string(build);

@@ -19,6 +19,8 @@ constexpr std::string_view kSessionTimeout = "session_timeout_ms";
 constexpr std::uint64_t kSessionTimeoutMin = 200;
 constexpr std::uint64_t kSessionTimeoutMax = 6000;
 constexpr std::string_view kUnreadBytes = "unread_bytes_max";
+constexpr std::string_view kKeyLifetime = "idempotency_key_lifetime_ms";
+constexpr std::string_view kKeyCount = "idempotency_key_count_max";
 
 struct OwnSize {
   std::string_view name;
@@ -32,6 +34,9 @@ constexpr std::array kOwnSizes = {
     OwnSize{kOutboxInFlightSize, 1, 3},
     OwnSize{kOutboxFaultsSize, 5, 80},
     OwnSize{kWrongBuildsSize, 1, 90},
+    OwnSize{kKeysSize, 10, 100},
+    OwnSize{kKeyLifetime, 1000, 12000},
+    OwnSize{kKeyCount, 1, 40},
 };
 
 const OwnSize* find_own_size(std::string_view name) {
@@ -53,6 +58,11 @@ void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::D
   if (has_streams && decisions.happens("plan-small-stream-buffers", {}, 500'000)) {
     draw_own_size(decisions, kStreamWindowSize, plan);
     draw_own_size(decisions, kUnreadBytes, plan);
+  }
+  if (definition.keys_since != lockstep::detail::kNoVersion && decisions.happens("plan-keys", {}, 800'000)) {
+    draw_own_size(decisions, kKeysSize, plan);
+    if (decisions.happens("plan-short-keys", {}, 450'000)) draw_own_size(decisions, kKeyLifetime, plan);
+    if (decisions.happens("plan-few-keys", {}, 250'000)) draw_own_size(decisions, kKeyCount, plan);
   }
   if (definition.outboxes.empty()) return;
   if (decisions.happens("plan-few-deliveries", {}, 300'000)) draw_own_size(decisions, kOutboxInFlightSize, plan);
@@ -85,6 +95,13 @@ base::Result<Settings> settings_of(const Plan& plan) {
     if (name == kUnreadBytes) settings.options.unread_bytes_max = value;
   }
   return settings;
+}
+
+lockstep::KeyOptions key_options_of(const Plan& plan, const lockstep::detail::Definition& definition) {
+  lockstep::KeyOptions options = definition.keys;
+  if (const std::uint64_t lifetime = size_or(plan, kKeyLifetime, 0); lifetime > 0) options.lifetime = std::chrono::milliseconds(lifetime);
+  options.count_max = static_cast<std::uint32_t>(size_or(plan, kKeyCount, options.count_max));
+  return options;
 }
 
 }  // namespace sim::service

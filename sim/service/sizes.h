@@ -18,16 +18,22 @@ inline constexpr std::string_view kOutboxInFlightSize = "outbox_in_flight_max";
 inline constexpr std::string_view kOutboxFaultsSize = "outbox_fault_percent";
 inline constexpr std::string_view kWrongBuildsSize = "wrong_build_percent";  // of the starts
 
+inline constexpr std::string_view kKeysSize = "idempotency_key_percent";  // of the writes
+
 struct Settings {
   ::service::Options options;                     // that all members share
   std::optional<base::Duration> session_timeout;  // replaces the service's own
+  std::optional<lockstep::KeyOptions> keys;       // likewise
 };
 
 // Adds the service's size to plan.sizes, and adapts some of the node's if they are drawn already.
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan);
-// Adds the sizes of streams and outboxes, if the service has any.
+// Adds the sizes of streams, outboxes and idempotency keys, if the service has any.
 void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::Definition& definition, Plan& plan);
 // A setting that the plan does not name has its default. `invalid` if a size is unknown or out of range.
 base::Result<Settings> settings_of(const Plan& plan);
+
+// The service's own, unless the plan has others.
+lockstep::KeyOptions key_options_of(const Plan& plan, const lockstep::detail::Definition& definition);
 
 }  // namespace sim::service

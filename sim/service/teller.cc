@@ -44,13 +44,15 @@ std::string ServiceTeller::entry_words(base::LogIndex index) const {
     case Replay::Fate::superseded: return call_text(effect->call) + " is older than its session's last write";
     case Replay::Fate::waited: return call_text(effect->call) + " waits";
     case Replay::Fate::without_session: return call_text(effect->call) + " finds its session expired";
+    case Replay::Fate::refused_for_key: return call_text(effect->call) + " is rejected because of its idempotency key";
     case Replay::Fate::retired: return call_text(effect->call) + " is rejected, because its method is retired";
     case Replay::Fate::refused_by_alarm: return call_text(effect->call) + " is rejected because of an alarm";
   }
   std::string text(effect->what);
   for (const Replay::Timer& timer : effect->fired) {
     const lockstep::detail::TableDefinition* const table = find_table(oracle_.definition(), timer.table);
-    if (table == nullptr) text += ", a session's timer fires";
+    if (timer.table == "$key_timer") text += ", expired idempotency keys are erased";
+    else if (table == nullptr) text += ", a session's timer fires";
     else text += ", " + row_name(oracle_.definition(), timer.table, timer.key) + (table->has_tasks ? " takes a step" : " fires");
   }
   return text;

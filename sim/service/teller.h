@@ -13,12 +13,15 @@ namespace sim::service::inline lockstep_internal {
 class ServiceTeller final : public Teller {
  public:
   // `oracle` outlives it.
-  explicit ServiceTeller(const ServiceOracle& oracle) : oracle_(oracle) {}
+  explicit ServiceTeller(ServiceOracle& oracle) : oracle_(oracle) {}
 
   // Null unless the run is reported.
   OperationListener* listener() const { return listener_; }
 
-  void tell(OperationListener& listener) override { listener_ = &listener; }
+  void tell(OperationListener& listener) override {
+    listener_ = &listener;
+    oracle_.report_to(listener);
+  }
   std::string message_words(std::string_view path, bool is_answer, std::string_view message) const override;
   std::string state_words(base::LogIndex applied) const override;
   std::string entry_words(base::LogIndex index) const override;
@@ -26,7 +29,7 @@ class ServiceTeller final : public Teller {
   std::string_view promise(std::string_view oracle) const override;
 
  private:
-  const ServiceOracle& oracle_;
+  ServiceOracle& oracle_;
   OperationListener* listener_ = nullptr;
 };
 

@@ -9,28 +9,30 @@
 #include "core/service/validation.h"
 #include "sim/probes.h"
 #include "sim/service/call.h"
+#include "sim/service/steady_authenticator.h"
 
 namespace sim::service::inline lockstep_internal {
 
 namespace {
 
-// The members' clocks jump, so a token would expire at moments that no oracle can know.
-constexpr lockstep::Duration kAuthenticationDate = std::chrono::years(56);
+using ServiceAuthenticator = std::optional<lockstep::Result<lockstep::Authenticator>>;
 
-std::unique_ptr<lockstep::Service> isolated(std::unique_ptr<lockstep::Service> service) {
+ServiceAuthenticator simulated_authenticator(const lockstep::ServiceFactory& make_service) {
+  ServiceAuthenticator given = lockstep::detail::definition_of(*make_service()).authenticator;
+  if (!given || !*given || !**given) return given;
+  return lockstep::Authenticator([own = steady_authenticator(make_service)](const lockstep::Metadata& metadata) {
+    return metadata.get(kActionHeader) ? own(metadata) : lockstep::Result<std::string>(std::string(kAdministrator));
+  });
+}
+
+std::unique_ptr<lockstep::Service> isolated(std::unique_ptr<lockstep::Service> service, const ServiceAuthenticator& authenticator) {
   Definition& definition = lockstep::detail::definition_of(*service);
   for (lockstep::detail::OutboxDefinition& outbox : definition.outboxes) {
     outbox.deliver = [](std::string_view /*request*/, const lockstep::Delivery& /*delivery*/) -> lockstep::Result<std::string> {
       return lockstep::Error{lockstep::Code::unavailable, "this simulated cluster has no outside system"};
     };
   }
-  if (!definition.authenticator || !*definition.authenticator || !**definition.authenticator) return service;
-  lockstep::Authenticator& authenticator = **definition.authenticator;
-  authenticator = [own = std::move(authenticator)](lockstep::Metadata metadata) -> lockstep::Result<std::string> {
-    if (!metadata.get(kActionHeader)) return std::string(kAdministrator);
-    metadata.wall_time = std::chrono::sys_time<lockstep::Duration>(kAuthenticationDate);
-    return own(metadata);
-  };
+  definition.authenticator = authenticator;
   return service;
 }
 
@@ -138,8 +140,10 @@ std::unique_ptr<lockstep::Service> without_retired(std::unique_ptr<lockstep::Ser
 }  // namespace
 
 Workload::Workload(const lockstep::detail::Workload& given) : lockstep::detail::Workload(given) {
+  // Exemption::one_authenticator
+  const ServiceAuthenticator authenticator = simulated_authenticator(given.make_service);
   for (lockstep::ServiceFactory* const factory : {&make_service, &make_previous}) {
-    if (*factory) *factory = [own = *factory] { return isolated(own()); };
+    if (*factory) *factory = [own = *factory, authenticator] { return isolated(own(), authenticator); };
   }
   service_ = make_service();
   if (!make_previous) return;
@@ -160,9 +164,10 @@ void Workload::authenticate(Call& call) const {
   else call.rejection = caller.error().code;
 }
 
-base::Result<Workload> Workload::make(const lockstep::detail::Workload& given, ::service::HandlerWatch* watch) {
+base::Result<Workload> Workload::make(const lockstep::detail::Workload& given, ::service::HandlerWatch* watch, SystemWatch system) {
   Workload workload(given);
   workload.watch_ = watch;
+  workload.system_watch_ = system;
   if (const base::Status valid = ::service::validate(*workload.service_); !valid) return base::fail(valid.error());
   std::string wrong = check_actions(workload);
   if (wrong.empty()) wrong = check_outside(workload);
@@ -177,16 +182,34 @@ base::Result<Workload> Workload::make(const lockstep::detail::Workload& given, :
   return workload;
 }
 
+base::Result<Workload> Workload::for_unit_test(const lockstep::ServiceFactory& make, const lockstep::ServiceFactory& previous,
+                                               SystemWatch system) {
+  Workload workload(lockstep::detail::Workload{make});
+  workload.system_watch_ = system;
+  if (const base::Status valid = ::service::validate(*workload.service_); !valid) return base::fail(valid.error());
+  if (!previous) return workload;
+
+  const std::unique_ptr<lockstep::Service> before = previous();
+  std::string wrong = check_schemas({.make_service = make, .make_previous = previous});
+  const bool raises_version = lockstep::detail::definition_of(*before).version < workload.definition().version;
+  if (wrong.empty() && raises_version) wrong = check_previous(workload.definition(), *before);
+  if (!wrong.empty()) return base::fail(base::Code::invalid, wrong);
+  return workload;
+}
+
 Counts Workload::probes() const {
   Counts counts;
   for (const lockstep::detail::Check& check : checks) {
     if (check.kind == lockstep::detail::Check::Kind::sometimes) counts[probe_count(check.name)] = 0;
   }
   for (const lockstep::detail::Method& method : definition().methods) counts[success_count(method)] = 0;
+  for (const lockstep::detail::Fake& fake : fakes) counts[delivery_count(fake.outbox)] = 0;
   return counts;
 }
 
 std::string probe_count(std::string_view name) { return std::string(kProbePrefix).append(name); }
+std::string delivery_count(const std::string& outbox) { return probe_count("the outbox " + outbox + " delivers"); }
+
 std::string success_count(const lockstep::detail::Method& method) { return probe_count(method.name + " succeeds"); }
 
 Workload without_checks(Workload workload) {

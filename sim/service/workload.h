@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "core/service/state/observers.h"
 #include "lockstep/simulation.h"
 #include "sim/service/call.h"
+#include "sim/service/execution.h"
 #include "sim/service/rows.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -25,14 +27,22 @@ inline constexpr std::string_view kAdministrator = "$administrator";
 class Workload : public lockstep::detail::Workload {
  public:
   // `invalid` says what the author must change.
-  static base::Result<Workload> make(const lockstep::detail::Workload& given, ::service::HandlerWatch* watch = nullptr);
+  static base::Result<Workload> make(const lockstep::detail::Workload& given, ::service::HandlerWatch* watch = nullptr,
+                                     SystemWatch system = nullptr);
+  // It has no actions, fakes or checks. If there is a `previous` release, the service must be able to follow it.
+  static base::Result<Workload> for_unit_test(const lockstep::ServiceFactory& make, const lockstep::ServiceFactory& previous,
+                                              SystemWatch system);
+
+  // If set, the reference calls it before each handler of the log, with the place that reports show, such as `12` or `12.2`.
+  std::function<void(const std::string& place, const void* address)> before_handler;
+  SystemWatch system_watch() const { return system_watch_; }
 
   // Sees every handler run, in the reference and in members. May be null.
   ::service::HandlerWatch* watch() const { return watch_; }
 
   // Calls point to its methods, and copies of the workload share it.
   const Definition& definition() const { return lockstep::detail::definition_of(*service_); }
-  // Every coverage probe, with the count zero: the user's, and one for each method.
+  // Every coverage probe, with the count zero: the user's, and one for each method and outbox.
   Counts probes() const;
   // Lets the service's authenticator decide the call's caller, or its rejection. Before, `caller` is the name in the client's certificate.
   void authenticate(Call& call) const;
@@ -42,10 +52,12 @@ class Workload : public lockstep::detail::Workload {
 
   std::shared_ptr<lockstep::Service> service_;
   ::service::HandlerWatch* watch_ = nullptr;
+  SystemWatch system_watch_ = nullptr;
 };
 
 // The names of probes in a run's counts.
 std::string probe_count(std::string_view name);
+std::string delivery_count(const std::string& outbox);
 std::string success_count(const lockstep::detail::Method& method);
 
 // The user's model and predicates know nothing of handlers that are skipped.

@@ -77,6 +77,13 @@ foreach bug, oracle : {
   'profiles-drop-is-not-erased': 'kept work',
   'profiles-retired-method-runs': 'linearizability',
   'profiles-edit-overwrites': 'store',
+  'keys-header-is-ignored': 'retries',
+  'keys-shared-by-callers': 'linearizability',
+  'keys-request-not-compared': 'linearizability',
+  'keys-evicted-when-full': 'linearizability',
+  'keys-expire-early': 'retries',
+  'keys-index-not-loaded': 'state hash',
+  'keys-timer-stops': 'linearizability',
   'last-profiles-edit-skips-index': 'store',
 }
   test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
@@ -87,4 +94,5 @@ test('planted_trusts-any-state', bank_python, suite: 'sim', timeout: 900, env: {
   args: [files('../mistakes_test.py'), planted_sim_exe, 'crashed handlers', 'divergence'])
 
 test('service_bugs', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
+test('service_findings', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'FindingsTest'], suite: ['process', 'slow'], timeout: 300)
 test('service_bugs_simulated', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'SimulationTest'], suite: 'long', timeout: 1200)

@@ -5,6 +5,8 @@ usage: service_bugs_test.py PLANTED_SIM [TEST...]
 """
 import json
 import os
+import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -45,9 +47,44 @@ class PropertyTest(unittest.TestCase):
     def test_each_bug_has_a_short_counterexample(self) -> None:
         for bug, (oracle, _) in BUGS.items():
             with self.subTest(bug):
-                text = run(bug, 'property').stdout
+                done = run(bug, 'property')
+                text = done.stdout
+                self.assertRegex(done.stderr, r'(?m)^\w[\w ]*: .*\n.*RC_PARAMS.*\nShrinking')
                 self.assertTrue(text.startswith(oracle + ': '), text)
                 self.assertIn(text.count(', client '), range(1, OPERATIONS_MAX + 1), text)
+
+
+class FindingsTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def report(self, bug: str) -> tuple[str, str]:
+        """Returns a failing trace, and its report as text."""
+        done = run(bug, 'sim', '--scenario', 'single', '--seeds', '1..50', '--stop-at-failure', '--traces', self.folder, '--json')
+        trace = json.loads(done.stdout)['failures'][0]['trace']
+        return trace, run(bug, 'report', trace, '-o', self.folder / 'page.html').stdout
+
+    def test_a_report_has_calls_rows_deliveries_and_their_faults(self) -> None:
+        self.report('orders-no-key')
+        page = (self.folder / 'page.html').read_text(encoding='utf-8')
+        steps = '\n'.join(f'{step[1]} {step[2]}' for step in json.loads(re.findall(r'id="story">(.*)</script>', page)[0])['service_steps'])
+        self.assertRegex(steps, r'entry \d+: Place \{cents: \d+\} by "customer\d" -> .*orders\[\d+\] = ')
+        self.assertRegex(steps, r'the outbox charges delivers \{id: .*\(attempt 1, key ')
+        self.assertRegex(steps, r'fault: .*outbox.* is (lost|delayed)')
+
+    def test_an_outbox_that_never_delivers_is_named_without_a_check_of_the_user(self) -> None:
+        variables = os.environ | {'LOCKSTEP_BUG': 'orders-declined-for-ever', 'LOCKSTEP_CHECKS': 'none'}
+        summary = subprocess.check_output([PROGRAM, 'sim', '--scenario', 'single', '--seeds', '1..3'], env=variables, text=True)
+        self.assertIn('warning: the outbox "charges" never delivers', summary)
+
+    @unittest.skipUnless(shutil.which('gdb'), 'gdb is not installed')
+    def test_gdb_stops_once_in_the_chosen_handler(self) -> None:
+        trace, text = self.report('timer-stays')
+        entry = re.findall(r'entry ([\d.]+): the timer', text)[-1]
+        variables = os.environ | {'LOCKSTEP_BUG': 'timer-stays', 'LOCKSTEP_CHECKS': 'none', 'DEBUGINFOD_URLS': ''}
+        shown = subprocess.check_output([PROGRAM, 'debug', trace, '--entry', entry], input='frame\ncontinue\n', env=variables, text=True)
+        self.assertRegex(shown, r'(?s)#0 [^\n]*jobs::Queue::make_ready.*exited with code 01')
+        self.assertIn('runs no handler', run('timer-stays', 'debug', trace, '--entry', '99999', '--no-gdb').stderr)
 
 
 class SimulationTest(unittest.TestCase):

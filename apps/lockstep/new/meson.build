@@ -14,9 +14,11 @@ foreach template, path : {
   'schema.txt': 'schema.txt',
   'service.h': 'service.h',
   'service.proto': '@name@.proto',
+  'service_test.cc': 'service_test.cc',
   'simulation.h': 'simulation.h',
   'simulation_main.cc': 'simulation_main.cc',
   'simulation_test.cc': 'simulation_test.cc',
+  'test_main.cc': 'test_main.cc',
 }
   templates += '{"' + path + '", R"template(' + import('fs').read('template' / template + '.in') + ')template"},\n'
 endforeach

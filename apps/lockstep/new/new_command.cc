@@ -87,19 +87,20 @@ base::Result<int> run_new(const runs::Flags& flags) {
 }  // namespace
 
 runs::Command new_command() {
-  return {.name = "new",
-          .arguments = "NAME",
-          .summary = "create a project for your own replicated service",
-          .description =
-              "Creates the directory NAME with a small working service: its .proto file, its class, a daemon, a simulator, a property "
-              "test, build files for CMake and Meson, a Containerfile, Kubernetes manifests, and a GitHub Actions workflow for a nightly "
-              "campaign. The directory must be missing or empty.\n"
-              "NAME consists of lower-case letters, digits, `-` and `_`. With `_` for `-`, it also names the C++ namespace, the protobuf "
-              "package and the programs.",
-          .flags = {{"lockstep-url", "URL", "Lockstep's git repository, which Meson builds if liblockstep-dev is not installed"}},
-          .example = "new tally",
-          .exit_codes = "0 the project was created; 2 invalid command line, or the project could not be written.",
-          .run = run_new};
+  return {
+      .name = "new",
+      .arguments = "NAME",
+      .summary = "create a project for your own replicated service",
+      .description =
+          "Creates the directory NAME with a small working service: its .proto file, its class, a daemon, a simulator, a unit test, a property "
+          "test, build files for CMake and Meson, a Containerfile, Kubernetes manifests, and a GitHub Actions workflow for a nightly "
+          "campaign. The directory must be missing or empty.\n"
+          "NAME consists of lower-case letters, digits, `-` and `_`. With `_` for `-`, it also names the C++ namespace, the protobuf "
+          "package and the programs.",
+      .flags = {{"lockstep-url", "URL", "Lockstep's git repository, which Meson builds if liblockstep-dev is not installed"}},
+      .example = "new tally",
+      .exit_codes = "0 the project was created; 2 invalid command line, or the project could not be written.",
+      .run = run_new};
 }
 
 }  // namespace lockstep

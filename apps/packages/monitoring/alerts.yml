@@ -80,3 +80,10 @@ groups:
         annotations:
           summary: 'A service has work that waits or has failed: {{ $labels.kind }} {{ $labels.name }}'
           description: Run `lockstep doctor`, which gives the reason and the remedy.
+      - alert: LockstepIdempotencyKeysNearLimit
+        expr: max by (job) (lockstep_service_idempotency_keys{job="lockstep"} / lockstep_service_idempotency_keys_max{job="lockstep"}) > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A service will soon refuse writes with new idempotency keys'
+          description: Raise count_max in the service's idempotency_keys(), or shorten their lifetime.

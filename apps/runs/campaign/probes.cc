@@ -45,7 +45,7 @@ void count_probes(const sim::Outcome& outcome, std::map<std::string, Probe>& pro
     if (outcome.marks[mark] > 0) ++probes[std::string(base::to_text(mark))].runs;
   }
   for (const auto& [name, count] : outcome.counts) {
-    if (name.starts_with(sim::kProbePrefix)) probes[name].runs += count > 0 ? 1 : 0;
+    if (name.starts_with(sim::kProbePrefix) || name.starts_with(sim::kWarningPrefix)) probes[name].runs += count > 0 ? 1 : 0;
   }
 }
 

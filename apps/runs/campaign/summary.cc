@@ -6,6 +6,7 @@
 #include "apps/runs/campaign/blind_spots.h"
 #include "apps/runs/campaign/directory.h"
 #include "apps/runs/shell_word.h"
+#include "sim/probes.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -66,6 +67,9 @@ std::string summary_text(const Merged& merged, const std::filesystem::path& outp
                      std::to_string(probes - unreached_probes(totals).size()) + " of " + count_text(probes, "probe") + " reached\n";
   text += blind_spots_text(totals);
   if (!totals.replays.empty()) text += "replayed " + replays_text(totals) + "\n";
+  for (const auto& [name, probe] : totals.probes) {
+    if (name.starts_with(sim::kWarningPrefix)) text += name + " (in " + count_text(probe.runs, "run") + ")\n";
+  }
   for (const MergedFinding& one : merged.findings) {
     const Finding& finding = one.finding;
     text.append(std::to_string(sum_of(finding.failures))).append(" failed (").append(finding.oracle).append("): ");

@@ -133,6 +133,7 @@ window.addEventListener("resize", draw);
 darkness.addEventListener("change", () => { colors.clear(); fillNotes(); draw(); });
 
 fillHeader();
+fillServiceSteps();
 fillCause();
 fillFilters();
 fillNotes();

@@ -168,8 +168,8 @@ function fillSchedule() {
     for (const words of entries) list.append(make("li", words));
     box.append(list);
   }
-  if (plan.pins > 0) {
-    box.append(make("h3", "Individual faults pinned by the trace"), listOf(raw.single_faults.map(([at, lane, words]) => [at, (lane < 0 ? "" : `${lanes[lane].name}: `) + words])));
+  if (plan.pins + raw.single_faults.length > 0) {
+    box.append(make("h3", "Individual faults"), listOf(raw.single_faults.map(([at, lane, words]) => [at, (lane < 0 ? "" : `${lanes[lane].name}: `) + words])));
     const left = plan.pins - raw.single_faults.length;
     if (left > 0) box.append(make("p", `${counted(left, "more pinned fault")} did not trigger before the run ended.`, "note"));
   }
@@ -178,7 +178,7 @@ function fillSchedule() {
     const names = [...new Set(begunAnew.map((event) => lanes[event.lane].name))].join(", ");
     box.append(make("p", `In the recovery phase, the simulator restarts members that are stuck or not serving yet. It restarted ${names}.`));
   }
-  if (plan.actions.length + plan.rates.length + plan.broken.length + plan.pins + begunAnew.length === 0) box.append(make("p", "No faults were injected."));
+  if (plan.actions.length + plan.rates.length + plan.broken.length + plan.pins + raw.single_faults.length + begunAnew.length === 0) box.append(make("p", "No faults were injected."));
 }
 
 function fillCommands() {
@@ -186,6 +186,8 @@ function fillCommands() {
   const quoted = shellWord(raw.trace);
   const lines = [[`${raw.program} replay ${quoted} --log`, "Replay the run and print the members' logs."]];
   if (hasFailed && !raw.member) lines.push([`${raw.program} shrink ${quoted} -o smaller.trace.json`, "Remove the faults and operations that the failure does not need. The smaller trace gives a clearer report."]);
+  const place = lastHandlerPlace();
+  if (place) lines.push([`${raw.program} debug ${quoted} --entry ${place}`, "Stop gdb in the last handler. You can name any entry from the top of this page."]);
   let named = quoted;
   if (isRecorded) {
     const last = raw.own_turns[endTurn - 1][1];

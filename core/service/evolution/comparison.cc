@@ -70,6 +70,15 @@ class SchemaComparison {
     }
   }
 
+  // A member that ignores keys would execute a retry again.
+  void compare_keys() {
+    subject_ = "idempotency_keys()";
+    const bool had_keys = stored_.keys_since <= stored_.version;
+    if (had_keys == (build_.keys_since <= stored_.version)) return;
+    if (had_keys) add("is missing or has moved, but clients rely on it", "keep it with since(" + std::to_string(stored_.keys_since) + ")");
+    else add("is added without a new version", "give it since(" + next_version() + ")" + with_next_version());
+  }
+
   void compare_types(const std::string& part, const std::string& before, const std::string& after) {
     if (is_message_type(before) && is_message_type(after)) return compare_messages(before, after);
     if (!is_message_type(before) && wider_type(before, after) == after) return;
@@ -215,6 +224,7 @@ std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const S
   SchemaComparison comparison(stored, build);
   comparison.compare_tables();
   comparison.compare_methods();
+  comparison.compare_keys();
   // The version rises in steps, and the first one already stores the schema of the last.
   if (!comparison.changes.empty() && !stored.builds.empty() && stored.builds.back().version > build.version) {
     return {{"the cluster is on its way to version " + std::to_string(stored.builds.back().version), "run a later build"}};

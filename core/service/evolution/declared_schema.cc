@@ -67,6 +67,7 @@ std::string declare_type(const Shape& shape, StoredSchema& schema) {
 StoredSchema declared_schema(const Schema& schema) {
   const lockstep::detail::Definition& definition = schema.definition();
   StoredSchema declared{definition.name, definition.version, definition.oldest_version};
+  declared.keys_since = definition.keys_since;
   for (TableId id = 0; id < schema.own_table_count(); ++id) {
     const lockstep::detail::TableDefinition& own = definition.tables[id];
     if (own.is_internal) continue;

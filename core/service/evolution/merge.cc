@@ -82,6 +82,7 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
   ASSERT(stored.version <= version);
   ASSERT(version <= build.version);
   StoredSchema merged{build.service, version, build.oldest_version, stored.generation + 1, build.tables, build.writes};
+  merged.keys_since = build.keys_since;
   merged.tables.insert(stored.tables.begin(), stored.tables.end());
   merged.writes.insert(stored.writes.begin(), stored.writes.end());
   TypeMerger types(stored, build, merged);

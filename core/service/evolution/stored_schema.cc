@@ -105,6 +105,7 @@ bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema
     schema.version = line.number("version=", 0U);
     schema.oldest_version = line.number("oldest=", 1U);
     schema.generation = line.number<std::uint64_t>("generation=", 0);
+    schema.keys_since = line.number("idempotency-keys=", kNoVersion);
     return std::exchange(schema.service, name).empty() && schema.version > 0;
   }
   if (keyword == "write") return schema.writes.emplace(name, StoredMethod{line.text("request="), line.number("until=", kNoVersion)}).second;
@@ -160,7 +161,7 @@ std::uint64_t StoredSchema::hash() const { return base::hash64(to_text(*this)); 
 std::string to_text(const StoredSchema& schema) {
   std::string text = "lockstep-schema " + std::string(kSchemaFormat) + "\n";
   text += "service " + schema.service + attribute("version", schema.version, 0) + attribute("oldest", schema.oldest_version, 1) +
-          attribute("generation", schema.generation, 0) + "\n";
+          attribute("generation", schema.generation, 0) + attribute("idempotency-keys", schema.keys_since, kNoVersion) + "\n";
   for (const StoredBuild& build : schema.builds) text += "build " + base::hex(build.hash) + attribute("version", build.version, 0) + "\n";
   for (const auto& [name, table] : schema.tables) text += table_line(name, table);
   for (const auto& [name, method] : schema.writes) {

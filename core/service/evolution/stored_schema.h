@@ -73,6 +73,7 @@ struct StoredSchema {
   std::map<std::string, StoredMethod, std::less<>> writes = {};
   std::map<std::string, StoredMessage, std::less<>> messages = {};  // by type
   std::vector<StoredBuild> builds = {};                             // those that may still run; the last one was merged last
+  std::uint32_t keys_since = kNoVersion;                            // the first version with idempotency keys
 
   // Null if there is none.
   const StoredTable* find(std::string_view table) const;

@@ -67,6 +67,9 @@ std::vector<TableInfo> catalog_of(const Schema& schema) {
            record_of({named("owner", text), named("timeout", time), named("last_used", time), named("sequence", number),
                       named("request_hash", number), named("response", text)}));
   describe(schema.session_timeouts(), TableKind::timers, number, time);
+  describe(schema.keys(), TableKind::table, record_of({time, number}),
+           record_of({named("owner", text), named("key", text), named("request_hash", number), named("response", text)}));
+  describe(schema.key_timer(), TableKind::timers, text, time);
   describe(schema.parked(), TableKind::set, record_of({text, text, time, text}), {});
   describe(schema.failed(), TableKind::table, record_of({number, shape_of<std::int64_t>(), text, shape_of<std::int64_t>(), text}),
            record_of({named("key", text), named("request", text), named("response", text)}));

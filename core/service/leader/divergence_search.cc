@@ -37,7 +37,7 @@ void DivergenceSearch::on_round_over(std::vector<node::PeerResponse> responses) 
           "instead of a Value",
           {{"log-index", to_text(first->entry)},
            {"method", first->method.empty() ? "(a timer)" : first->method},
-           {"table", first->table == "$sessions" ? "(the response)" : first->table},
+           {"table", stores_responses(first->table) ? "(the response)" : first->table},
            {"members", to_text(context_.machine.member()) + "," + to_text(response.member)}});
     }
     if (comparison.compared_to > after_) next = std::min(next.value_or(comparison.compared_to), comparison.compared_to);

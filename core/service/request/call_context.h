@@ -35,9 +35,10 @@ struct CallContext : node::Context {
 
   Machine& machine;
   Callers& callers;
-  const std::size_t unread_bytes_max;               // a stream with this much unread output gets no further message
-  node::SliceQueue slices{loop, io::kTurnShare};    // runs read handlers and trials
-  base::Instant suspect_runs_until = {};            // the timeout of a running delivery during which an earlier process has died
+  const std::size_t unread_bytes_max;             // a stream with this much unread output gets no further message
+  node::SliceQueue slices{loop, io::kTurnShare};  // runs read handlers and trials
+  base::Instant suspect_runs_until = {};          // the timeout of a running delivery during which an earlier process has died
+  std::optional<base::Instant> leaderless_since = {};
   std::map<std::string, std::string> index_faults;  // what the sample at this start has found, by index
   Waiters waiters{loop};
   HeldCalls held{*this, waiters};

@@ -97,9 +97,51 @@ rpc::StreamReceiver* Methods::open_stream(std::size_t position, rpc::StreamCall&
   return live_streams_.take(context_, queries_, live_streams_).open(call, std::move(*caller), position);
 }
 
+std::optional<rpc::Status> Methods::check_version(const Method& method, const rpc::CallContext& call) const {
+  if (std::optional<rpc::Status> refused = context_.check_version(method)) return refused;
+  const Machine& machine = context_.machine;
+  const std::uint32_t since = machine.declared_schema().keys_since;
+  if (since == kNoVersion || !method.is_write) return std::nullopt;
+
+  // The stored schema keeps out the builds that ignore keys, also if a release without a schema had the same version.
+  const StoredSchema* const stored = machine.stored_schema();
+  const bool has_keys =
+      stored != nullptr && stored->keys_since <= stored->version && machine.members().level() >= node::Level::idempotency_keys;
+  if (has_keys || !call.metadata(kKeyHeader)) return std::nullopt;
+
+  // UNAVAILABLE would send the client to a member that ignores the key.
+  return failure(rpc::StatusCode::unimplemented, "Idempotency-Key needs this release (version " + std::to_string(since) +
+                                                     ") on every member; finish the upgrade, and start the members that are down");
+}
+
+// Fills in the command's key, which takes the place of its session. Returns the error if the write must be refused.
+std::optional<rpc::Status> Methods::read_key(const rpc::CallContext& call, std::string_view caller, Command& command) {
+  const std::optional<std::string_view> header = call.metadata(kKeyHeader);
+  if (!header) return std::nullopt;
+  const lockstep::detail::Definition& definition = context_.machine.schema().definition();
+  if (definition.keys_since == kNoVersion) {
+    if (std::exchange(has_ignored_key_, true)) return std::nullopt;
+    context_.world.observer.log(io::Level::warn,
+                                "a client sends Idempotency-Key, which this service ignores, so a retry may execute again; "
+                                "call idempotency_keys() in the service's constructor");
+    return std::nullopt;
+  }
+
+  const std::optional<std::string_view> key = parse_key(*header);
+  if (!key) return invalid_key();
+  // A stock client keeps sending a share of its calls to a member that is cut off, and each would wait for the request timeout.
+  const base::Instant now = context_.world.clock.now();
+  if (now - context_.leaderless_since.value_or(now) > 3 * context_.config.election_timeout) return status_of(node::ErrorId::no_leader);
+
+  const auto lifetime = std::chrono::ceil<std::chrono::milliseconds>(definition.keys.lifetime);
+  command.key = CallKey{*key, key_id(caller, *key), lifetime, definition.keys.count_max};
+  command.session = command.number = 0;
+  return std::nullopt;
+}
+
 void Methods::serve_method(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request) {
   const Method& method = context_.machine.schema().definition().methods[position];
-  if (context_.check_version(method)) return early_calls_.take(*this).start(position, call, std::move(caller), request);
+  if (check_version(method, call)) return early_calls_.take(*this).start(position, call, std::move(caller), request);
   ReadCall::Staleness staleness;
   if (const std::optional<rpc::Status> wrong = read_staleness(call, method, staleness)) return call.fail(*wrong);
   if (method.is_write) return serve_write(position, call, std::move(caller), request);
@@ -116,8 +158,8 @@ void Methods::EarlyCall::start(std::size_t position, rpc::UnaryCall& call, std::
 }
 
 void Methods::EarlyCall::on_read_allowed() {
-  const CallContext& context = methods_.context_;
-  const std::optional<rpc::Status> refused = context.check_version(context.machine.schema().definition().methods[position_]);
+  const Method& method = methods_.context_.machine.schema().definition().methods[position_];
+  const std::optional<rpc::Status> refused = methods_.check_version(method, *call_);
   const std::string request = std::move(request_);
   rpc::UnaryCall& call = finish();
   refused ? call.fail(*refused) : methods_.serve_method(position_, call, std::move(caller_), request);
@@ -134,17 +176,18 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   const Method& method = context_.machine.schema().definition().methods[position];
   Command command{CommandKind::call, 0, 0, method.name};
   if (const std::optional<rpc::Status> wrong = read_session(call, command)) return call.fail(*wrong);
+  if (const std::optional<rpc::Status> wrong = read_key(call, caller, command)) return call.fail(*wrong);
   google::protobuf::Message& message = *requests_[position];
   if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
   // A later build knows more fields. It could fail to parse what this one has not checked, or store it with other bytes.
   message.DiscardUnknownFields();
-  if (command.session != 0 && context_.machine.members().level() >= node::Level::canonical_bytes) {
+  if (command.retry_id() != 0 && context_.machine.members().level() >= node::Level::canonical_bytes) {
     command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
   }
   std::string bytes = encode(command);
   // Without unknown fields, protobuf's order is that of the numbers.
   lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
-  writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.session, method.may_wait);
+  writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.retry_id(), method.may_wait);
 }
 
 void Methods::open_session(rpc::UnaryCall& call, std::string caller, std::string_view /*request*/) {

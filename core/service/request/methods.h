@@ -39,7 +39,7 @@ class Methods {
     const std::size_t method;
   };
 
-  // A call of a method that this member's state does not have yet. The member may only lag, so it catches up before it refuses the call.
+  // A call that needs a version which this member's state does not have yet. The member may only lag, so it catches up before it refuses the call.
   class EarlyCall final : private node::ReadIndexWait, private rpc::CallCancelled {
    public:
     explicit EarlyCall(Methods& methods) : ReadIndexWait(methods.context_), methods_(methods) {}
@@ -58,6 +58,9 @@ class Methods {
     std::string request_;
   };
 
+  // The error for a method or an idempotency key that the cluster does not have yet.
+  std::optional<rpc::Status> check_version(const Method& method, const rpc::CallContext& call) const;
+  std::optional<rpc::Status> read_key(const rpc::CallContext& call, std::string_view caller, Command& command);
   void serve_method(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request);
   void serve_write(std::size_t position, rpc::UnaryCall& call, std::string caller, std::string_view request);
   rpc::StreamReceiver* open_stream(std::size_t position, rpc::StreamCall& call);
@@ -69,6 +72,7 @@ class Methods {
   std::deque<StreamHandler> stream_handlers_;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
   std::uint64_t opened_count_ = 0;
+  bool has_ignored_key_ = false;
   node::Pool<EarlyCall> early_calls_;
   node::Pool<WriteCall> writes_;
   node::Pool<ReadCall> reads_;

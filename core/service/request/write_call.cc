@@ -32,7 +32,7 @@ void WriteCall::attempt() {
   const bool has_disk_space = context_.machine.backend().has_room_for(context_.growing_bytes + command_.size());
   const bool has_room = has_disk_space && context_.quota->has_room_for(command_.size());
   bool needs_space = false;
-  if (CommandKind(command_.front()) == CommandKind::call && (may_wait_ || !has_room)) {
+  if (is_call(command_) && (may_wait_ || !has_room)) {
     base::Result<Machine::Trial> trial = context_.machine.try_call(command_, caller_, !has_room);
     if (!trial) {
       fail(node::ErrorId::stopped);
@@ -56,7 +56,7 @@ void WriteCall::park(std::string_view reads) {
 
 void WriteCall::on_woken() { context_.slices.add(*this); }
 
-// The old leader may have lost the proposal. In a session it is safe to propose it again, which is faster than the request's timeout.
+// The old leader may have lost the proposal. In a session or with a key it is safe to propose it again, which is faster than the request's timeout.
 void WriteCall::on_new_leader(base::MemberId /*leader*/) {
   context_.world.observer.reached(base::Mark::service_call_proposed_again);
   was_withdrawn_ = true;

@@ -30,7 +30,7 @@ class WriteCall final : private node::LogWrite,
   WriteCall(CallContext& context, node::Pool<WriteCall>& pool)
       : LogWrite(context), context_(context), pool_(pool), large_(context, *this) {}
 
-  // Responds, now or later, and returns to the pool. `command` is encoded, and has this session.
+  // Responds, now or later, and returns to the pool. `command` is encoded, and `session` is its retry_id().
   void start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait);
 
  private:

@@ -110,6 +110,8 @@ void RunningService::add_status(etcdserverpb::StatusResponse& response) { add_cr
 
 void RunningService::on_leader(base::MemberId leader) {
   if (leader == context_.machine.member()) context_.machine.set_led_term(context_.replica.status().term);
+  if (leader != base::MemberId::none) context_.leaderless_since.reset();
+  else if (!context_.leaderless_since) context_.leaderless_since = context_.world.clock.now();
   ticker_.on_leader(leader);
   for (OutboxSender& sender : senders_) sender.on_leader(leader);
 }
@@ -151,6 +153,11 @@ void RunningService::add_metrics(node::MetricsText& text) {
   text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
              context_.waiters.size());
   text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
+  if (definition.keys_since != kNoVersion) {
+    text.gauge("lockstep_service_idempotency_keys", "Stored idempotency keys.", machine.tables().size(machine.schema().keys()));
+    text.gauge("lockstep_service_idempotency_keys_max", "The count from which new idempotency keys are refused.",
+               definition.keys.count_max);
+  }
   for (TableId table = 0; table < machine.tables().table_count(); ++table) {
     if (machine.tables().name(table).starts_with('$')) continue;
     text.gauge("lockstep_service_table_rows", "Rows in a table.", machine.tables().size(table), {{"table", machine.tables().name(table)}});

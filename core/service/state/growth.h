@@ -29,7 +29,7 @@ inline constexpr std::size_t kTasksWhenFullMax = 1024;  // in that table
 enum class Growth : std::uint8_t {
   none,
   task,           // it starts a task, and the other tables do not grow
-  task_and_rows,  // it starts a task, and they grow a little
+  task_and_rows,  // it starts a task, and they grow a little; or it adds an idempotency key
   rows,
 };
 

@@ -43,6 +43,7 @@ Machine::Machine(const io::World& world, sqlite::BackendOptions options, const S
 }
 
 node::Level Machine::level_of_command(std::uint8_t kind) const {
+  if (kind == kCallWithKey) return node::Level::idempotency_keys;
   if (CommandKind{kind} == CommandKind::outbox_result) return node::Level::outboxes;
   if (CommandKind{kind} >= CommandKind::erase_dropped) return node::Level::stored_schema;
   if (CommandKind{kind} >= CommandKind::retry_work) return node::Level::kept_work;
@@ -51,6 +52,7 @@ node::Level Machine::level_of_command(std::uint8_t kind) const {
 }
 
 std::string_view Machine::name_of_command(std::uint8_t kind) const {
+  if (kind == kCallWithKey) return "CallWithKey";
   switch (CommandKind{kind}) {
     case CommandKind::call: return "Call";
     case CommandKind::tick: return "Tick";
@@ -106,6 +108,7 @@ void Machine::commit(std::uint16_t method) {
   ++header.write_count;
   store().tables().commit([&](TableId table, std::string_view key, std::optional<std::string_view> value, std::uint64_t hash) {
     if (on_change_) on_change_(tables().name(table), key, value);
+    if (table == schema_.keys()) store().key_index().on_committed(key, value.has_value());
     header.changes = base::mix64(header.changes, hash);
     history_.add(applied().next(), method, table, hash);
     if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, value.has_value());
@@ -173,7 +176,7 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
   add_skips(rows);
   if (!rows.status()) return rows.status();
   commit(method);
-  if (command.session != 0 && answer.front() != kWaitAnswer && listener_ != nullptr) listener_->on_session_changed(command.session);
+  if (command.retry_id() != 0 && answer.front() != kWaitAnswer && listener_ != nullptr) listener_->on_session_changed(command.retry_id());
   return {};
 }
 

@@ -39,7 +39,7 @@ class MachineListener {
  public:
   virtual void on_changed(TableId table, std::string_view key, bool is_put) = 0;
   virtual void on_notified(const std::string& condition) = 0;
-  // The session has executed a write, or has ended.
+  // The session has executed a write, or has ended. The ID of an idempotency key counts as a session (Command::retry_id).
   virtual void on_session_changed(std::uint64_t session) = 0;
   virtual void on_applied() = 0;
   // Any handler may now have another result: a snapshot was installed, or the version has risen.
@@ -128,7 +128,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   node::Level level_of_command(std::uint8_t kind) const override;
   std::string_view name_of_command(std::uint8_t kind) const override;
   std::uint64_t key_count() const override { return tables().row_count(); }
-  std::uint64_t key_memory_bytes() const override { return tables().key_memory_bytes(); }
+  std::uint64_t key_memory_bytes() const override { return tables().key_memory_bytes() + store().key_index().memory_bytes(); }
   base::Result<std::optional<node::ErrorId>> check_read() override;
   std::map<base::LogIndex, base::Hash128> reported_hashes() const override;
 

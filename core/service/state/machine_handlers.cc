@@ -141,7 +141,9 @@ base::Result<Growth> Machine::growth() {
 
 base::Status Machine::call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer) {
   Sessions sessions(schema_, rows, caller, header().now);
+  IdempotencyKeys keys(schema_, store().key_index(), rows, header().now);
   std::optional<std::string> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
+  if (command.key) known = keys.begin_write(command, caller);
   if (!known && is_retired(command.name)) known = answer_of(method_retired(command.name));
   if (!known && alarms().is_active(etcdserverpb::CORRUPT)) known = answer_of(status_of(node::ErrorId::corrupt));
   if (known) {
@@ -158,6 +160,8 @@ base::Status Machine::call(Transaction& rows, const Command& command, std::strin
     store().tables().roll_back();
     drop_effects();
     answer = answer_of(status_of(node::ErrorId::no_space));
+  } else if (command.key && answer.front() != kWaitAnswer) {
+    keys.end_write(command, caller, answer);
   } else if (command.session != 0 && answer.front() != kWaitAnswer) {
     sessions.end_write(command, answer);
   } else if (command.session != 0) {
@@ -181,7 +185,9 @@ base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::st
 
   const base::Result<Growth> grown = measures_growth ? growth() : Growth::none;
   if (!grown) return base::fail(grown.error());
-  return Trial{std::nullopt, *grown};
+  // A write that frees space must work with a key too, so a key may use the quota's reserve.
+  const bool adds_key = measures_growth && tables().size(schema_.keys()) > store().key_index().size();
+  return Trial{std::nullopt, adds_key ? std::max(*grown, Growth::task_and_rows) : *grown};
 }
 
 }  // namespace service

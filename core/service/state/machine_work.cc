@@ -210,6 +210,8 @@ base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
     if (table == schema_.session_timeouts()) {
       const std::optional<std::uint64_t> expired = Sessions(schema_, rows, {}, header().now).on_timer(due->key);
       if (expired && listener_ != nullptr) listener_->on_session_changed(*expired);
+    } else if (table == schema_.key_timer()) {
+      IdempotencyKeys(schema_, store().key_index(), rows, header().now).on_timer();
     } else if (is_dropped(due->table)) {
       // The drop has discarded it.
     } else if (table && *table < schema_.own_table_count() && schema_.definition().tables[*table].on_timer) {

@@ -25,6 +25,7 @@ void Store::on_row(const sqlite::RowView& row) {
 
 void Store::on_last_row_seen() {
   if (!tables_.finish_loading()) has_foreign_rows_ = true;
+  key_index_.load(schema_, tables_);
 }
 
 base::Status Store::adopt() {

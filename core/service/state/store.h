@@ -3,11 +3,13 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "core/node/state/store.h"
 #include "core/service/evolution/row_check.h"
 #include "core/service/schema.h"
 #include "core/service/state/header.h"
+#include "core/service/state/idempotency_keys.h"
 #include "core/service/state/tables.h"
 
 namespace service::inline lockstep_internal {
@@ -29,6 +31,8 @@ class Store final : public node::Store {
   const Header& header() const { return header_; }
   Tables& tables() { return tables_; }
   const Tables& tables() const { return tables_; }
+  KeyIndex& key_index() { return key_index_; }
+  const KeyIndex& key_index() const { return key_index_; }
   // Null if the state has none, or if a release without schemas has raised the version since.
   const StoredSchema* stored_schema() const { return stored_ ? &*stored_ : nullptr; }
   const RowCheck& row_check() const { return row_check_; }
@@ -38,7 +42,9 @@ class Store final : public node::Store {
   // Call it at the end of each entry that changed either.
   void write_header();
 
-  std::shared_ptr<void> retire() override { return std::make_shared<Tables>(std::move(tables_)); }
+  std::shared_ptr<void> retire() override {
+    return std::make_shared<std::pair<Tables, KeyIndex>>(std::move(tables_), std::move(key_index_));
+  }
 
  private:
   void on_row(const sqlite::RowView& row) override;
@@ -53,6 +59,7 @@ class Store final : public node::Store {
   Header header_;
   std::optional<base::Hash128> header_hash_;  // of the row, if there is one
   Tables tables_;
+  KeyIndex key_index_;
   bool has_foreign_rows_ = false;
 };
 

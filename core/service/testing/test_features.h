@@ -42,6 +42,7 @@ class Features : public lockstep::Service {
 
   using Service::authenticate_with;
   using Service::drop;
+  using Service::idempotency_keys;
   using Service::oldest_version;
   using Service::on_version;
 

@@ -107,6 +107,8 @@ class Cluster:
         self.wait_until_idle()
         before = self.cpu_seconds()
         result = self.load(**flags)
+        while flags.get('workload') == 'key' and '_idempotency_keys 0\n' not in (get(self.clients[0], '/metrics') or ''):
+            self.wait_until_idle()  # Erasing the keys is part of their cost.
         self.wait_until_idle()
         result['cpu_us'] = (self.cpu_seconds() - before) * 1e6 / result['requests']
         print(self.program.name, flags, result, file=sys.stderr)
@@ -197,6 +199,19 @@ def compare_peer(options: argparse.Namespace) -> None:
     print_table(['load', 'against', 'CPU per request, µs', 'requests/s', 'p50, ms', 'p99, ms', "client's CPU, µs"], rows)
 
 
+def compare_keys(options: argparse.Namespace) -> None:
+    results: dict[str, list[Result]] = {'key': [], 'put': []}
+    for pair in range(options.pairs):
+        for workload in list(results)[::-1 if pair % 2 else 1]:
+            with fresh_cluster(options, options.kvd, 3) as cluster:
+                cluster.load(requests=options.keys)
+                cluster.load(requests=options.keys // 2, keys=options.keys)
+                results[workload].append(cluster.measure(workload=workload, keys=options.keys, duration=f'{options.seconds}s'))
+    metrics = {'CPU per write, µs': ('cpu_us', 1), 'writes/s': ('per_second', 0), 'p99, ms': ('p99_ms', 2)}
+    print_table(['', 'with a key', 'without', 'ratio: median [min-max]'],
+                [[name, *summarize(results['key'], results['put'], *metric)] for name, metric in metrics.items()])
+
+
 def compare_sizes(options: argparse.Namespace) -> None:
     def fill(cluster: Cluster, megabytes: int) -> int:
         rows: int = max(3, megabytes * 10**6 // (8 + options.value_size))
@@ -265,6 +280,9 @@ def main() -> None:
     peer.add_argument('--loads', nargs='+', choices=own_loads, default=own_loads, help='the rows; all but write-1 have 100 clients')
     peer.add_argument('--queue', type=Path, metavar='QUEUED', help='also measure put, take and ack with this build of the job queue')
     peer.add_argument('--before', type=Path, metavar='KVD', help='also compare with this earlier build')
+    keys = add_command('keys', compare_keys, 'compare writes with and without an idempotency key; KVD is keyed_kvd', 256)
+    keys.add_argument('--seconds', type=positive, default=15, help='length of a run')
+    keys.add_argument('--keys', type=positive, default=100_000, help='use random rows out of this many')
     size = add_command('size', compare_sizes, 'compare CPU per write with a small and a large state', 1024)
     size.add_argument('--members', type=int, choices=(1, 3), default=1, help='members of the cluster')
     size.add_argument('--small-mb', type=positive, default=1, help='size of the small state')

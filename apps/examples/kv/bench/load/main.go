@@ -22,7 +22,7 @@ const maxValueSize = 16000 // A request fits in one DATA frame and in the defaul
 
 var (
 	address      = flag.String("address", "", "HOST:PORT of the leader")
-	workloadName = flag.String("workload", "put", "put, get or session for kv.proto; queue for jobs.proto")
+	workloadName = flag.String("workload", "put", "put, get, session or key for kv.proto; queue for jobs.proto")
 	putPath      = flag.String("method", "/kv.Store/Put", "gRPC method of put; /etcdserverpb.KV/Put takes the same request")
 	clients      = flag.Int("clients", 100, "clients, each with one request in flight")
 	connections  = flag.Int("connections", 4, "connections that the clients share")

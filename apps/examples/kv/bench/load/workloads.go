@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/binary"
+	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"sync/atomic"
@@ -23,7 +24,7 @@ type client struct {
 	session string
 }
 
-var workloads = map[string]func(*client){"put": put, "get": get, "session": putInSession, "queue": putTakeAck}
+var workloads = map[string]func(*client){"put": put, "get": get, "session": putInSession, "key": putWithKey, "queue": putTakeAck}
 
 var (
 	keysUsed atomic.Uint64
@@ -78,6 +79,13 @@ func putInSession(c *client) {
 	c.metadata = append(c.metadata[:0],
 		hpack.HeaderField{Name: "lockstep-session", Value: c.session},
 		hpack.HeaderField{Name: "lockstep-sequence", Value: strconv.FormatUint(c.step, 10)})
+}
+
+// The key is as long as a UUID.
+func putWithKey(c *client) {
+	put(c)
+	key := fmt.Sprintf("%018x%018x", rand.Uint64(), rand.Uint64())
+	c.metadata = append(c.metadata[:0], hpack.HeaderField{Name: "idempotency-key", Value: key})
 }
 
 // Each client takes only after it has put, so no Take has to wait.

@@ -1,0 +1,102 @@
+#include "core/service/state/idempotency_keys.h"
+
+#include <algorithm>
+#include <chrono>
+#include <tuple>
+#include <utility>
+
+#include "core/base/codec.h"
+#include "core/node/backup/sha256.h"
+#include "core/service/fingerprint.h"
+#include "core/service/protocol.h"
+#include "core/service/state/sessions.h"
+#include "core/service/state/transaction.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+using ExpiryAndId = std::pair<lockstep::Time, std::uint64_t>;
+using KeyRow = std::tuple<std::string, std::string, std::uint64_t, std::string>;
+
+// Both are part of the replicated rules.
+constexpr int kKeysErasedPerTimer = 256;
+constexpr lockstep::Duration kKeyErasingDelay = std::chrono::milliseconds(100);  // lets one entry erase several keys
+
+// A malformed row counts as expired.
+ExpiryAndId split_row_key(std::string_view row_key) {
+  ExpiryAndId parts;
+  return lockstep::detail::decode(row_key, parts) ? parts : ExpiryAndId();
+}
+
+}  // namespace
+
+std::uint64_t key_id(std::string_view caller, std::string_view key) {
+  node::Sha256 hash;
+  hash.add(key);
+  hash.add("\n");  // which no key contains
+  hash.add(caller);
+  return std::max<std::uint64_t>(base::ByteReader(hash.value()).u64(), 1);
+}
+
+void KeyIndex::load(const Schema& schema, const Tables& tables) {
+  std::optional<std::string> row_key = tables.seek(schema.keys(), {}, lockstep::detail::Seek::at_or_after);
+  for (; row_key; row_key = tables.seek(schema.keys(), *row_key, lockstep::detail::Seek::after)) on_committed(*row_key, true);
+}
+
+void KeyIndex::on_committed(std::string_view row_key, bool is_put) {
+  const auto [expiry, id] = split_row_key(row_key);
+  if (is_put) expiries_.emplace(id, expiry);
+  else expiries_.erase(id);
+}
+
+std::optional<std::string> KeyIndex::find_row_key(std::uint64_t id) const {
+  const auto found = expiries_.find(id);
+  if (found == expiries_.end()) return std::nullopt;
+  return lockstep::detail::encode(ExpiryAndId(found->second, id));
+}
+
+IdempotencyKeys::Oldest IdempotencyKeys::oldest() {
+  const std::optional<std::string_view> row_key = rows_.seek(schema_.keys(), {}, lockstep::detail::Seek::at_or_after);
+  return row_key ? Oldest{std::string(*row_key), split_row_key(*row_key).first} : Oldest();
+}
+
+std::optional<std::string> IdempotencyKeys::begin_write(const Command& command, std::string_view caller) {
+  const std::optional<std::string> row_key = index_.find_row_key(command.key->id);
+  if (!row_key) {
+    if (is_full(command) && oldest().expiry > now_) return answer_of(too_many_keys());
+    return std::nullopt;
+  }
+
+  // If the disk cannot read the row, the transaction fails.
+  KeyRow row;
+  const bool is_read = lockstep::detail::decode(rows_.get(schema_.keys(), *row_key).value_or(""), row);
+  auto& [owner, key, hash, answer] = row;
+  const bool is_own_key = is_read && owner == caller && key == command.key->text;
+  if (is_own_key && is_same_request(command, hash)) return std::move(answer);
+  return answer_of(key_reused());
+}
+
+void IdempotencyKeys::end_write(const Command& command, std::string_view caller, std::string_view answer) {
+  // The timer may be behind, which must not refuse a write.
+  if (is_full(command)) rows_.erase(schema_.keys(), oldest().row_key);
+
+  const lockstep::Time expiry = now_ + command.key->lifetime;
+  const KeyRow row(caller, command.key->text, request_hash(command), answer);
+  rows_.put(schema_.keys(), lockstep::detail::encode(ExpiryAndId(expiry, command.key->id)), lockstep::detail::encode(row));
+  if (rows_.size(schema_.key_timer()) == 0) rows_.set_timer(schema_.key_timer(), {}, expiry + kKeyErasingDelay);
+}
+
+void IdempotencyKeys::on_timer() {
+  Oldest first = oldest();
+  for (int count = 0; count < kKeysErasedPerTimer && first.expiry <= now_; ++count) {
+    rows_.erase(schema_.keys(), first.row_key);
+    first = oldest();
+  }
+  if (rows_.size(schema_.keys()) == 0) return;
+
+  // A timer that is due at once could fire again in this entry, and make its turn too long.
+  rows_.set_timer(schema_.key_timer(), {}, std::max(first.expiry + kKeyErasingDelay, now_ + lockstep::Duration(1)));
+}
+
+}  // namespace service

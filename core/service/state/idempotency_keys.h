@@ -1,0 +1,75 @@
+// core/service/state/idempotency_keys.h: gives a write that repeats an idempotency key its first response again.
+//
+//   $keys        (expiry, ID) -> (caller, key, hash of the request, response)
+//   $key_timer   one timer, which erases the expired keys
+//
+// A key is one row, in the transaction of its write. The rows are ordered by their expiry, so they are erased in the order in which they were
+// stored, which costs the store least. Each member finds them by their IDs through a KeyIndex in memory.
+//
+// Invariants: no key is erased before its expiry; no two rows have the same ID; the timer is set while there is a key.
+#pragma once
+
+#include <absl/container/btree_map.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/service/command.h"
+#include "core/service/schema.h"
+#include "core/service/state/tables.h"
+
+namespace service::inline lockstep_internal {
+
+class Transaction;
+
+// A cryptographic hash, so that no caller can occupy the ID of another caller's key. It is never 0.
+std::uint64_t key_id(std::string_view caller, std::string_view key);
+
+// Has exactly the committed rows of `$keys`.
+class KeyIndex {
+ public:
+  void load(const Schema& schema, const Tables& tables);
+  void on_committed(std::string_view row_key, bool is_put);
+
+  std::optional<std::string> find_row_key(std::uint64_t id) const;
+  std::size_t size() const { return expiries_.size(); }
+  std::uint64_t memory_bytes() const { return size() * kBytesPerKey; }
+
+ private:
+  static constexpr std::size_t kBytesPerKey = 24;  // with the unused part of the nodes
+
+  absl::btree_map<std::uint64_t, lockstep::Time> expiries_;  // by ID; a hash table would stop the loop when it grows
+};
+
+// The keys within one transaction. Each command must have a key.
+class IdempotencyKeys {
+ public:
+  IdempotencyKeys(const Schema& schema, const KeyIndex& index, Transaction& rows, lockstep::Time now)
+      : schema_(schema), index_(index), rows_(rows), now_(now) {}
+
+  // Returns the answer if the write must not run: it is a retry, its key is another request's, or there are too many keys.
+  std::optional<std::string> begin_write(const Command& command, std::string_view caller);
+  // Requires: begin_write() returned nullopt.
+  void end_write(const Command& command, std::string_view caller, std::string_view answer);
+  // The timer has fired and was removed.
+  void on_timer();
+
+ private:
+  struct Oldest {
+    std::string row_key;
+    lockstep::Time expiry = lockstep::Time::max();  // if there is no key
+  };
+
+  Oldest oldest();
+  bool is_full(const Command& command) const { return index_.size() >= command.key->count_max; }
+
+  const Schema& schema_;
+  const KeyIndex& index_;
+  Transaction& rows_;
+  const lockstep::Time now_;
+};
+
+}  // namespace service
