@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <ostream>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -47,6 +48,9 @@ std::string error_text(const Error& error);
 
 }  // namespace detail
 
+// For the messages of test frameworks.
+std::ostream& operator<<(std::ostream& out, Code code);
+
 // A Result that says what it holds if the test expects the other.
 template <typename Response>
 class TestResult {
@@ -63,6 +67,10 @@ class TestResult {
   const Error& error() const {
     if (result_) detail::fail_test("the call has no error, but the response " + detail::message_text(*result_));
     return result_.error();
+  }
+
+  friend std::ostream& operator<<(std::ostream& out, const TestResult& own) {
+    return out << (own ? detail::message_text(*own) : detail::error_text(own.error()));
   }
 
  private:

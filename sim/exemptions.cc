@@ -144,6 +144,8 @@ constexpr ExemptionInfo kExemptions[] = {
     {Exemption::one_authenticator, "one_authenticator",
      "The previous release gets the authenticator of the new one, which decides once for each set of credentials, because the oracles need one caller for each call.",
      kNotCounted},
+    {Exemption::wrong_build_lacks_method, "wrong_build_lacks_method",
+     "A call may fail as an unknown method after a build without that method was deployed, because a member listens for its operator before it refuses its build."},
     {Exemption::user_checks_off, "user_checks_off",
      "The user's model and invariants are off when handlers crash, because they know nothing of skipped handlers."},
     {Exemption::limits_restart_at_late_fault, "limits_restart_at_late_fault",

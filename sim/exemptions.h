@@ -89,6 +89,7 @@ enum class Exemption : std::uint8_t {
   retry_after_key_expired,
   keys_wait_for_upgrade,
   one_authenticator,
+  wrong_build_lacks_method,
   user_checks_off,
   limits_restart_at_late_fault,
   limits_wait_for_alarm,

@@ -22,7 +22,15 @@ namespace {
 using sim::service::SystemReads;
 
 struct WatchedRun {
+  // In a shifted run a minute seems to pass between two reads, which ends a loop that has a time limit.
+  std::chrono::seconds next_shift(bool is_monotonic) {
+    if (shift == std::chrono::seconds()) return shift;
+    // A monotonic clock goes back, because the kernel would wait for a deadline that is years ahead.
+    return (is_monotonic ? -std::chrono::abs(shift) : shift) + std::chrono::minutes(read_count++);
+  }
+
   std::chrono::seconds shift;
+  int read_count = 0;
   SystemReads reads = {};
 };
 thread_local WatchedRun* watched_run = nullptr;
@@ -61,33 +69,34 @@ Redirection wrap(const char* symbol, After /*after*/) {
 std::vector<Redirection> clock_wrappers() {
   const auto system_clock = [](WatchedRun& run, auto& now) {
     run.reads.clock = "std::chrono::system_clock";
-    now += run.shift;
+    now += run.next_shift(false);
   };
   const auto steady_clock = [](WatchedRun& run, auto& now) {
     run.reads.clock = "std::chrono::steady_clock";
-    now += std::chrono::abs(run.shift);
+    now += run.next_shift(true);
   };
   const auto time = [](WatchedRun& run, std::time_t& now, std::time_t* copy) {
     run.reads.clock = "time()";
-    now += run.shift.count();
+    now += run.next_shift(false).count();
     if (copy != nullptr) *copy = now;
   };
   const auto time_of_day = [](WatchedRun& run, int /*status*/, timeval* now, void* /*zone*/) {
     run.reads.clock = "gettimeofday()";
-    if (now != nullptr) now->tv_sec += run.shift.count();
+    if (now != nullptr) now->tv_sec += run.next_shift(false).count();
   };
   const auto timespec_of = [](WatchedRun& run, int /*base*/, timespec* now, int /*wanted*/) {
     run.reads.clock = "timespec_get()";
-    now->tv_sec += run.shift.count();
+    now->tv_sec += run.next_shift(false).count();
   };
   const auto any_clock = [](WatchedRun& run, int status, clockid_t clock, timespec* now) {
     if (status != 0 || clock == CLOCK_MONOTONIC_COARSE) return;  // jemalloc reads that one
     run.reads.clock = "clock_gettime()";
-    now->tv_sec += (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ? run.shift : std::chrono::abs(run.shift)).count();
+    now->tv_sec += run.next_shift(clock != CLOCK_REALTIME && clock != CLOCK_REALTIME_COARSE).count();
   };
   return {wrap<std::chrono::system_clock::time_point()>("_ZNSt6chrono3_V212system_clock3nowEv", system_clock),
           wrap<std::chrono::steady_clock::time_point()>("_ZNSt6chrono3_V212steady_clock3nowEv", steady_clock),
           wrap<std::time_t(std::time_t*)>("time", time),
+          wrap<std::clock_t()>("clock", [](WatchedRun& run, std::clock_t /*ticks*/) { run.reads.clock = "clock()"; }),
           wrap<int(timeval*, void*)>("gettimeofday", time_of_day),
           wrap<int(timespec*, int)>("timespec_get", timespec_of),
           wrap<int(clockid_t, timespec*)>("clock_gettime", any_clock)};

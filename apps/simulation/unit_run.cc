@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -12,8 +13,15 @@
 #include <vector>
 
 #include "apps/simulation/system_watch.h"
+#include "sim/probes.h"
 
 namespace simulation::inline lockstep_internal {
+
+UnitRun::~UnitRun() {
+  for (const auto& [name, count] : counts_) {
+    if (name.starts_with(sim::kWarningPrefix)) std::fprintf(stderr, "%s\n", name.c_str());
+  }
+}
 
 void UnitRun::fail(const std::string& why) const {
   lockstep::detail::fail_test(history_.empty() ? why : why + "\nThe last steps were:\n" + history());

@@ -28,6 +28,9 @@ class UnitRun final : public lockstep::detail::TestEngine, public std::enable_sh
   using Message = google::protobuf::Message;
   using TestRequest = lockstep::detail::TestRequest;
 
+  // Prints the reference's warnings.
+  ~UnitRun() override;
+
   std::shared_ptr<Slot> start(std::string_view method, TestRequest request, const Message& response) override;
   std::unique_ptr<lockstep::detail::StreamSource> open(std::string_view method, TestRequest request, const Message& response) override;
   void set_caller(std::optional<std::string> caller) override { caller_ = std::move(caller); }

@@ -5,11 +5,13 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "apps/simulation/unit_run.h"
+#include "core/base/text.h"
 #include "core/service/protocol.h"
 
 namespace simulation::inline lockstep_internal {
@@ -23,7 +25,7 @@ lockstep::Error error_in(const sim::service::Execution& step) {
 }  // namespace
 
 void UnitRun::set_metadata(std::string name, std::string value) {
-  service::set_item(metadata_, std::move(name), std::move(value));
+  service::set_item(metadata_, base::lower(name), std::move(value));
   if (metadata_.back().second.empty()) metadata_.pop_back();
   if (const std::string wrong = service::check_metadata(metadata_); !wrong.empty()) fail("bad metadata: " + wrong);
 }
@@ -54,14 +56,16 @@ lockstep::Result<sim::service::Call> UnitRun::make_call(std::string_view method,
     fail(name + " takes " + request_type + " and returns " + std::string(own->response->GetTypeName()));
   }
 
-  const std::unique_ptr<Message> from_text(own->request->New());
-  if (request.message == nullptr && !google::protobuf::TextFormat::ParseFromString(std::string(request.text), from_text.get())) {
+  const std::unique_ptr<Message> message(own->request->New());
+  if (request.message == nullptr && !google::protobuf::TextFormat::ParseFromString(std::string(request.text), message.get())) {
     fail("`" + std::string(request.text) + "` is not a " + request_type + " in protobuf text, which looks like `id: 7 name: \"a\"`");
   }
   const lockstep::Result<std::string> caller = authenticate();
   if (!caller) return caller.error();
 
-  const std::string bytes = lockstep::detail::encode(request.message != nullptr ? *request.message : *from_text);
+  if (request.message != nullptr) message->CopyFrom(*request.message);
+  if (own->is_write) message->DiscardUnknownFields();
+  const std::string bytes = lockstep::detail::encode(*message);
   sim::service::Call call{.method = own, .request = sim::service::parse_as(*own->request, bytes), .caller = *caller, .metadata = metadata_};
   if (call.request == nullptr)
     return lockstep::Error{lockstep::Code::invalid_argument, service::malformed(*own->request->GetDescriptor()).message};
@@ -164,3 +168,5 @@ std::unique_ptr<lockstep::detail::StreamSource> UnitRun::open(std::string_view m
 std::string lockstep::detail::error_text(const Error& error) {
   return rpc::to_text(rpc::Status{static_cast<rpc::StatusCode>(error.code), error.message});
 }
+
+std::ostream& lockstep::operator<<(std::ostream& out, Code code) { return out << rpc::to_text(static_cast<rpc::StatusCode>(code)); }

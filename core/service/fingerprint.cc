@@ -25,6 +25,10 @@ std::uint32_t fingerprint_of(std::string_view method, std::string_view request, 
   return (sum << 1U) | (payload_size != request.size() ? kResizedBit : 0U);
 }
 
+std::uint32_t exact_fingerprint_of(std::string_view method, std::string_view request) {
+  return static_cast<std::uint32_t>(base::hash64(request, base::hash64(method))) | kResizedBit;
+}
+
 std::uint64_t request_hash(const Command& command) {
   const std::uint64_t hash = base::hash64(command.payload, base::hash64(command.name));
   return command.fingerprint ? (hash & kPayloadHashBits) | *command.fingerprint : hash;

@@ -109,6 +109,7 @@ TEST_CASE("a wrong step of a unit test says what is wrong") {
   CHECK_FAILS(test.call<Row>("Watch"), "use stream()");
   CHECK_FAILS(test.call<Row>("Put", "kye: 1"), "in protobuf text");
   CHECK_FAILS(test.call<Row>("Put", "value: 'fail'")->key(), "ABORTED: failed");
+  CHECK(doctest::toString(test.call<Row>("Put", "value: 'fail'")) == "ABORTED: failed");
   CHECK_FAILS(test.keys<int>("rows"), "another type of keys");
   CHECK_FAILS(test.respond("sends", 1), "another type of responses");
   CHECK_FAILS(test.fail("sends"), "no request at position 0");
@@ -123,10 +124,15 @@ TEST_CASE("a handler whose effect depends on the system's clock or randomness is
   CHECK_FAILS(store([]() -> Number { return std::chrono::steady_clock::now().time_since_epoch() / 24h; }),
               "with std::chrono::steady_clock");
   CHECK_FAILS(store([]() -> Number { return std::rand(); }), "from rand()");
+  const auto has_time_left = []() -> Number {
+    const auto end = std::chrono::steady_clock::now() + 50s;
+    return std::chrono::steady_clock::now() < end;
+  };
+  CHECK_FAILS(store(has_time_left), "with std::chrono::steady_clock");
   // Only on one day of the week, and only since the year 2001.
   CHECK_FAILS(store([]() -> Number { return std::chrono::system_clock::now().time_since_epoch() / 24h % 7 == 3; }), "system's clock");
   CHECK_FAILS(store([]() -> Number { return std::chrono::system_clock::now().time_since_epoch() > 1'000'000'000s; }), "system's clock");
-  CHECK(store([]() -> Number { return std::chrono::steady_clock::now().time_since_epoch() >= 0s; }) == 1);
+  CHECK(store([]() -> Number { return std::chrono::steady_clock::now().time_since_epoch() < std::chrono::years(200); }) == 1);
 }
 
 TEST_CASE("text is shown as text, and other bytes as escapes") {

@@ -314,6 +314,8 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
   // A member of the previous release may run until it learns of the new version. Any other one must catch up.
   const std::uint32_t version = status.message.starts_with("lockstep: ") ? open.version_before : 1;
   if (status.code == rpc::StatusCode::unimplemented && open.call.method->since > std::max(version, 1U)) return true;
+  const bool lacks_method = status.code == rpc::StatusCode::unimplemented && status.message.starts_with("unknown ");
+  if (lacks_method && counts_.contains("builds_without_methods")) return findings_.exempt(Exemption::wrong_build_lacks_method);
   if (status.code == rpc::StatusCode::deadline_exceeded) return true;
   // service::Client retries after these.
   const bool lacks_memory = plan_.sizes.contains("memory_limit_bytes") && status.message.starts_with("lockstep: this member is overloaded");

@@ -9,6 +9,7 @@
 #include "lockstep/encoding.h"
 #include "lockstep/text.h"
 #include "sim/exemptions.h"
+#include "sim/probes.h"
 #include "sim/service/index_check.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -213,7 +214,10 @@ lockstep::Result<std::string> Reference::deliver(const Request& request) {
 lockstep::Result<std::string> Reference::deliver(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery) {
   lockstep::Result<std::string> response = fakes_.deliver(outbox, request, delivery);
   if (response) ++counts_[delivery_count(outbox)];
-  if (!listener_) return response;
+  constexpr std::uint32_t kFailuresDescribedMax = 3;
+  const std::uint32_t failures = response ? 0 : fakes_.call_count(delivery.key);
+  if (failures == kFailuresDescribedMax + 1) describe("further errors for the key " + delivery.key + " are not shown");
+  if (!listener_ || failures > kFailuresDescribedMax) return response;
 
   const Definition& definition = workload_.definition();
   const std::string row = lockstep::detail::encode(std::pair(delivery.key, std::string(request)));
@@ -352,7 +356,11 @@ void Reference::check_determinism(const Step& step, const Execution& own) {
     Step copy = step;
     if (step.call != nullptr) copy.call = &call;
     moment.clock_shift = kClockShifts[repetition];
-    const Execution again = *run(*workload_.make_service(), tables_, copy);
+    std::unique_ptr<lockstep::Service> other;
+    const auto construct = [&] { other = workload_.make_service(); };
+    if (moment.system_watch != nullptr) moment.system_watch(moment.clock_shift, construct);
+    else construct();
+    const Execution again = *run(*other, tables_, copy);
     moment.clock_shift = {};
     if (is_same_effect(own, again)) continue;
 
@@ -364,6 +372,11 @@ void Reference::check_determinism(const Step& step, const Execution& own) {
                                     "); it must not use clocks, random numbers, flags or variables outside the tables" +
                                     (has_maps_ ? ", and must iterate over a protobuf map with lockstep::sorted_map" : ""));
   }
+
+  // No set of dates covers every condition, such as the last day of a quarter.
+  if (cause.empty() || (step.call != nullptr && !step.call->method->is_write)) return;
+  const std::string& handler = step.call != nullptr ? step.call->method->name : step.name;
+  counts_[std::string(kWarningPrefix) + "the handler of " + handler + " may not be deterministic: " + cause] = 1;
 }
 
 void Reference::compare_with_previous(const Step& step, const Execution& own) {

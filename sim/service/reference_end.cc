@@ -111,6 +111,7 @@ void Reference::check_conditions() {
   if (!findings_.is_clean()) return;
   Changes rows;
   for (const auto& [table, all] : tables_) {
+    if (table.starts_with('$')) continue;
     for (const auto& [key, value] : all) rows.push_back({table, key, value});
   }
   const auto has_requests = [this](const lockstep::detail::OutboxDefinition& outbox) {

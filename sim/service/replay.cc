@@ -275,11 +275,16 @@ Replay::Fate Replay::call(const ::service::Command& command) {
   if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
   Execution execution;
   const std::uint64_t request = ::service::request_hash(effect_.call.caller, command.payload);
-  if (is_skipped(0, Role::method, request)) execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::internal);
-  else if (is_refused(effect_.call.method->name, Role::method, request))
-    execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::failed_precondition);
-  else if (has_alarm(etcdserverpb::NOSPACE) && needs_space(reference_.trial(effect_.call))) return Fate::refused_by_alarm;
-  else execution = reference_.perform(effect_.call);
+  if (is_skipped(0, Role::method, request)) {
+    execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::internal);
+  } else if (is_refused(effect_.call.method->name, Role::method, request)) {
+    effect_.answer.code = execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::failed_precondition);
+    if (command.key) return Fate::refused_for_key;
+  } else if (has_alarm(etcdserverpb::NOSPACE) && needs_space(reference_.trial(effect_.call))) {
+    return Fate::refused_by_alarm;
+  } else {
+    execution = reference_.perform(effect_.call);
+  }
   const bool waits = execution.waits_for.has_value();
   if (command.session != 0) {
     // A call that waits renews its session only in the second half of the timeout.

@@ -193,7 +193,7 @@ class Replay {
   Timers timers_;
   std::map<std::string, Session> sessions_;  // by encoded ID
   KeyMemory keys_;
-  std::set<std::pair<std::string, std::string>> used_keys_;  // by caller and key, also the expired ones
+  std::set<std::string> used_keys_;  // with their callers and requests, also the expired ones
   AlarmLog alarms_;
   std::optional<::service::StoredSchema> schema_;
   Tables dropped_;  // the rows that the reference no longer has, and the stores still do

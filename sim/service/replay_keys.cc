@@ -12,7 +12,13 @@ namespace sim::service::inline lockstep_internal {
 
 namespace {
 
-constexpr lockstep::Duration kKeyTimerDelay = std::chrono::milliseconds(100);
+lockstep::Time key_timer_deadline(lockstep::Time expiry, lockstep::Time now) {
+  return std::clamp(expiry + std::chrono::milliseconds(100), now + lockstep::Duration(1), now + std::chrono::minutes(1));
+}
+
+std::string whole_write(const Call& call) {
+  return lockstep::detail::encode(std::tuple(call.caller, call.key, call.method->name, lockstep::detail::encode(*call.request)));
+}
 
 }  // namespace
 
@@ -26,7 +32,7 @@ std::optional<Replay::Fate> Replay::check_key(const ::service::CallKey& key) {
   effect_.call.key = key.text;
   const std::optional<Execution> known = keys_.find(effect_.call, now(), key.count_max);
   if (!known) {
-    if (used_keys_.contains({effect_.call.caller, effect_.call.key})) reference_.on_late_retry();
+    if (used_keys_.contains(whole_write(effect_.call))) reference_.on_late_retry();
     return std::nullopt;
   }
   effect_.answer = known->answer;
@@ -38,9 +44,9 @@ void Replay::store_key(const ::service::CallKey& key, const Execution& execution
   if (keys_.size() >= key.count_max) erase_expired_key();
   const KeyMemory::Place place(now() + key.lifetime, key.id);
   keys_.add(effect_.call, execution, place);
-  used_keys_.emplace(effect_.call.caller, effect_.call.key);
+  used_keys_.insert(whole_write(effect_.call));
   effect_.changes.push_back({"$keys", lockstep::detail::encode(place), std::string()});
-  if (!timers_.contains({"$key_timer", ""})) set_timer("$key_timer", "", place.first + kKeyTimerDelay);
+  if (!timers_.contains({"$key_timer", ""})) set_timer("$key_timer", "", key_timer_deadline(place.first, now()));
 }
 
 bool Replay::erase_expired_key() {
@@ -52,7 +58,7 @@ bool Replay::erase_expired_key() {
 void Replay::on_key_timer() {
   for (int count = 0; count < 256 && erase_expired_key();) ++count;
   if (keys_.size() == 0) return set_timer("$key_timer", "", std::nullopt);
-  set_timer("$key_timer", "", std::max(keys_.first_expiry() + kKeyTimerDelay, now() + lockstep::Duration(1)));
+  set_timer("$key_timer", "", key_timer_deadline(keys_.first_expiry(), now()));
 }
 
 }  // namespace sim::service

@@ -44,7 +44,7 @@ std::string ServiceTeller::entry_words(base::LogIndex index) const {
     case Replay::Fate::superseded: return call_text(effect->call) + " is older than its session's last write";
     case Replay::Fate::waited: return call_text(effect->call) + " waits";
     case Replay::Fate::without_session: return call_text(effect->call) + " finds its session expired";
-    case Replay::Fate::refused_for_key: return call_text(effect->call) + " is rejected because of its idempotency key";
+    case Replay::Fate::refused_for_key: return call_text(effect->call) + " is rejected, and its idempotency key does not store that";
     case Replay::Fate::retired: return call_text(effect->call) + " is rejected, because its method is retired";
     case Replay::Fate::refused_by_alarm: return call_text(effect->call) + " is rejected because of an alarm";
   }

@@ -51,7 +51,9 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
         return schema_->writes.contains(method.name) && method.until > 1 + schema_->version;
       };
       must_refuse_ = std::erase_if(definition.methods, is_needed) > 0;
-      if (must_refuse_) definition.version = newest + 1;
+      if (!must_refuse_) break;
+      definition.version = newest + 1;
+      ++oracle_.counts()["builds_without_methods"];
       break;
     }
     case Kind::skipped_step:

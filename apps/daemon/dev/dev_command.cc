@@ -90,8 +90,9 @@ base::Result<int> choose_ports(const runs::Flags& flags, const std::filesystem::
     if (flags.is_given("port") && port != 0 && port != stored) {
       return runs::usage_error("the cluster in " + directory.string() + " has the port " + std::to_string(stored) + "; omit --port");
     }
-    if (base::Status free = check_ports(stored); !free) return base::fail(free.error());
-    return stored;
+    if (check_ports(stored)) return stored;
+    return base::fail(base::Code::io, "the cluster in " + directory.string() + " needs the six ports from " + std::to_string(stored) +
+                                          ", and one is in use; stop the other `dev`, or the program that uses it");
   }
   if (std::filesystem::exists(directory, error) && !std::filesystem::is_empty(directory, error)) {
     return runs::usage_error(directory.string() + " is not empty, and `dev` has not made it; choose another --data-dir");

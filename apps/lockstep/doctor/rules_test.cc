@@ -415,6 +415,18 @@ TEST_CASE("what one member finds about its build is reported, whichever member t
   }
 }
 
+TEST_CASE("idempotency keys are reported from 80 % of their limit on") {
+  const auto causes_with = [](const std::string& count) {
+    ClusterFacts facts = healthy_cluster(3);
+    for (std::size_t i = 0; i < 3; ++i)
+      set_metrics(facts, i, "lockstep_service_idempotency_keys_max 10\nlockstep_service_idempotency_keys " + count + "\n");
+    return causes_of(facts);
+  };
+  CHECK_EQ(causes_with("8"), "");
+  CHECK_EQ(causes_with("9"), "keys-nearly-full");
+  CHECK_EQ(causes_with("10"), "keys-full");
+}
+
 TEST_CASE("the leader's outbox is reported with its error, even if a follower has applied more") {
   ClusterFacts facts = healthy_cluster(3);
   set_metrics(facts, 0, "lockstep_service_unfinished_work{kind=\"outbox\",name=\"charges\"} 2\n");

@@ -1,4 +1,4 @@
-// Rules for a service's unfinished work. core/service/crash/crashes.proto lists its kinds.
+// Rules for a service's unfinished work, whose kinds core/service/crash/crashes.proto lists, and for its idempotency keys.
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -165,10 +165,24 @@ void add_work_findings(const ClusterFacts& facts, const ProbeResult& source, boo
   }
 }
 
+void add_key_findings(const ProbeResult& source, Findings& findings) {
+  const auto count = static_cast<std::uint64_t>(source.metrics.sum("lockstep_service_idempotency_keys"));
+  const auto limit = static_cast<std::uint64_t>(source.metrics.sum("lockstep_service_idempotency_keys_max"));
+  if (limit == 0 || 5 * count <= 4 * limit) return;
+  Finding finding{.cause = count >= limit ? Cause::keys_full : Cause::keys_nearly_full,
+                  .what = std::string("Writes with new idempotency keys ") + (count >= limit ? "are refused" : "will soon be refused"),
+                  .todo = "Raise count_max in the service's idempotency_keys(), or shorten their lifetime. Keys expire by themselves"};
+  finding.seen = std::to_string(count) + " of " + std::to_string(limit) + " keys are stored";
+  findings.push_back(std::move(finding));
+}
+
 }  // namespace
 
 void judge_work(const ClusterFacts& facts, Findings& findings) {
-  if (const ProbeResult* const newest = most_applied(facts)) add_work_findings(facts, *newest, false, findings);
+  if (const ProbeResult* const newest = most_applied(facts)) {
+    add_work_findings(facts, *newest, false, findings);
+    add_key_findings(*newest, findings);
+  }
   if (const ProbeResult* const leader = leading_member(facts)) add_work_findings(facts, *leader, true, findings);
   add_schema_findings(facts, findings);
 }

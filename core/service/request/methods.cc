@@ -181,13 +181,17 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
   // A later build knows more fields. It could fail to parse what this one has not checked, or store it with other bytes.
   message.DiscardUnknownFields();
-  if (command.retry_id() != 0 && context_.machine.members().level() >= node::Level::canonical_bytes) {
+  std::optional<base::Duration> key_lifetime;
+  if (command.key) {
+    command.fingerprint = exact_fingerprint_of(method.name, request);
+    key_lifetime = command.key->lifetime;
+  } else if (command.session != 0 && context_.machine.members().level() >= node::Level::canonical_bytes) {
     command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
   }
   std::string bytes = encode(command);
   // Without unknown fields, protobuf's order is that of the numbers.
   lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
-  writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.retry_id(), method.may_wait);
+  writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.retry_id(), method.may_wait, key_lifetime);
 }
 
 void Methods::open_session(rpc::UnaryCall& call, std::string caller, std::string_view /*request*/) {

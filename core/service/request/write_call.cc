@@ -12,12 +12,14 @@
 
 namespace service::inline lockstep_internal {
 
-void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait) {
+void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait,
+                      std::optional<base::Duration> key_lifetime) {
   ASSERT(call_ == nullptr);
   call_ = &call;
   caller_ = std::move(caller);
   command_ = std::move(command);
   session_ = session;
+  too_old_at_ = key_lifetime ? std::optional(context_.world.clock.now() + *key_lifetime / 2) : std::nullopt;
   may_wait_ = may_wait;
   was_withdrawn_ = false;
   if (!may_wait) return attempt();
@@ -28,6 +30,9 @@ void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string comm
 void WriteCall::attempt() {
   HeldCall::unlink();
   if (context_.is_stopped) return fail(node::ErrorId::stopped);
+  // While this member stalled, another attempt may have been executed, and its key may have expired.
+  if (too_old_at_ && context_.world.clock.now() > *too_old_at_) return fail(node::ErrorId::timeout);
+
   // Only a trial tells whether a write needs space, which matters only if there is none.
   const bool has_disk_space = context_.machine.backend().has_room_for(context_.growing_bytes + command_.size());
   const bool has_room = has_disk_space && context_.quota->has_room_for(command_.size());

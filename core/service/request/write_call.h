@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -31,7 +32,8 @@ class WriteCall final : private node::LogWrite,
       : LogWrite(context), context_(context), pool_(pool), large_(context, *this) {}
 
   // Responds, now or later, and returns to the pool. `command` is encoded, and `session` is its retry_id().
-  void start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait);
+  void start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait,
+             std::optional<base::Duration> key_lifetime = {});
 
  private:
   // Holds the call while LogWrite does not.
@@ -69,6 +71,7 @@ class WriteCall final : private node::LogWrite,
   std::string caller_;
   std::string command_;
   std::uint64_t session_ = 0;
+  std::optional<base::Instant> too_old_at_;  // of a call with an idempotency key
   bool may_wait_ = false;
   bool was_withdrawn_ = false;  // a withdrawn proposal may still take effect
 };

@@ -19,9 +19,10 @@ namespace {
 using ExpiryAndId = std::pair<lockstep::Time, std::uint64_t>;
 using KeyRow = std::tuple<std::string, std::string, std::uint64_t, std::string>;
 
-// Both are part of the replicated rules.
+// These are part of the replicated rules.
 constexpr int kKeysErasedPerTimer = 256;
 constexpr lockstep::Duration kKeyErasingDelay = std::chrono::milliseconds(100);  // lets one entry erase several keys
+constexpr lockstep::Duration kKeyTimerMax = std::chrono::minutes(1);             // a later key may have a shorter lifetime
 
 // A malformed row counts as expired.
 ExpiryAndId split_row_key(std::string_view row_key) {
@@ -78,13 +79,15 @@ std::optional<std::string> IdempotencyKeys::begin_write(const Command& command, 
 }
 
 void IdempotencyKeys::end_write(const Command& command, std::string_view caller, std::string_view answer) {
+  // The handler has not run, and a retry must succeed once it is enabled again.
+  if (answer.front() != 0 && (answer == answer_of(handler_disabled()) || answer == answer_of(request_refused()))) return;
   // The timer may be behind, which must not refuse a write.
   if (is_full(command)) rows_.erase(schema_.keys(), oldest().row_key);
 
   const lockstep::Time expiry = now_ + command.key->lifetime;
   const KeyRow row(caller, command.key->text, request_hash(command), answer);
   rows_.put(schema_.keys(), lockstep::detail::encode(ExpiryAndId(expiry, command.key->id)), lockstep::detail::encode(row));
-  if (rows_.size(schema_.key_timer()) == 0) rows_.set_timer(schema_.key_timer(), {}, expiry + kKeyErasingDelay);
+  if (rows_.size(schema_.key_timer()) == 0) set_timer(expiry);
 }
 
 void IdempotencyKeys::on_timer() {
@@ -94,9 +97,12 @@ void IdempotencyKeys::on_timer() {
     first = oldest();
   }
   if (rows_.size(schema_.keys()) == 0) return;
+  set_timer(first.expiry);
+}
 
-  // A timer that is due at once could fire again in this entry, and make its turn too long.
-  rows_.set_timer(schema_.key_timer(), {}, std::max(first.expiry + kKeyErasingDelay, now_ + lockstep::Duration(1)));
+// A timer that is due at once could fire again in this entry, and make its turn too long.
+void IdempotencyKeys::set_timer(lockstep::Time expiry) {
+  rows_.set_timer(schema_.key_timer(), {}, std::clamp(expiry + kKeyErasingDelay, now_ + lockstep::Duration(1), now_ + kKeyTimerMax));
 }
 
 }  // namespace service

@@ -64,6 +64,7 @@ class IdempotencyKeys {
   };
 
   Oldest oldest();
+  void set_timer(lockstep::Time expiry);
   bool is_full(const Command& command) const { return index_.size() >= command.key->count_max; }
 
   const Schema& schema_;

@@ -100,6 +100,33 @@ TEST_CASE("two waiting attempts with one key get the same response") {
   CHECK_EQ(cluster.outcome(*second), "x");
 }
 
+TEST_CASE("an attempt that has waited for much of its key's lifetime does not run") {
+  KeyedCluster cluster(1, with_keys({.lifetime = 4s}));
+  const auto old = cluster.open(0, "Take", row("late"), keyed("k"));
+  cluster.sim.run_for(3s);
+  cluster.put(0, row("late", "x"));
+  CHECK(cluster.outcome(*old).starts_with("UNAVAILABLE"));
+  CHECK_EQ(cluster.run(0, "Take", row("late"), keyed("k")), "x");
+}
+
+TEST_CASE("the same bytes in another order are another request, also with an unknown field") {
+  KeyedCluster cluster(1, with_keys());
+  const auto put = [&cluster](const Row& request) {
+    return cluster.finish<Row>(*cluster.begin_call(0, "/features.Rows/Put", request.SerializeAsString() + "\x78\x01", keyed("k")));
+  };
+  CHECK(static_cast<bool>(put(row("a", "b"))));
+  CHECK_EQ(put(row("b", "a")).error().message, key_reused().message);
+}
+
+TEST_CASE("keys with a shortened lifetime are erased before the older ones") {
+  KeyedCluster cluster(1, with_keys({.lifetime = 24h}));
+  CHECK_EQ(cluster.take(keyed("long")), "1");
+  cluster.restart(0, with_keys({.lifetime = 1s}));
+  CHECK_EQ(cluster.take(keyed("short")), "2");
+  cluster.sim.run_for(62s);
+  CHECK_EQ(cluster.key_count(), 1);
+}
+
 TEST_CASE("a member that is cut off refuses a write with a key at once") {
   KeyedCluster cluster(3, with_keys());
   cluster.isolate(0);
