@@ -168,6 +168,7 @@ class Engine final : private Truth, private Machines {
   }
 
   bool is_idle(std::uint32_t machine) const override { return !members_[machine]->is_in_use(); }
+  bool has_lacked_sound_quorum() const override { return oracles_->ledger().is_beyond(); }
   bool has_intact_store(std::uint32_t machine) const override {
     const std::string& name = members_[machine]->name();
     return is_store_intact(name, oracles_->ledger().generation(name));

@@ -56,6 +56,8 @@ class Machines {
     static_cast<void>(machine);
     return true;
   }
+  // At some time in the run, the voters with intact disks were no quorum.
+  virtual bool has_lacked_sound_quorum() const { return false; }
   // What runs there ends, the disk goes and an empty one comes, and a member starts on it.
   virtual void start_anew(std::uint32_t machine) = 0;
   // What runs there ends, and starts again with the disk that it had. Whoever is down or idle anyway is left alone.

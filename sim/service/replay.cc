@@ -37,6 +37,8 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
     apply_for_node(record->bytes);
   }
   for (const ::service::CrashCommand& skip : skips_) {
+    // The skip of an earlier step may have ended the tick before this one. Its crash has happened all the same.
+    if (!skipped_keys_.contains(skip.step)) count_crash(skip, Role::unknown, 0);
     const auto key =
         std::tuple(entry.id.index.value(), skip.step, std::string(skip.handler), skip.is_by_operator, skipped_keys_[skip.step]);
     effect_.changes.push_back({"$skipped", encode(key), std::string()});

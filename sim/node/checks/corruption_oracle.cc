@@ -5,6 +5,7 @@
 
 #include "core/node/command.h"
 #include "core/node/parse.h"
+#include "sim/exemptions.h"
 #include "sim/node/checks/node_command.h"
 #include "sim/node/quota/alarm_log.h"
 #include "sim/node/sizes/check_sizes.h"
@@ -59,7 +60,7 @@ void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base:
 }
 
 void CorruptionOracle::at_end(base::Duration now) {
-  if (unrepaired_) {
+  if (unrepaired_ && !(machines_->has_lacked_sound_quorum() && findings_.exempt(Exemption::too_much_damage))) {
     findings_.report(VerdictKind::liveness, "repaired",
                      "a CORRUPT alarm was raised for member ID " + to_text(*unrepaired_) + " instead of a repair", {});
   }
