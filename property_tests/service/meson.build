@@ -27,6 +27,7 @@ test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['rep
 # Failures that were fixed (traces/README.md).
 foreach name, program : {
   'seed-16078416867308-blocked-member-lacks-its-leader': keys_sim_exe,
+  'seed-9462203109380-write-waits-for-a-fill-without-space': keys_sim_exe,
   'seed-344133438004-wrong-build-lacks-a-method': keys_sim_exe,
   'seed-344133438776-refused-repair-succeeds-later': keys_sim_exe,
   'seed-344133438919-skip-of-a-step-that-never-runs': keys_sim_exe,

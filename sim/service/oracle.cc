@@ -208,6 +208,15 @@ void ServiceOracle::end_call(std::uint32_t client) {
   reference_.end_waiting(client);
 }
 
+bool ServiceOracle::waits_for_space(std::uint32_t client) {
+  const auto open = calls_.find(client);
+  if (open == calls_.end() || !replay_.has_timer_without_space()) return false;
+  const Call& call = open->second.call;
+  if (call.rejection || call.method->since > replay_.version()) return false;
+  const auto fill = replay_.timers().find({reference_.trial(call).waits_for.value_or("") + ".fill", ""});
+  return fill != replay_.timers().end() && fill->second.waits_for == "full";
+}
+
 void ServiceOracle::note_reference(OpenCall& open, base::Duration now) {
   if (open.call.rejection || open.call.method->since > replay_.version()) return;  // no member runs the handler
   if (!open.call.method->is_write) open.readable.merge(reference_.read(open.call));

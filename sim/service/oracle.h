@@ -74,6 +74,8 @@ class ServiceOracle {
   void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
   // A client makes one call at a time.
   void on_called(OperationName name, const Call& call, base::Duration now);
+  // Whether the client's call waits for an index, whose fill waits for space.
+  bool waits_for_space(std::uint32_t client);
   // Whether the entries so far justify this end of the client's call.
   bool explains(std::uint32_t client, const rpc::Status& status, const std::string& response) const;
   // Returns false if the call's outcome is unknown.

@@ -74,6 +74,7 @@ class WorkloadClients final : public ClientKind {
     for (std::uint32_t client = 0; client < clients_.size(); ++client) {
       const ClientState& state = clients_[client];
       if (state.lines.empty() && !state.current) continue;
+      if (context_.oracle.waits_for_space(client) && context_.findings.exempt(Exemption::limits_wait_for_alarm)) continue;
       return Tenant::Waiting{"client " + std::to_string(client) + " has not received its last responses", {.operation = state.current}};
     }
     return std::nullopt;
