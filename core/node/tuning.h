@@ -26,6 +26,7 @@ struct Tuning {
   std::uint64_t kept_on_disk_bytes_max = std::uint64_t{8} << 30U;
   std::uint64_t snapshots_max = 2;
   std::uint64_t unmaterialised_bytes_max = 64U << 20U;
+  base::Duration group_commit_interval = std::chrono::milliseconds(1);
   std::uint64_t store_batch_rows = 4000;
   base::Duration store_batch_delay = std::chrono::milliseconds(100);
   std::uint64_t store_wal_bytes_max = 64U << 20U;

@@ -59,6 +59,7 @@ Replica::~Replica() {
   if (transport_ != nullptr) transport_->stop();  // it may hold a snapshot that is coming in
   world_.clock.disarm(*this);
   world_.clock.disarm(pace_timer_);
+  world_.clock.disarm(group_commit_timer_);
   world_.loop.forget(*this);
 }
 
@@ -75,6 +76,7 @@ void Replica::halt(const std::string& why) {
   stopped_ = true;
   world_.clock.disarm(*this);
   world_.clock.disarm(pace_timer_);
+  world_.clock.disarm(group_commit_timer_);
   world_.loop.forget(*this);
   if (transport_ != nullptr) transport_->stop();
   const std::string detail = "the member stopped: " + why;
@@ -223,7 +225,11 @@ void Replica::on_end_of_turn() {
   if (!is_running()) return;
   take_arrived();
   if (is_fenced_) on_fenced_turn();
-  if (!is_fenced_ || raft_->role() != raft::Role::leader) flush_proposals();
+  if (!holds_proposals()) {
+    release_forwards();
+    if (stopped_) return;
+    if (!is_fenced_ || raft_->role() != raft::Role::leader) flush_proposals();
+  }
   flush_reads();
   apply_slice();
   if (stopped_) return;
@@ -306,9 +312,18 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
   ASSERT(!std::holds_alternative<raft::Snapshot>(message));  // its state comes first
   // Of whom this member's own configuration does not know as well: one that joins reads in its log how the group began, and is led by
   // members that came later (thesis §4.1). Whom to listen to at all is the transport's to know.
-  if (const auto* const proposal = std::get_if<raft::ForwardedProposal>(&message)) {
+  if (auto* const proposal = std::get_if<raft::ForwardedProposal>(&message)) {
     world_.observer.on_event(io::Forwarding{io::Forwarding::Step::received, from, first_command(*proposal)});
+    if (is_running() && !proposal->items.empty() && options_.group_commit_interval > base::Duration()) {
+      held_forwards_.emplace_back(from, std::move(*proposal));
+      if (forwarded_load().is_full()) release_forwards();  // the end of the turn must not get unbounded work
+      return wake();
+    }
   }
+  receive(from, std::move(message));
+}
+
+void Replica::receive(base::MemberId from, raft::Message message) {
   if (!is_running()) return;
   if (is_fenced_ && ignore_when_fenced(message)) return wake();
   if (!has_room_for(message)) {
@@ -445,6 +460,35 @@ void Replica::tell_configuration() {
 }
 
 // --- proposals and reads ----------------------------------------------------------------------------
+
+GroupCommit::Load Replica::forwarded_load() const {
+  GroupCommit::Load load;
+  for (const auto& [from, proposal] : held_forwards_) {
+    load.queued_entries += proposal.items.size();
+    for (const raft::ProposalItem& item : proposal.items) load.queued_bytes += item.data != nullptr ? item.data->size() : 0;
+  }
+  return load;
+}
+
+// The caller runs or requests the end of the turn, which must not run twice.
+void Replica::release_forwards() {
+  const bool was_awake = std::exchange(awake_, true);
+  for (auto& [from, proposal] : std::exchange(held_forwards_, {})) receive(from, std::move(proposal));
+  awake_ = was_awake;
+}
+
+bool Replica::holds_proposals() {
+  if (raft_->role() != raft::Role::leader || options_.group_commit_interval == base::Duration()) return false;
+  if (is_refused_ || is_fenced_ || pace_.rate() || raft_->is_handing_over()) return false;  // they wait for something else
+  GroupCommit::Load load = forwarded_load();
+  load.uncommitted_entries = raft_->log().last().index.since(raft_->committed());
+  load.queued_entries += proposals_.entry_count();
+  load.queued_bytes += proposals_.size_bytes();
+  const std::optional<base::Instant> deadline = group_commit_.hold_until(load, world_.clock.now());
+  if (deadline) world_.clock.arm(group_commit_timer_, *deadline);
+  else world_.clock.disarm(group_commit_timer_);
+  return deadline.has_value();
+}
 
 void Replica::flush_proposals() {
   const bool has_leader = raft_->leader() != base::MemberId::none;

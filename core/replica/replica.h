@@ -27,6 +27,7 @@
 #include "core/replica/amendments.h"
 #include "core/replica/boot.h"
 #include "core/replica/disk_watch.h"
+#include "core/replica/group_commit.h"
 #include "core/replica/incoming_snapshot.h"
 #include "core/replica/log_writer.h"
 #include "core/replica/outgoing_snapshots.h"
@@ -78,6 +79,8 @@ struct Options {
   std::uint64_t truncate_step_entries = 1000;  // not for fewer than this
   std::uint64_t cut_entries_max = 10'000;      // nor more in one turn: to free a lot takes time
   std::size_t snapshots_max = 2;               // being read for others at a time
+
+  base::Duration group_commit_interval{};  // the longest wait of a proposal for others (group_commit.h)
 };
 
 class ReplicaListener {
@@ -225,7 +228,11 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   void step(const raft::Input& input);
   void perform();  // what the step asked for
   void send(std::vector<raft::Outbound>& messages);
+  void receive(base::MemberId from, raft::Message message);
   void tell_part();
+  bool holds_proposals();  // true: they wait for a group commit
+  GroupCommit::Load forwarded_load() const;
+  void release_forwards();
   void flush_proposals();
   bool propose_queued(const Rate& room);         // false: refused, and still queued
   void stamp(std::vector<raft::ProposalItem>& items);  // if this member leads
@@ -304,6 +311,10 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   Proposals proposals_{options_.unapplied_entries_max};
   RateLimiter pace_;
   PaceTimer pace_timer_{*this};
+  GroupCommit group_commit_{options_.group_commit_interval};
+  PaceTimer group_commit_timer_{*this};
+  // Forwarded proposals wait for a group commit as if they were still in the network, so a change of leader needs no special case.
+  std::vector<std::pair<base::MemberId, raft::ForwardedProposal>> held_forwards_;
   Reads reads_;
   OutgoingSnapshots outgoing_;
   WalReadQueue recalls_;

@@ -1,11 +1,13 @@
 #include "io/real/loop.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <limits>
+#include <optional>
 
 #include "core/base/assert.h"
 #include "io/real/shortage.h"
@@ -29,6 +31,14 @@ bool control(int epoll, int operation, SourceId id, int fd, std::uint32_t events
   event.events = events;
   event.data.u64 = packed(id);
   return ::epoll_ctl(epoll, operation, fd, &event) == 0;
+}
+
+// As epoll_wait(), for less than a second. epoll_pwait2() would need Linux 5.11, and older seccomp profiles forbid it.
+int wait_briefly(int epoll, std::array<epoll_event, kEventCountMax>& events, base::Duration time) {
+  pollfd readable{epoll, POLLIN, 0};
+  const timespec timeout{0, std::max(time, base::Duration::zero()).count()};
+  if (::ppoll(&readable, 1, &timeout, nullptr) == 0) return 0;
+  return ::epoll_wait(epoll, events.data(), kEventCountMax, 0);
 }
 
 }  // namespace
@@ -62,7 +72,11 @@ int RealLoop::wait_milliseconds(base::Duration wait_max) const {
 
 void RealLoop::wait(base::Duration wait_max) {
   std::array<epoll_event, kEventCountMax> events;
-  int count = ::epoll_wait(epoll_.get(), events.data(), kEventCountMax, wait_milliseconds(wait_max));
+  const int milliseconds = wait_milliseconds(wait_max);
+  // A timer that is due within a millisecond, such as that of a group commit, must not be rounded up.
+  const std::optional<base::Duration> timer = milliseconds == 1 ? clock_.until_next_timer() : std::nullopt;
+  const bool is_short = timer && *timer < std::chrono::milliseconds(1);
+  int count = is_short ? wait_briefly(epoll_.get(), events, *timer) : ::epoll_wait(epoll_.get(), events.data(), kEventCountMax, milliseconds);
   if (count < 0) {
     ASSERT(errno == EINTR);  // a debugger, or the process was stopped and continued
     count = 0;

@@ -90,6 +90,7 @@ replica::Options replica_options(const Config& config, const Tuning& tuning) {
   options.forward_bytes_max = tuning.forward_bytes_max;
   options.write_batch_bytes = tuning.write_batch_bytes;
   options.apply_slice_bytes = tuning.apply_slice_bytes;
+  options.group_commit_interval = tuning.group_commit_interval;
   options.apply_slice_entries = tuning.apply_slice_entries;
   options.unmaterialised_bytes_max = tuning.unmaterialised_bytes_max;
   options.unapplied_entries_max = tuning.unapplied_entries_max;

@@ -40,6 +40,8 @@ constexpr std::array kSizes = {
     SizeRange{"store_page_cache_bytes", 64 << 10, 1 << 20, &Tuning::store_page_cache_bytes},
 };
 
+constexpr std::string_view kGroupCommit = "group_commit_interval_ns";
+
 struct DelayRange {
   std::string_view name;
   base::Duration first;
@@ -50,6 +52,7 @@ constexpr std::array kDelays = {
     DelayRange{"store_batch_delay_ns", std::chrono::milliseconds(1), std::chrono::milliseconds(100), &Tuning::store_batch_delay},
     DelayRange{"store_checkpoint_delay_ns", std::chrono::milliseconds(50), std::chrono::seconds(5), &Tuning::store_checkpoint_delay},
     DelayRange{"store_vacuum_delay_ns", std::chrono::milliseconds(20), std::chrono::seconds(1), &Tuning::store_vacuum_delay},
+    DelayRange{kGroupCommit, std::chrono::microseconds(100), std::chrono::milliseconds(5), &Tuning::group_commit_interval},
 };
 
 // Of which clients have a quarter, as a member's own share is more than all of it: some do not get what they want at once.
@@ -199,6 +202,7 @@ base::Duration election_timeout_of(const Plan& plan) { return duration_of(plan.s
 void use_default_sizes(Plan& plan) {
   const node::Config defaults;
   plan.sizes = {{"log_segment_bytes", 256U << 10U},
+                {std::string(kGroupCommit), static_cast<std::uint64_t>(Tuning().group_commit_interval.count())},
                 {std::string(kHeartbeat), static_cast<std::uint64_t>(defaults.heartbeat_interval.count())},
                 {std::string(kElection), static_cast<std::uint64_t>(defaults.election_timeout.count())},
                 {std::string(kClientTimeout), plan.sizes.at(std::string(kClientTimeout))}};
@@ -227,6 +231,7 @@ std::optional<base::Duration> client_timeout(const Plan& plan) {
 }
 
 base::Status use_node_sizes(const Plan& plan, node::Config& config, Tuning& tuning, const UseOwnSize& use_own) {
+  tuning.group_commit_interval = {};  // a trace that lacks this size was recorded without group commits
   for (const auto& size : plan.sizes) {
     if (size.first == kOldLevelSize || size.first == kTrialAtSize || size.first == kRollbackAtSize || size.first == kUpgradeAtSize) continue;
     if (!use(size.first, size.second, config, tuning) && !use_own(size.first, size.second)) {

@@ -1,0 +1,44 @@
+// core/replica/group_commit.h: decides how long the leader gathers proposals before it appends them together.
+//
+// Each batch costs every member a sync and several wake-ups, whatever its size. So the leader waits for as many proposals as it has had in
+// flight at once since its last batch. A lone client never waits, and clients that wait for their responses soon share one batch.
+//
+// Invariant: no proposal waits beyond `interval_max` after the previous batch, or beyond three times the time in which that batch was committed.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/base/time.h"
+
+namespace replica::inline lockstep_internal {
+
+class GroupCommit {
+ public:
+  // A batch of this size is worth its sync, and waiting for more would keep the members from working in parallel.
+  static constexpr std::uint64_t kFullEntries = 16;
+  static constexpr std::uint64_t kFullBytes = 64U << 10U;
+
+  struct Load {
+    std::uint64_t uncommitted_entries = 0;
+    std::uint64_t queued_entries = 0;
+    std::uint64_t queued_bytes = 0;
+
+    bool is_full() const { return queued_entries >= kFullEntries || queued_bytes >= kFullBytes; }
+  };
+
+  // With an interval of zero, no proposal waits.
+  explicit GroupCommit(base::Duration interval_max) : interval_max_(interval_max) {}
+
+  // The leader calls this whenever its load may have changed. Returns the time until which the queued proposals wait, or nullopt if the
+  // leader appends them now.
+  std::optional<base::Instant> hold_until(const Load& load, base::Instant now);
+
+ private:
+  const base::Duration interval_max_;
+  std::uint64_t in_flight_peak_ = 0;  // since the last batch
+  base::Instant appended_at_;         // of the last batch
+  base::Instant deadline_;            // of the next batch
+};
+
+}  // namespace replica
