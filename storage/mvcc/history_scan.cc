@@ -26,9 +26,23 @@ base::Result<bool> HistoryScan::begin(sqlite::Backend& backend, RowId last_row, 
 base::Result<std::optional<HistoryRow>> HistoryScan::peek(sqlite::Backend& backend) {
   auto row = backend.read_at_or_after(sqlite::Bucket::key, next_.value());
   if (!row) return base::fail(std::move(row.error()));
+  peeked_ = row->has_value() ? RowId((*row)->id) : RowId();
   if (!row->has_value()) return std::optional<HistoryRow>();
-  peeked_ = RowId((*row)->id);
   return std::optional<HistoryRow>(HistoryRow{revision_from((*row)->main), kind_of(**row), (*row)->value});
+}
+
+base::Status HistoryScan::check_no_row_lost(const RowChecksums& stored, Revision compacted) const {
+  for (RowId from = next_; from != peeked_;) {
+    const std::vector<RowChecksums::Entry> block = stored.block_from(from);
+    if (block.empty()) return {};
+    for (const RowChecksums::Entry& entry : block) {
+      if (peeked_ != RowId() && entry.row >= peeked_) return {};
+      if (entry.revision > compacted)
+        return base::fail(base::Code::damaged, "the store has lost a change of revision " + to_text(entry.revision));
+    }
+    from = block.back().row.next();
+  }
+  return {};
 }
 
 }  // namespace mvcc

@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "io/slice.h"
 #include "storage/mvcc/revision.h"
+#include "storage/mvcc/row_checksums.h"
 #include "storage/mvcc/rows.h"
 #include "storage/sqlite/backend.h"
 
@@ -31,6 +32,9 @@ class HistoryScan {
   base::Result<bool> begin(sqlite::Backend& backend, RowId last_row, Revision from, const io::Slice& slice);
   // The change that comes next, again and again until skip(); nullopt: there is none yet.
   base::Result<std::optional<HistoryRow>> peek(sqlite::Backend& backend);
+  // Fails if the last peek() has passed over a row above the compacted revision. After a lost write, a stale page has a valid checksum, and
+  // only `stored`, which is in memory, knows the rows that it lacks.
+  base::Status check_no_row_lost(const RowChecksums& stored, Revision compacted) const;
   // Behind what peek() has just shown.
   void skip() { next_ = peeked_.next(); }
 
@@ -42,7 +46,7 @@ class HistoryScan {
   };
   std::optional<Search> search_;  // while it lasts
   RowId next_;    // the row at or above it comes next
-  RowId peeked_;  // which peek() found
+  RowId peeked_;  // which peek() found; 0: none
 };
 
 }  // namespace mvcc

@@ -18,6 +18,8 @@ std::string changes_since(TestStore& test, std::uint64_t from) {
   for (;;) {
     const auto row = scan.peek(test.backend());
     REQUIRE(row.has_value());
+    const base::Status is_whole = scan.check_no_row_lost(test.store().checksums(), test.store().compacted().value_or(Revision()));
+    if (!is_whole) return out + is_whole.error().detail;
     if (!row->has_value()) return out;
     const auto again = scan.peek(test.backend());
     REQUIRE(again.has_value());
@@ -49,6 +51,19 @@ TEST_CASE("history is read in the order of change, from any revision on, from me
   }
   test.entry([](Store& store) { store.put("a", "2", 0); });
   CHECK_EQ(changes_since(test, 4), "4:-a 5:a ");
+}
+
+TEST_CASE("a scan of history reports a row that the store has lost") {
+  const auto changes_without = [](std::uint64_t row) {
+    TestStore test;
+    for (const char* const key : {"a", "b", "c"}) test.entry([key](Store& store) { store.put(key, "1", 0); });
+    test.backend().discard(sqlite::Bucket::key, row);
+    test.let_time_pass();
+    return changes_since(test, 2);
+  };
+  CHECK_EQ(changes_without(1), "the store has lost a change of revision 2");
+  CHECK_EQ(changes_without(2), "2:a the store has lost a change of revision 3");
+  CHECK_EQ(changes_without(3), "2:a 3:b the store has lost a change of revision 4");
 }
 
 TEST_CASE("compaction leaves history from the compacted revision on whole, tombstones too") {

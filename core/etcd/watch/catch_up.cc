@@ -91,6 +91,9 @@ void CatchUp::walk(io::Slice& slice) {
   for (;;) {
     const auto row = scan_.peek(backend);
     if (!row) return fail(row.error());
+    const mvcc::Store& store = context_.machine.store();
+    const base::Status is_whole = scan_.check_no_row_lost(store.checksums(), store.compacted().value_or(mvcc::Revision()));
+    if (!is_whole) return fail(is_whole.error());
     if (!row->has_value() || (*row)->main > context_.machine.store().current()) break;  // later rows may be of an unfinished entry
     const bool is_new_revision = (*row)->main > position_;
     // Count the bytes to send too, because each matching watcher gets its own copy.
