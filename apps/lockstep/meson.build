@@ -143,7 +143,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'membership/seed-410825-old-list-always-answers-first',
     'membership/seed-180340-sole-voter-campaigns-at-once',
     'life/seed-2384355644569-added-voter-cannot-join',
-  'life/seed-14462828442350-stale-page-hides-an-event',
+    'life/seed-14462828442350-stale-page-hides-an-event',
     'life/seed-14364562955361-publication-within-a-snapshot',
     'life/seed-13244693409995-leader-needs-its-damaged-voter',
     'life/seed-8258627013053-late-publication-after-a-partition',

@@ -12,6 +12,7 @@
 #include "sim/addresses.h"
 #include "sim/disturbances.h"
 #include "sim/exemptions.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/service/sizes.h"
 
 namespace sim::service::inline lockstep_internal {

@@ -43,7 +43,7 @@ constexpr base::Duration kNoWrongBuildBefore = std::chrono::seconds(12);
 // The clients that run the workload's actions.
 class WorkloadClients final : public ClientKind {
  public:
-  explicit WorkloadClients(ClientContext context) : context_(context), clients_(context.plan.clients) {}
+  explicit WorkloadClients(const ClientContext& context) : context_(context), clients_(context.plan.clients) {}
 
   void use(Machines& machines) override { context_.machines = &machines; }
 
