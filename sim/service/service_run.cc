@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/node/level_list.h"
 #include "core/service/protocol.h"
 #include "lockstep/sessions.pb.h"
 #include "sim/exemptions.h"
