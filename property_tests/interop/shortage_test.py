@@ -232,11 +232,12 @@ class Threads(Case):
             os.setgid(user)
             os.setuid(user)
 
+        folder, name = os.path.split(os.path.abspath(PROGRAM))  # that user may have no access to the folder's parents
         port = free_port()
         result = subprocess.run(
-            [PROGRAM, '--data-dir', os.path.join(self.folder, 'data'), '--listen-client-urls', f'http://127.0.0.1:{port}',
+            [f'./{name}', '--data-dir', os.path.join(self.folder, 'data'), '--listen-client-urls', f'http://127.0.0.1:{port}',
              '--advertise-client-urls', f'http://127.0.0.1:{port}', '--listen-peer-urls', f'http://127.0.0.1:{free_port()}'],
-            capture_output=True, text=True, timeout=PATIENCE, check=False, preexec_fn=become_user, env=environment())
+            capture_output=True, text=True, timeout=PATIENCE, check=False, preexec_fn=become_user, cwd=folder, env=environment())
         self.assertEqual(result.returncode, 1, result.stderr)
         self.assertIn('cannot start: failed to allocate thread for', result.stderr)
 
