@@ -1,16 +1,34 @@
 #include "storage/sqlite/key_table.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "storage/sqlite/schema.h"
 
 namespace sqlite::inline lockstep_internal {
 
 namespace {
+
 constexpr std::size_t kRowsPerInsert = 16;  // SQLite then starts and ends fewer statements
+
+// How many of the first IDs one statement should delete.
+std::size_t count_neighbours(std::span<const std::uint64_t> ids) {
+  constexpr std::uint64_t kMaskBits = 63;
+  constexpr std::uint64_t kGapMax = 12;  // skipping more rows costs more than another search
+  std::size_t count = 1;
+  while (count < ids.size() && ids[count] - ids.front() < kMaskBits && ids[count] - ids[count - 1] <= kGapMax) ++count;
+  return count;
+}
+
+}  // namespace
+
+// A stale inner page can hide the row. It would stay, still match the sum of all rows, and bring a deleted key back in a snapshot.
+base::Error lost_row_error(std::uint64_t id) {
+  return {base::Code::damaged, "the store has lost row " + std::to_string(id) + ", which was to be deleted"};
 }
 
 KeyTable::KeyTable(Store& store, Connection& connection, const BackendOptions& options)
@@ -21,7 +39,9 @@ base::Status KeyTable::prepare() {
                                   {append_, append_keys_sql(kRowsPerInsert)},
                                   {erase_, erase_sql(Bucket::key)},
                                   {select_, select_sql(Bucket::key)},
-                                  {select_from_, select_from_sql(Bucket::key)}});
+                                  {select_from_, select_from_sql(Bucket::key)},
+                                  {select_masked_, select_masked_keys_sql()},
+                                  {erase_masked_, erase_masked_keys_sql()}});
 }
 
 base::Result<base::Hash128> KeyTable::load(std::uint64_t page_count, RowVisitor& visitor) {
@@ -107,19 +127,55 @@ base::Result<std::optional<base::Hash128>> KeyTable::erase(std::uint64_t id) {
   const base::Result<bool> found = select_.bind(1, static_cast<std::int64_t>(id)).step();
   if (!found) return base::fail(found.error());
   if (!*found) return std::nullopt;
-  base::Status done;
-  base::Hash128 erased;
-  if (has_reference(Bucket::key, select_)) {
-    const base::Result<BulkReference> reference = parse_reference(row_view(Bucket::key, select_));
-    done = reference ? volumes_.release(*reference) : base::fail(reference.error());
-    if (done) erased = reference->hash;
-  } else {
-    erased = hash(row_view(Bucket::key, select_));
-  }
+  const base::Result<base::Hash128> erased = release(select_);
   select_.reset();
-  if (done) done = erase_.bind(1, static_cast<std::int64_t>(id)).run();
-  if (!done) return base::fail(done.error());
-  return erased;
+  if (!erased) return base::fail(erased.error());
+  if (base::Status done = erase_.bind(1, static_cast<std::int64_t>(id)).run(); !done) return base::fail(done.error());
+  return *erased;
+}
+
+base::Result<base::Hash128> KeyTable::release(const Statement& select) {
+  if (!has_reference(Bucket::key, select)) return hash(row_view(Bucket::key, select));
+  const base::Result<BulkReference> reference = parse_reference(row_view(Bucket::key, select));
+  if (!reference) return base::fail(reference.error());
+  if (base::Status released = volumes_.release(*reference); !released) return base::fail(released.error());
+  return reference->hash;
+}
+
+base::Status KeyTable::discard(std::span<const std::uint64_t> ids, base::Hash128& sum) {
+  ASSERT(appended_.empty());
+  ASSERT(std::ranges::adjacent_find(ids, std::greater_equal<>()) == ids.end());
+  while (!ids.empty()) {
+    const std::size_t count = count_neighbours(ids);
+    base::Status discarded = discard_neighbours(ids.first(count), sum);
+    select_masked_.reset();
+    if (!discarded) return discarded;
+    ids = ids.subspan(count);
+  }
+  return {};
+}
+
+base::Status KeyTable::discard_neighbours(std::span<const std::uint64_t> ids, base::Hash128& sum) {
+  std::int64_t mask = 0;
+  for (const std::uint64_t id : ids) mask |= std::int64_t{1} << (id - ids.front());
+  for (Statement* const statement : {&select_masked_, &erase_masked_}) {
+    statement->bind(1, static_cast<std::int64_t>(ids.front())).bind(2, static_cast<std::int64_t>(ids.back())).bind(3, mask);
+  }
+
+  for (const std::uint64_t id : ids) {
+    const base::Result<bool> found = select_masked_.step();
+    if (!found) return base::fail(found.error());
+    if (!*found || static_cast<std::uint64_t>(select_masked_.integer(0)) != id) return base::fail(lost_row_error(id));
+    const base::Result<base::Hash128> released = release(select_masked_);
+    if (!released) return base::fail(released.error());
+    sum.remove(*released);
+  }
+  select_masked_.reset();
+
+  if (base::Status erased = erase_masked_.run(); !erased) return erased;
+  // SQLite searches again after it has merged pages. A stale page can then lead it to other rows than the scan above saw.
+  if (static_cast<std::size_t>(sqlite3_changes(connection_.handle())) != ids.size()) return base::fail(lost_row_error(ids.front()));
+  return {};
 }
 
 template <typename Visit>

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,9 @@
 #include "storage/sqlite/volumes.h"
 
 namespace sqlite::inline lockstep_internal {
+
+// The error for a row that cannot be discarded, because the store does not find it.
+base::Error lost_row_error(std::uint64_t id);
 
 class KeyTable {
  public:
@@ -32,6 +36,9 @@ class KeyTable {
   void roll_back();
   // Returns the row's hash, or nullopt if there was no such row.
   base::Result<std::optional<base::Hash128>> erase(std::uint64_t id);
+  // Deletes these rows, and removes their hashes from `sum`. Fails as `damaged` if one is missing.
+  // Requires: the IDs ascend, and this transaction has put no row yet.
+  base::Status discard(std::span<const std::uint64_t> ids, base::Hash128& sum);
   // Moves about `bytes` of values out of a volume.
   base::Status clean(std::uint64_t volume, std::uint64_t bytes);
   // Verifies about `bytes` of values in volumes, from row `next` on. Leaves `next` at the row that failed or comes next, or 0 at the end.
@@ -42,6 +49,9 @@ class KeyTable {
 
  private:
   base::Status insert_appended();
+  base::Status discard_neighbours(std::span<const std::uint64_t> ids, base::Hash128& sum);
+  // Releases the bulk of the selected row, if it has one, and returns the row's hash.
+  base::Result<base::Hash128> release(const Statement& select);
   base::Status put_reference(const RowView& row, std::string_view bulk, Volumes::Age age);
   // Calls `visit` with each whole row of [next, last] that has its bulk in `volume`, or in any if that is 0. Stops after about `bytes`.
   // Returns whether it reached the end.
@@ -51,7 +61,7 @@ class KeyTable {
   Store& store_;
   Connection& connection_;
   const BackendOptions& options_;
-  Statement put_, append_, erase_, select_, select_from_;
+  Statement put_, append_, erase_, select_, select_from_, select_masked_, erase_masked_;
   Volumes volumes_;
   ValueReader values_;
   std::uint64_t last_id_ = 0;      // there is no row above it

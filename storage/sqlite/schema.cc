@@ -10,6 +10,9 @@ namespace {
 // "key", with the quotes: KEY is a word of SQL's.
 std::string quoted(Bucket bucket) { return '"' + std::string(table_name(bucket)) + '"'; }
 
+// A function or a subquery here would make SQLite keep a statement journal.
+constexpr const char* kWhereMasked = " WHERE id BETWEEN ?1 AND ?2 AND (?3>>(id-?1))&1";
+
 bool has_revision(Bucket bucket) { return bucket == Bucket::key; }
 
 std::string columns(Bucket bucket) { return has_revision(bucket) ? "id,main,sub,value" : "id,value"; }
@@ -55,6 +58,10 @@ std::string append_keys_sql(std::size_t rows) {
 }
 
 std::string erase_sql(Bucket bucket) { return "DELETE FROM " + quoted(bucket) + " WHERE id=?1"; }
+
+std::string select_masked_keys_sql() { return select_from(Bucket::key) + kWhereMasked + " ORDER BY id"; }
+
+std::string erase_masked_keys_sql() { return "DELETE FROM " + quoted(Bucket::key) + kWhereMasked; }
 
 std::string select_sql(Bucket bucket) { return select_from(bucket) + " WHERE id=?1"; }
 

@@ -25,6 +25,10 @@ std::string select_from_sql(Bucket bucket);      // the same, and all later rows
 std::string select_all_sql(Bucket bucket);
 std::string select_sizes_sql(Bucket bucket);     // for row_size(); large values are not read
 
+// These two cover each row of `key` from ID ?1 through ?2 whose bit is set in ?3. Bit 0 stands for the ID ?1.
+std::string select_masked_keys_sql();
+std::string erase_masked_keys_sql();
+
 // Columns: generation, applied index, applied term, rows high and low, state high and low. Parameters: the
 // same without the generation.
 std::string meta_read_sql();

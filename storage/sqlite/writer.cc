@@ -1,7 +1,9 @@
 #include "storage/sqlite/writer.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/assert.h"
 #include "storage/sqlite/page.h"
@@ -24,6 +26,16 @@ std::uint64_t as_unsigned(std::int64_t value) { return static_cast<std::uint64_t
 int on_commit(void* frames, sqlite3*, const char*, int count) {
   *static_cast<std::uint64_t*>(frames) = static_cast<std::uint64_t>(count);
   return SQLITE_OK;
+}
+
+// The IDs of the rows of `key` that the batch discards, in ascending order.
+std::vector<std::uint64_t> discarded_keys(const Batch& batch) {
+  std::vector<std::uint64_t> ids;
+  for (const Change& change : batch.changes) {
+    if (change.kind == ChangeKind::discard && change.row.bucket == Bucket::key) ids.push_back(change.row.id);
+  }
+  std::sort(ids.begin(), ids.end());
+  return ids;
 }
 
 }  // namespace
@@ -174,6 +186,8 @@ base::Status Writer::write(const Batch& batch) {
 }
 
 base::Status Writer::write_rows(const Batch& batch, Meta& meta) {
+  // A discarded row is older than the batch. So it can go first, and the batch's new rows reuse the pages that it frees.
+  if (base::Status discarded = keys_.discard(discarded_keys(batch), meta.rows); !discarded) return discarded;
   for (const Change& change : batch.changes) {
     base::Status done;
     switch (change.kind) {
@@ -181,7 +195,9 @@ base::Status Writer::write_rows(const Batch& batch, Meta& meta) {
       case ChangeKind::erase:
         if (const auto erased = erase(change.row.bucket, change.row.id); !erased) done = base::fail(erased.error());
         break;
-      case ChangeKind::discard: done = discard(change.row.bucket, change.row.id, meta.rows); break;
+      case ChangeKind::discard:
+        if (change.row.bucket != Bucket::key) done = discard(change.row.bucket, change.row.id, meta.rows);
+        break;
     }
     if (!done) return done;
   }
@@ -210,8 +226,7 @@ base::Result<std::optional<base::Hash128>> Writer::erase(Bucket bucket, std::uin
 base::Status Writer::discard(Bucket bucket, std::uint64_t id, base::Hash128& rows) {
   const base::Result<std::optional<base::Hash128>> row = erase(bucket, id);
   if (!row) return base::fail(row.error());
-  // A stale inner page can hide the row. It would stay, still match the sum of all rows, and bring a deleted key back in a snapshot.
-  if (!*row) return base::fail(base::Code::damaged, "the store has lost row " + std::to_string(id) + ", which was to be deleted");
+  if (!*row) return base::fail(lost_row_error(id));
   rows.remove(**row);
   return {};
 }

@@ -57,6 +57,45 @@ TEST_CASE("a checkpoint that a reader kept from copying everything covers nothin
   f.reader->end_turn();
 }
 
+TEST_CASE("a batch discards exactly its rows, whatever their distances and order") {
+  constexpr std::uint64_t kRows = 400;
+  for (const std::uint64_t distance : {1U, 2U, 9U, 12U, 13U, 62U, 63U, 64U}) {
+    CAPTURE(distance);
+    WriterFixture f;
+    Batch puts;
+    Batch discards;
+    base::Hash128 kept;
+    for (std::uint64_t id = 1; id <= kRows; ++id) {
+      const Row row{Bucket::key, id, 1, 0, std::string(300, 'x')};
+      puts.changes.push_back({ChangeKind::put, row});
+      puts.rows_delta.add(hash(row));
+      if (id % distance == 0) discards.changes.push_front({ChangeKind::discard, row});
+      else kept.add(hash(row));
+    }
+    REQUIRE(f.writer->write(puts));
+    REQUIRE(f.writer->write(discards));
+    CHECK(f.writer->meta().rows == kept);
+    for (std::uint64_t id = 1; id <= kRows; ++id) CHECK_EQ(f.reader->read(Bucket::key, id).value().has_value(), id % distance != 0);
+    f.reader->end_turn();
+  }
+}
+
+TEST_CASE("a missing row among discarded neighbours is damage, and the others stay") {
+  for (const std::uint64_t missing : {1U, 2U, 3U}) {
+    WriterFixture f;
+    Batch discards;
+    for (const std::uint64_t id : {1U, 2U, 3U}) {
+      if (id != missing) REQUIRE(f.write(id));
+      discards.changes.push_back({ChangeKind::discard, {Bucket::key, id, 0, 0, {}}});
+    }
+    const base::Status written = f.writer->write(discards);
+    REQUIRE_FALSE(written);
+    CHECK_EQ(written.error().detail, lost_row_error(missing).detail);
+    CHECK(f.reader->read(Bucket::key, missing % 3 + 1).value().has_value());
+    f.reader->end_turn();
+  }
+}
+
 TEST_CASE("a store of format version 1 is brought up to date, and keeps its rows") {
   WriterFixture f;
   REQUIRE(f.write(1));
