@@ -25,7 +25,7 @@ class Store final : public node::Store {
       : node::Store(world, options, queue),
         schema_(schema),
         declared_(declared),
-        tables_(backend(), schema.table_names(), options.batch_rows) {}
+        tables_(backend(), schema.table_names(), recent_row_count(options)) {}
 
   Header& header() { return header_; }
   const Header& header() const { return header_; }

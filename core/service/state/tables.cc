@@ -41,6 +41,9 @@ bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main =
 
 std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or(RowParts()).value; }
 
+// The open batch is half full on average, and half of its changes are deletions. Deleting an older row would write its page again.
+std::uint64_t recent_row_count(const sqlite::BackendOptions& options) { return (options.batch_rows + 3) / 4; }
+
 Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count)
     : backend_(backend), recent_row_count_(recent_row_count) {
   for (const std::string& name : names) tables_.push_back({name});

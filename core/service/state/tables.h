@@ -40,6 +40,8 @@ std::optional<RowParts> decode_row(std::string_view row);
 bool is_table_row(const sqlite::RowView& row);
 // The value in such a row, for sqlite::BackendOptions.
 std::string_view bulk_of(std::string_view row);
+// How many of the newest rows have probably not reached SQLite.
+std::uint64_t recent_row_count(const sqlite::BackendOptions& options);
 
 class Tables {
  public:
