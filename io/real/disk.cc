@@ -89,7 +89,8 @@ base::Status RealDisk::rename(std::string_view from, std::string_view to) {
 
 base::Status RealDisk::remove(std::string_view path) {
   const std::string name = checked(path);
-  if (::unlinkat(directory_.descriptor(), name.c_str(), 0) == 0) return {};
+  errno = reclaimer_.unlink(directory_.descriptor(), name);
+  if (errno == 0) return {};
   if (errno != EISDIR) return failed("remove", name);
   if (::unlinkat(directory_.descriptor(), name.c_str(), AT_REMOVEDIR) != 0) return failed("remove", name);
   directories_.forget(path);  // another one may get the name

@@ -8,6 +8,7 @@
 #include "io/real/data_directory.h"
 #include "io/real/held_directories.h"
 #include "io/real/loop.h"
+#include "io/real/space_reclaimer.h"
 #include "io/real/sync_fate.h"
 #include "io/real/wal_thread.h"
 
@@ -46,6 +47,7 @@ class RealDisk final : public io::Disk {
   HeldDirectories directories_;
   std::atomic<bool> is_abandoned_ = false;
   std::shared_ptr<SyncFate> fate_ = std::make_shared<SyncFate>();
+  SpaceReclaimer reclaimer_{fate_};
   WalThread wal_thread_;
 };
 
