@@ -10,7 +10,7 @@ if yaml_dep.found()
     'archive/commands.cc', 'archive/list.cc', 'archive/restore.cc', 'archive/session.cc', 'archive/bisect.cc', 'archive/rehearse.cc',
     'archive/service_archive.cc',
     'dump/backups.cc', 'dump/database.cc', 'dump/dump_command.cc', 'dump/json_output.cc', 'dump/options.cc', 'dump/read_only_disk.cc',
-    'dump/row_sorter.cc', 'dump/sql_columns.cc', 'dump/sqlite_output.cc', 'dump/stopped_member.cc',
+    'dump/paced_vfs.cc', 'dump/row_sorter.cc', 'dump/sql_columns.cc', 'dump/sqlite_output.cc', 'dump/stopped_member.cc',
     'evolution/edit_command.cc', 'evolution/edit_file.cc', 'evolution/last_reads.cc', 'evolution/schema_command.cc',
     'evolution/scratch_service.cc', 'evolution/text_file.cc', 'evolution/upgrade_check.cc', 'evolution/upgrade_command.cc',
     'flight/replay/arguments.cc', 'flight/replay/child_text.cc', 'flight/replay/job_threads.cc', 'flight/replay/player.cc',

@@ -20,6 +20,7 @@ class BackupSource final : public base::Source {
 
   base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override;
   base::Result<std::uint64_t> size() override;
+  const io::real::Descriptor& descriptor() const { return file_; }
 
  private:
   std::string path_;

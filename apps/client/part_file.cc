@@ -70,6 +70,8 @@ base::Status PartFile::write(std::string_view bytes) {
     if (written < 0 && errno == EINTR) continue;
     if (written <= 0) return system_error("write", part_path());
     bytes.remove_prefix(static_cast<std::size_t>(written));
+    errno = writeback_.on_write_paced(file_.get(), static_cast<std::size_t>(written));
+    if (errno != 0) return system_error("write", part_path());
   }
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
+#include "io/real/writeback.h"
 
 namespace lockstep {
 
@@ -30,6 +31,7 @@ class PartFile {
 
   std::string path_;
   io::real::Descriptor file_;  // holds the lock; closed after finish() or a move
+  io::real::Writeback writeback_;
   bool is_empty_ = true;
 };
 

@@ -17,6 +17,7 @@
 #include "core/service/backup/backup.h"
 #include "core/service/backup/backup_file.h"
 #include "io/real/errors.h"
+#include "io/real/writeback.h"
 
 namespace shell::dump::inline lockstep_internal {
 
@@ -76,6 +77,8 @@ class Download final : private rpc::ClientCall {
       if (count >= 0) blob.remove_prefix(static_cast<std::size_t>(count));
       else if (errno != EINTR) outcome_ = base::fail(temporary_file_error(io::real::reason_text(errno)));
     }
+    const int error_number = writeback_.on_write_paced(file_.get(), response.blob().size());
+    if (error_number != 0 && !outcome_) outcome_ = base::fail(temporary_file_error(io::real::reason_text(error_number)));
   }
 
   void on_status(const rpc::Status& status) override {
@@ -90,6 +93,7 @@ class Download final : private rpc::ClientCall {
 
   client::ClientWorld& world_;
   const io::real::Descriptor& file_;
+  io::real::Writeback writeback_;
   base::Instant heard_at_ = world_.world().clock.now();
   std::uint64_t received_bytes_ = 0;
   runs::ProgressLine progress_{"downloading", "MB", true};

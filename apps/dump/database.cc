@@ -7,14 +7,13 @@
 #include <utility>
 
 #include "apps/client/temporary_directory.h"
+#include "apps/dump/paced_vfs.h"
 #include "io/real/errors.h"
 #include "storage/sqlite/vfs.h"
 
 namespace shell::dump::inline lockstep_internal {
 
 namespace {
-
-constexpr const char* kSystemVfs = "unix";
 
 // The cache also limits the memory in which SQLite sorts.
 constexpr const char* kDatabaseSettings =
@@ -25,7 +24,7 @@ constexpr const char* kDatabaseSettings =
 void seed_temporary_names() {
   sqlite::initialise_library();
   sqlite3_vfs* const of_stores = sqlite3_vfs_find(nullptr);
-  sqlite3_vfs_register(sqlite3_vfs_find(kSystemVfs), 1);
+  sqlite3_vfs_register(&paced_vfs(), 1);
   char byte = 0;
   sqlite3_randomness(0, nullptr);
   sqlite3_randomness(1, &byte);
@@ -45,7 +44,8 @@ base::Result<Database> Database::create(const std::string& path) {
   // SQLite would take a relative name that begins with `file:` for a URI.
   const std::string name = path.empty() || path.starts_with('/') ? path : "./" + path;
   sqlite3* opened = nullptr;
-  const int result = sqlite3_open_v2(name.c_str(), &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, kSystemVfs);
+  const int result =
+      sqlite3_open_v2(name.c_str(), &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, paced_vfs().zName);
   database.connection_.reset(opened);
   if (result != SQLITE_OK) return database.failure(result);
   if (const base::Status begun = database.run(kDatabaseSettings); !begun) return base::fail(begun.error());

@@ -21,6 +21,7 @@
 #include "core/base/text.h"
 #include "core/service/evolution/comparison.h"
 #include "core/service/state/header.h"
+#include "io/real/space_reclaimer.h"
 
 namespace shell::dump::inline lockstep_internal {
 
@@ -71,7 +72,9 @@ class Dump final : private node::RowConsumer {
     base::Result<lockstep::BackupSource> backup =
         options_.cluster ? download_backup(*options_.cluster, options_.download) : lockstep::BackupSource::open(options_.path);
     if (!backup) return base::fail(backup.error());
-    return read_backup(*backup, schema_, *this);
+    base::Result<Origin> origin = read_backup(*backup, schema_, *this);
+    if (options_.cluster) io::real::reclaim_if_unused(backup->descriptor());
+    return origin;
   }
 
   base::Status take(const sqlite::RowView& row) override {

@@ -1,4 +1,6 @@
 // Defines json_output() (output.h).
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 
@@ -6,6 +8,7 @@
 #include "core/node/gateway/json_writer.h"
 #include "core/service/inspect/row_json.h"
 #include "io/real/errors.h"
+#include "io/real/writeback.h"
 
 namespace shell::dump::inline lockstep_internal {
 
@@ -25,6 +28,9 @@ class JsonOutput final : public Output {
     const bool value_fits = service::append_json_member(line_, "value", table.value, value);
     line_.append("}\n");
     if (std::fwrite(line_.data(), 1, line_.size(), stdout) != line_.size()) return stdout_failure();
+    // The output may be a file on a member's disk.
+    errno = writeback_.on_write_paced(STDOUT_FILENO, line_.size());
+    if (errno != 0) return stdout_failure();
     return key_fits && value_fits;
   }
 
@@ -34,6 +40,7 @@ class JsonOutput final : public Output {
 
  private:
   std::string line_;
+  io::real::Writeback writeback_;
 };
 
 }  // namespace
