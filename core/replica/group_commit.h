@@ -1,7 +1,8 @@
 // core/replica/group_commit.h: decides how long the leader gathers proposals before it appends them together.
 //
 // Each batch costs every member a sync and several wake-ups, whatever its size. So the leader waits for as many proposals as it has had in
-// flight at once since its last batch. A lone client never waits, and clients that wait for their responses soon share one batch.
+// flight at once since its last batch. A client that has been alone since then does not wait, and clients that wait for their responses
+// soon share one batch.
 //
 // Invariant: no proposal waits beyond `interval_max` after the previous batch, or beyond three times the time in which that batch was committed.
 #pragma once

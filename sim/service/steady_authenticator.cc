@@ -11,12 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "sim/service/execution.h"
+
 namespace sim::service::inline lockstep_internal {
 
 namespace {
-
-// The members' clocks jump, so a token would expire at moments that no oracle can know.
-constexpr lockstep::Duration kAuthenticationDate = std::chrono::years(56);
 
 // The headers of a call cannot be listed. So it remembers which header the authenticator has read after which values.
 class AuthenticatorMemory {
@@ -31,7 +30,8 @@ class AuthenticatorMemory {
     std::vector<std::string> headers;
     lockstep::Metadata watched([&](std::string_view name) { return metadata.get(headers.emplace_back(name)); });
     watched.certificate_name = metadata.certificate_name;
-    watched.wall_time += kAuthenticationDate;
+    // The members' clocks jump, so a token would expire at moments that no oracle can know.
+    watched.wall_time += kFirstDate;
     const std::unique_ptr<lockstep::Service> service = make_service_();
     lockstep::Result<std::string> result = (**lockstep::detail::definition_of(*service).authenticator)(watched);
 
