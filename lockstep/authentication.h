@@ -19,15 +19,17 @@ class Metadata {
   using Lookup = std::function<std::optional<std::string_view>(std::string_view name)>;
   explicit Metadata(Lookup lookup) : lookup_(std::move(lookup)) {}
 
-  // The name is in lower case. It must begin with `x-` and have five letters or more, or end with `authorization`, `token` or `api-key`,
-  // because flight recordings redact these. With any other name the call fails.
+  // Returns the value of a header, or nullopt if the call has none. `name` is in lower case. It must begin with `x-` and have five letters
+  // or more, or end with `authorization`, `token` or `api-key`, because flight recordings redact these headers. With any other name the
+  // call fails.
   std::optional<std::string_view> get(std::string_view name) const { return lookup_(name); }
-  // From `authorization: Bearer TOKEN`, or from `token: TOKEN`, which etcd's clients send. Empty if there is none.
+  // Returns the token from `authorization: Bearer TOKEN`, or from `token: TOKEN`, which etcd's clients send. The result is empty if the
+  // call has no token.
   std::string_view bearer_token() const;
 
-  // The common name in the client's verified TLS certificate. Empty without one.
+  // The common name in the client's verified TLS certificate. It is empty if the client has no such certificate.
   std::string_view certificate_name;
-  // The date by this member's clock.
+  // The current date and time according to this member's clock.
   std::chrono::sys_time<Duration> wall_time;
 
  private:
@@ -39,9 +41,9 @@ class Metadata {
 using Authenticator = std::function<Result<std::string>(const Metadata& metadata)>;
 
 struct JwtOptions {
-  // RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384 or HS512.
+  // The signature algorithm: RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384 or HS512.
   std::string sign_method = "RS256";
-  // A public key or a certificate in PEM. For the HS methods the whole file is the secret, including a final newline.
+  // The path of a PEM file with a public key or a certificate. For the HS methods the whole file is the secret, including a final newline.
   std::string key_file = {};
   // The claim that names the caller.
   std::string caller_claim = "sub";
@@ -51,7 +53,8 @@ struct JwtOptions {
   std::string audience = {};
 };
 
-// Accepts bearer tokens that are signed with the key and valid now. It reads the file once. The error says what is wrong with the options.
+// Returns an authenticator that accepts bearer tokens that are signed with the key and currently valid. It reads the file once. The error
+// says what is wrong with the options.
 Result<Authenticator> jwt_authenticator(const JwtOptions& options);
 
 }  // namespace lockstep

@@ -12,7 +12,7 @@
 
 namespace lockstep {
 
-// A copy of a map field, in the order of its keys. Iterate over this, because the field's own order is random:
+// Returns a copy of a map field, in the order of its keys. Iterate over this, because the field's own order is random:
 //
 //   for (const auto& [name, value] : lockstep::sorted_map(request.labels())) ...
 template <typename Key, typename Mapped>
@@ -22,10 +22,11 @@ std::map<Key, Mapped> sorted_map(const google::protobuf::Map<Key, Mapped>& field
   return sorted;
 }
 
-// Like SerializeAsString(), for a key or a `bytes` field. The result is the same in a build that does not know all of the message's fields.
+// Serializes a message for use in a key or a `bytes` field. Call it instead of SerializeAsString(). The result is the same in a build that
+// does not know all of the message's fields.
 std::string canonical_bytes(const google::protobuf::Message& message);
 
-// Like Any::PackFrom(), with canonical_bytes() as the value.
+// Packs a message as Any::PackFrom() does, but serializes it with canonical_bytes().
 google::protobuf::Any pack_any(const google::protobuf::Message& message);
 
 }  // namespace lockstep

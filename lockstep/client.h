@@ -29,20 +29,22 @@ namespace lockstep {
 class Client {
  public:
   using Timeout = std::chrono::nanoseconds;
-  // Waits for a response, and for a member that can serve the call, for as long as it takes.
+  // With this timeout, a call waits for a response, and for a member that can serve the call, for as long as it takes.
   static constexpr Timeout kNoTimeout = Timeout::max();
 
   struct Options {
-    // Each is `https://HOST:PORT`, `http://HOST:PORT`, `unixs://PATH` or `unix://PATH`; or `HOST:PORT`, which uses TLS if a file below is
-    // given. The client starts with the first.
+    // The members' client URLs. Each is `https://HOST:PORT`, `http://HOST:PORT`, `unixs://PATH`, `unix://PATH` or `HOST:PORT`. The last
+    // form uses TLS if one of the PEM files is given. The client starts with the first endpoint.
     std::vector<std::string> endpoints = {};
-    // PEM files. Without `ca_file` the system's CAs verify the members. A replaced file takes effect for the next connection.
+    // `ca_file`, `cert_file` and `key_file` are the paths of PEM files. Without `ca_file` the system's CAs verify the members. A replaced
+    // file takes effect for the next connection.
     std::string ca_file = {};
     std::string cert_file = {};
     std::string key_file = {};
-    // For calls that have no timeout of their own. It includes all retries.
+    // The timeout for calls that have no timeout of their own. It includes all retries.
     Timeout timeout = std::chrono::seconds(10);
-    // Sent with every call and stream, such as `{{"authorization", "Bearer " + token}}`. Names are in lower case.
+    // The client sends these headers with every call and stream, for example `{{"authorization", "Bearer " + token}}`. Names are in lower
+    // case.
     std::vector<std::pair<std::string, std::string>> metadata = {};
   };
 
@@ -67,17 +69,17 @@ class Client {
     return call_as<Response>(method, request, timeout, false);
   }
 
-  // A read that any member serves from its own state, even without a quorum, if the method allows that. The response may be old, but not
-  // older than an earlier response to this client. It fails once with `failed_precondition` if the cluster was restored from a backup.
+  // Makes a read that any member serves from its own state, even without a quorum, if the method allows that. The response may be old, but
+  // not older than an earlier response to this client. It fails once with `failed_precondition` if the cluster was restored from a backup.
   template <typename Response>
   Result<Response> call_stale(std::string_view method, const google::protobuf::Message& request,
                               std::optional<Timeout> timeout = std::nullopt) {
     return call_as<Response>(method, request, timeout, true);
   }
 
-  // For a method with a stream of responses (stream.h). The stream has a connection of its own and does not refer to the client, so you may
-  // make calls meanwhile, or move it to another thread. It keeps the metadata that the client has now, until a member rejects that as
-  // UNAUTHENTICATED. It then resumes with the client's current metadata, so give each caller's identity a client of its own.
+  // Calls a method that has a stream of responses (stream.h). The stream has a connection of its own and does not refer to the client, so
+  // you may make calls meanwhile, or move it to another thread. It keeps the metadata that the client has now, until a member rejects that
+  // as UNAUTHENTICATED. It then resumes with the client's current metadata, so give each caller's identity a client of its own.
   template <typename Response>
   Stream<Response> stream(std::string_view method, const google::protobuf::Message& request) {
     return Stream<Response>(open_stream(method, request, Response::default_instance()));

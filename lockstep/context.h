@@ -79,18 +79,19 @@ struct Effects {
 
 // The optional first parameter of a read handler.
 struct Read {
-  // What the service's authenticator has returned, or without one the common name in the client's TLS certificate. Empty if no client has
-  // called the handler, as for a timer.
+  // The caller's name, as the service's authenticator has returned it. Without an authenticator, it is the common name in the client's TLS
+  // certificate. It is empty if no client has called the handler, as for a timer.
   std::string_view caller;
   // The highest version of the service that all members run.
   std::uint32_t version = 1;
-  // In a write, the time at which the leader appended it to the log. In a read, the time of the last write.
+  // The cluster time. In a write, it is the time at which the leader appended the write to the log. In a read, it is the time of the last
+  // write.
   Time now;
-  // Not public API.
+  // This member is not public API.
   detail::Effects* effects = nullptr;
 
-  // Return this from the handler. Its changes are dropped, and it runs again when a write changes a row or a range of rows that it has
-  // read. The passing of time wakes nothing, so let a timer change a row.
+  // Makes the call wait, if the handler returns this result. The handler's changes are dropped, and it runs again when a write changes a
+  // row or a range of rows that it has read. The passing of time wakes no call, so let a timer change a row.
   Wait wait() const { return {}; }
 
   // Writes a line to the daemon's log if the handler succeeds. For a write, only the leader that appended it does so.
@@ -108,13 +109,14 @@ class Write : public Read {
 
   // Numbers the writes in their order, from 1 and with gaps. Use it as a unique ID.
   std::uint64_t index = 0;
-  // The date by the leader's clock, for display. It may jump in either direction.
+  // The date and time according to the leader's clock, for display. It may jump in either direction.
   std::chrono::sys_time<Duration> wall_time;
 
-  // Return this from the handler. Its changes are dropped, and it runs again after a notify() with the same condition and key. Each
-  // notify() runs the handlers of all those calls, so give calls that wait for different things different keys.
+  // Makes the call wait, if the handler returns this result. The handler's changes are dropped, and it runs again after a notify() with the
+  // same condition and key. Each notify() runs the handlers of all those calls, so use different keys for calls that wait for different
+  // things.
   Wait wait_for(const Condition& condition, std::string_view key = {}) const { return {condition.id_ + std::string(key)}; }
-  // Takes effect if the handler succeeds.
+  // Wakes the calls that wait for this condition and key. It takes effect only if the handler succeeds.
   void notify(const Condition& condition, std::string_view key = {}) { effects->notified.push_back(condition.id_ + std::string(key)); }
 };
 

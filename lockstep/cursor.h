@@ -18,7 +18,8 @@ std::string check_position(const google::protobuf::Descriptor& request, const go
 // Requires: check_position() accepts the two types, in either order.
 void copy_position(const google::protobuf::Message& from, google::protobuf::Message& to, const std::string& field);
 
-// On success it appends the serialized message. Only then, and after Skip, has `request` a new position.
+// Runs one step of the cursor, and on success appends the serialized message to `response`. The position in `request` changes only after a
+// success or a Skip.
 Outcome run_cursor(const Method& method, Write& at, google::protobuf::Message& request, std::string& response);
 
 }  // namespace lockstep::detail

@@ -47,13 +47,13 @@ class Rows {
   virtual void put(TableId table, std::string_view key, std::string_view value) = 0;
   // Returns false if there was no such row.
   virtual bool erase(TableId table, std::string_view key) = 0;
-  // The same for a table of timers. nullopt cancels the timer. Returns whether it was set before.
+  // Sets a timer, or cancels it if `deadline` is nullopt. Returns whether the timer was set before.
   virtual bool set_timer(TableId table, std::string_view key, std::optional<Time> deadline) = 0;
-  // A row does not have the table's types, so the call must fail.
+  // Reports that a row does not have the table's types, so the call must fail.
   virtual void on_undecodable(TableId table) = 0;
   // This error or Wait replaces the handler's result, whatever the handler does next. The first one counts.
   virtual void interrupt(Outcome outcome) = 0;
-  // One step of the scan `whole` has looked at the keys in `part`. Called only if `tracks_scans` is set.
+  // Reports that one step of the scan `whole` has looked at the keys in `part`. Called only if `tracks_scans` is set.
   virtual void on_scanned(TableId table, const KeyRange& whole, const KeyRange& part) = 0;
 
   bool has_lost_row = false;  // get() could not read one, and has returned an empty value
@@ -64,7 +64,8 @@ class Rows {
   ~Rows() = default;
 };
 
-// Where a debugger stops in a handler. Null unless that is a member function that is not virtual (Itanium C++ ABI §2.3.2).
+// Returns the address at which a debugger stops in a handler. Returns null unless the handler is a non-virtual member function (Itanium C++
+// ABI §2.3.2).
 template <typename Handler>
 const void* address_of([[maybe_unused]] const Handler& handler) {
   if constexpr (std::is_member_function_pointer_v<Handler>) {
@@ -87,9 +88,9 @@ struct Method {
   bool is_write = false;
   bool may_wait = false;
   std::uint32_t since = 1;
-  // On success it appends the serialized response. Empty for a cursor.
+  // Runs the handler, and on success appends the serialized response. A cursor leaves this function empty.
   std::function<Outcome(Write& at, const google::protobuf::Message& request, std::string& response)> handler;
-  // Only for run_cursor() (cursor.h).
+  // The handler of a cursor. Only run_cursor() (cursor.h) calls it.
   std::function<Outcome(Write& at, google::protobuf::Message& request, google::protobuf::Message& response)> cursor = {};
   std::string position_field = "position";  // of a cursor
   bool is_stream = false;                   // in the .proto file
@@ -132,21 +133,21 @@ struct IndexDefinition {
   TableId fill = 0;     // has one task until the index is complete
   std::uint32_t since = 1;
   bool is_unique = false;
-  // The encoded index key of a row's value. nullopt: the row is not in the index.
+  // Returns the encoded index key of a row's value, or nullopt if the row is not in the index.
   std::function<std::optional<std::string>(std::string_view value)> prefix_of;
 };
 
 struct OutboxDefinition {
   TableId table = 0;  // see outbox.h
   OutboxOptions options;
-  // Both work on encoded requests and responses. The first runs on any thread.
+  // Both functions work on encoded requests and responses. `deliver` may run on any thread.
   std::function<Result<std::string>(std::string_view request, const Delivery& delivery)> deliver;
   std::function<void(Write& at, std::string_view request, std::string_view response)> on_result;
   std::string (*response_text)(std::string_view bytes) = nullptr;
   Shape (*response_shape)() = shape_of<void>;
 };
 
-// Runs once, when the cluster reaches `version`.
+// A handler that runs once, when the cluster reaches `version`.
 struct Hook {
   std::string name;  // `on_version(2)`, or `index by_owner since(2)`; the log names it
   std::uint32_t version = 1;
@@ -196,19 +197,19 @@ Definition& definition_of(Service& service);
 void add_method(Definition& definition, Method method);
 // Sets TableDefinition::dropped_since. A constructor may declare a table before or after it drops it.
 void mark_dropped_tables(Definition& definition);
-// Null if there is none.
+// These two functions return null if the service declares nothing with that name.
 const OutboxDefinition* find_outbox(const Definition& definition, std::string_view name);
 const Hook* find_hook(const Definition& definition, std::string_view name);
 
 // The rows of an index's table of state (index.cc).
 inline constexpr std::string_view kIndexActiveRow = "active";
 inline constexpr std::string_view kIndexCompleteRow = "complete";
-// In the order in which they run: by version, and the indexes of each version first.
+// Returns the hooks in the order in which they run: by version, and the indexes of each version first.
 std::vector<const Hook*> hooks_in_order(const Definition& definition);
 
 // Throws, unless the handler is being left already. Call it after a read that has no true result, once that has decided the outcome.
 void leave_handler();
-// As Rows::get(), but it leaves the handler if the row cannot be read.
+// Reads a row as Rows::get() does, but leaves the handler if the row cannot be read.
 std::optional<std::string_view> read_row(Rows& rows, TableId table, std::string_view key);
 
 // Turns an exception from a handler into an error, so that one request cannot stop every member. std::bad_alloc passes.

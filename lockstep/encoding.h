@@ -20,7 +20,8 @@
 
 namespace lockstep::detail {
 
-// append() adds the bytes of a value to `out`, and take() removes them from the front of `in`. `is_last`: nothing follows the value.
+// append() adds the bytes of a value to `out`, and take() removes them from the front of `in`. `is_last` means that nothing follows the
+// value.
 template <typename T>
 struct Encoding;
 
@@ -34,7 +35,7 @@ concept ProtobufMessage = std::derived_from<T, google::protobuf::Message>;
 
 void append_number(std::string& out, std::uint64_t number);
 bool take_number(std::string_view& in, std::uint64_t& number);
-// Maps are in the order of their keys.
+// Appends the serialized message to `out`, with each map in the order of its keys.
 void append_message(std::string& out, const google::protobuf::Message& message, FieldOrder order);
 // From now on protobuf's own functions, such as Any::PackFrom(), also write maps in that order, in the whole process.
 void serialize_maps_in_order();

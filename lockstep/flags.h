@@ -50,7 +50,7 @@ class Flags {
       flag_.is_required = true;
       return *this;
     }
-    // The value stays out of --help, --check, /debug/, the log and flight recordings. Only for strings.
+    // Keeps the value out of --help, --check, /debug/, the log and flight recordings. Only a string flag can be secret.
     FlagOptions& secret() {
       flag_.is_secret = true;
       return *this;
@@ -60,8 +60,8 @@ class Flags {
     detail::FlagDefinition& flag_;
   };
 
-  // `name` has lower-case letters, digits and `-`. The variable's present value is the default, and serve() sets it before the member
-  // starts. It is a std::string, a bool, an integer or a std::chrono::duration.
+  // Declares a flag that sets `variable`. `name` has lower-case letters, digits and `-`. The variable's present value is the default, and
+  // serve() sets it before the member starts. It is a std::string, a bool, an integer or a std::chrono::duration.
   template <typename T>
   FlagOptions add(std::string name, T& variable, std::string help) {
     if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, bool>) {
@@ -76,10 +76,11 @@ class Flags {
     }
   }
 
-  // `problem` runs when all variables are set. Unless it returns an empty string, the daemon prints that and refuses to start.
+  // Adds a check of the flags. `problem` runs when all variables are set. If it returns a text that is not empty, the daemon prints the
+  // text and refuses to start.
   void check(std::function<std::string()> problem) { checks_.push_back(std::move(problem)); }
 
-  // Not public API.
+  // definitions() and checks() are not public API.
   const std::deque<detail::FlagDefinition>& definitions() const { return flags_; }
   const std::vector<std::function<std::string()>>& checks() const { return checks_; }
 

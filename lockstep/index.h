@@ -30,7 +30,7 @@ namespace lockstep {
 struct Since {
   std::uint32_t version = 1;
 };
-// The version of the service in which an index or idempotency keys are new, or from which a table is dropped.
+// Names the version of the service in which an index or idempotency keys are new, or from which a table is dropped.
 constexpr Since since(std::uint32_t version) { return {version}; }
 
 namespace detail {
@@ -69,7 +69,7 @@ class BasicIndex : private RawIndex {
       : RawIndex(service, {.name = std::move(name), .key_text = bytes_text<Entry>, .key_shape = shape_of<Entry>}, table,
                  {.since = first.version, .is_unique = kIsUnique, .prefix_of = erase_type(std::move(key_of))}) {}
 
-  // The rows with this index key; the second form omits those before `first_key`.
+  // Scans the rows with this index key. The overload with `first_key` omits the rows whose keys are less than `first_key`.
   Scan find(const IndexKey& index_key) const { return {*this, KeyRange::with_prefix(prefix(index_key))}; }
   Scan find(const IndexKey& index_key, const Key& first_key) const {
     return {*this, {prefix(index_key) + encode(first_key), KeyRange::with_prefix(prefix(index_key)).end}};
@@ -80,9 +80,9 @@ class BasicIndex : private RawIndex {
   std::default_sentinel_t end() const { return {}; }
   Scan all() const { return {*this, {}}; }
   Scan from(const IndexKey& first) const { return {*this, {prefix(first), std::nullopt}}; }
-  // Without `last` itself.
+  // Scans the rows whose index keys are at least `first` and less than `last`.
   Scan range(const IndexKey& first, const IndexKey& last) const { return {*this, {prefix(first), prefix(last)}}; }
-  // For an index key that is a pair or a tuple: those that begin with these elements.
+  // Scans the rows whose index keys begin with these elements. The index key must be a pair or a tuple.
   template <typename... Parts>
   Scan with_prefix(const Parts&... parts) const {
     return {*this, KeyRange::with_prefix(tuple_prefix<IndexKey>(std::index_sequence_for<Parts...>(), parts...))};
@@ -134,14 +134,15 @@ class Index final : public detail::BasicIndex<Key, Mapped, IndexKey, false> {
   using detail::BasicIndex<Key, Mapped, IndexKey, false>::BasicIndex;
 };
 
-// A write fails with ALREADY_EXISTS if it gives a row an index key that another row has. Such a write also waits while the index is being
-// filled. Rows that were duplicates before the index existed stay so until a write changes them, and the leader logs a warning about them.
+// An index that allows one row for each index key. A write fails with ALREADY_EXISTS if it gives a row an index key that another row has.
+// Such a write also waits while the index is being filled. Rows that were duplicates before the index existed stay so until a write changes
+// them, and the leader logs a warning about them.
 template <typename Key, typename Mapped, typename IndexKey>
 class UniqueIndex final : public detail::BasicIndex<Key, Mapped, IndexKey, true> {
  public:
   using detail::BasicIndex<Key, Mapped, IndexKey, true>::BasicIndex;
 
-  // Of duplicates, it returns the one with the smallest key.
+  // Returns the row with this index key, or nullopt. If there are duplicates, it returns the row with the smallest key.
   std::optional<std::pair<Key, Mapped>> get(const IndexKey& index_key) const { return this->find(index_key).first(); }
 };
 

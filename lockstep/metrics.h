@@ -56,7 +56,7 @@ class Counter final : private detail::RawMetric {
     detail::check_labels<kLabelCount, Names...>();
   }
 
-  // The labels are strings. An amount that is negative or not finite is ignored.
+  // Adds `amount` to the counter. The labels are strings. An amount that is negative or not finite is ignored.
   template <typename Number = int, typename... Labels>
   void add(Number amount = 1, const Labels&... labels) const {
     static_assert(std::is_arithmetic_v<Number>, "add() takes the amount first, and then the labels");
@@ -77,7 +77,7 @@ class Histogram final : private detail::RawMetric {
     detail::check_labels<kLabelCount, Names...>();
   }
 
-  // The labels are strings. A value that is not finite is ignored.
+  // Records one value in the histogram. The labels are strings. A value that is not finite is ignored.
   template <typename Number, typename... Labels>
   void observe(Number value, const Labels&... labels) const {
     detail::check_labels<kLabelCount, Labels...>();

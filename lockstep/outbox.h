@@ -38,7 +38,7 @@ struct OutboxRow {
 };
 std::optional<OutboxRow> decode_outbox_row(std::string_view value);
 
-// Runs a function of the user's that is no handler. It turns exceptions into errors, and keeps the function away from the tables.
+// Runs a user's function that is not a handler. It turns exceptions into errors, and keeps the function away from the tables.
 Result<std::string> run_outside_handlers(const std::function<Result<std::string>()>& function);
 
 // Calls a typed function on an encoded request, and encodes its response.
@@ -56,7 +56,7 @@ Result<std::string> deliver_encoded(std::string_view bytes, const Function& func
 class RawOutbox : protected RawTable {
  public:
   const std::string& name() const { return definition_.tables[id_].name; }
-  // The requests whose result handler has not run yet.
+  // Returns the number of requests whose result handler has not run yet.
   std::size_t size() const { return rows().size(id_); }
   bool empty() const { return size() == 0; }
 
@@ -68,7 +68,7 @@ class RawOutbox : protected RawTable {
 
 }  // namespace detail
 
-// `Request` and `Response` may be any types that a table can hold.
+// Holds requests that the leader delivers to an outside system. `Request` and `Response` may be any types that a table can hold.
 template <typename Request, typename Response>
 class Outbox final : public detail::RawOutbox {
   static_assert(detail::check_value_type<Request>() && detail::check_value_type<Response>());
@@ -101,7 +101,7 @@ class Outbox final : public detail::RawOutbox {
     }
   }
 
-  // Returns the request's Delivery::key.
+  // Records a request atomically with the rest of the write, and returns its Delivery::key.
   std::string add(const Request& request) { return add_encoded(detail::encode(request, definition_.field_order)); }
 
  private:

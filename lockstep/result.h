@@ -43,12 +43,12 @@ class [[nodiscard]] Result {
   Result(Error error) : value_(std::move(error)) {}
 
   explicit operator bool() const { return value_.index() == 0; }
-  // Requires: it is a response.
+  // Returns the response. The result must not be an error.
   T& operator*() { return std::get<T>(value_); }
   const T& operator*() const { return std::get<T>(value_); }
   T* operator->() { return &**this; }
   const T* operator->() const { return &**this; }
-  // Requires: it is an error.
+  // Returns the error. The result must not be a response.
   const Error& error() const { return std::get<Error>(value_); }
 
  private:
@@ -72,9 +72,9 @@ struct [[nodiscard]] OrWait {
   std::variant<Result<T>, Wait> value;
 };
 
-// A cursor has moved its position past rows that give no message. It runs again soon.
+// A cursor returns this when it has moved its position past rows that give no message. It runs again soon.
 struct Skip {};
-// A cursor has no more messages, so its stream ends with the status OK.
+// A cursor returns this when it has no more messages. Its stream then ends with the status OK.
 struct End {};
 
 // The return type of a cursor: the next message, an error, `at.wait()`, `Skip()` or `End()`.
@@ -89,7 +89,7 @@ struct [[nodiscard]] Next {
   std::variant<T, Error, Wait, Skip, End> value;
 };
 
-// What one step of a task returns.
+// Each step of a task returns whether the task must run again or is done.
 enum class Step : std::uint8_t { again, done };
 
 }  // namespace lockstep

@@ -13,18 +13,18 @@
 
 namespace lockstep::detail {
 
-// The keys in [first, end), in bytes. Without `end`, all from `first` on.
+// The encoded keys in [first, end). Without `end`, the range has no upper limit.
 struct KeyRange {
   std::string first;
   std::optional<std::string> end;
   bool is_reversed = false;
 
   static KeyRange with_prefix(std::string prefix);
-  // The key that follows `key` in the range's direction; after nullopt, the first one.
+  // Returns the key that follows `key` in the range's direction, or the first key if `key` is nullopt.
   std::optional<std::string> next(Rows& rows, TableId table, const std::optional<std::string>& key) const;
 };
 
-// The bytes with which all tuples begin that begin with these elements.
+// Returns the encoded prefix of all tuples that begin with these elements.
 template <typename Tuple, std::size_t... kAt, typename... Parts>
 std::string tuple_prefix(std::index_sequence<kAt...> /*positions*/, const Parts&... parts) {
   static_assert(sizeof...(Parts) < std::tuple_size_v<Tuple>, "a prefix has fewer elements than the key");
@@ -33,7 +33,7 @@ std::string tuple_prefix(std::index_sequence<kAt...> /*positions*/, const Parts&
   return prefix;
 }
 
-// `Source` has next_key(range, key) and element_at(key).
+// A range of rows that a `for` loop can iterate over. `Source` has next_key(range, key) and element_at(key).
 template <typename Source, typename Element>
 class Scan {
  public:

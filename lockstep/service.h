@@ -53,7 +53,7 @@ class Service {
   class MethodOptions {
    public:
     explicit MethodOptions(detail::Method& method) : method_(method) {}
-    // The method is new in this version. Calls fail with UNIMPLEMENTED until all members run it.
+    // Declares that the method is new in this version. Calls fail with UNIMPLEMENTED until all members run it.
     MethodOptions& since(std::uint32_t version) {
       method_.since = version;
       return *this;
@@ -83,12 +83,13 @@ class Service {
    public:
     explicit DropOptions(detail::Drop& drop) : drop_(drop) {}
 
-    // The timers, tasks or outbox requests that are pending never run. Without this, the version waits until there are none.
+    // Discards the pending timers, tasks or outbox requests, so that they never run. Without this option, the cluster does not adopt the
+    // version until none are pending.
     DropOptions& discard_pending_work() {
       drop_.discards_work = true;
       return *this;
     }
-    // The version does not wait for the tasks of this name, because they do not need the dropped table.
+    // Lets the cluster adopt the version without waiting for the tasks of this name. Use it for tasks that do not need the dropped table.
     DropOptions& despite_tasks(std::string name) {
       drop_.unrelated_tasks.push_back(std::move(name));
       return *this;
@@ -98,7 +99,7 @@ class Service {
     detail::Drop& drop_;
   };
 
-  // `name` is that of the service in the .proto file, with its package. Data directories and backups record it.
+  // `name` is the service's name in the .proto file, with its package. Data directories and backups record it.
   //
   // Raise `version` whenever a release adds a method or an index, or changes what a write handler does, and keep the old behaviour while
   // Read::version is lower. The cluster adopts a version once all members run it. After that, older builds refuse to start.
@@ -149,8 +150,8 @@ class Service {
     return DropOptions(definition_.drops.back());
   }
 
-  // This build refuses a cluster of an earlier version, so it needs no code for those. Only the handlers of on_version() in a new cluster
-  // can see a lower Read::version.
+  // Makes this build refuse a cluster whose version is below `version`, so that it needs no code for those versions. Only the handlers of
+  // on_version() in a new cluster can see a lower Read::version.
   void oldest_version(std::uint32_t version) { definition_.oldest_version = version; }
 
   // Every call must pass the authenticator, also those that administer the cluster (authentication.h). If the argument is an error, the
@@ -182,7 +183,7 @@ class Service {
     definition_.keys = options;
   }
 
-  // How long a session lasts after its last write; ten minutes by default. A client can retry a write for this long.
+  // Sets how long a session lasts after its last write. The default is ten minutes. A client can retry a write for this long.
   void session_timeout(Duration timeout) { definition_.session_timeout = timeout; }
 
  private:
@@ -194,7 +195,8 @@ using ServiceFactory = std::function<std::unique_ptr<Service>()>;
 
 // Runs one member as a daemon until a signal stops it, and returns the exit code. `--help` lists its flags.
 int serve(int argc, char** argv, const ServiceFactory& make_service);
-// The same with flags of your own. `make_service` is called several times, and the first time before the flags' variables are set.
+// Runs one member as a daemon that also has flags of your own. `make_service` is called several times, and the first time before the flags'
+// variables are set.
 int serve(int argc, char** argv, const Flags& flags, const ServiceFactory& make_service);
 
 template <typename S>

@@ -74,7 +74,7 @@ template <typename S>
 class Simulation {
  public:
   Simulation() : workload_{detail::make_service<S>} {}
-  // For a service whose constructor takes arguments.
+  // Use this overload for a service whose constructor takes arguments.
   explicit Simulation(std::function<std::unique_ptr<S>()> make_service) : workload_{std::move(make_service)} {}
 
   // Adds something that clients do. `name` is one word. Each run varies the weights around the given ones.
@@ -103,27 +103,28 @@ class Simulation {
   // A predicate is `bool(const S&)` or `bool(const S&, const Read&)`, or such a const member function. It may read the tables. As
   // `bool(const S&, TestContext&)` it may also read the memory of the fakes.
 
-  // An invariant: it holds after every write and every timer.
+  // Adds an invariant, which must hold after every write and every timer.
   template <typename Predicate>
   void always(std::string name, Predicate holds) {
     add(detail::Check::Kind::always, std::move(name), std::move(holds));
   }
-  // A liveness condition: it becomes true once the clients have stopped, and only timers, tasks and outboxes go on.
+  // Adds a liveness condition, which must become true once the clients have stopped and only timers, tasks and outboxes still run.
   template <typename Predicate>
   void eventually(std::string name, Predicate holds) {
     add(detail::Check::Kind::eventually, std::move(name), std::move(holds));
   }
-  // A coverage probe: `sim` lists it if it held in no run. It never fails a run.
+  // Adds a coverage probe: `sim` lists it if it held in no run. It never fails a run.
   template <typename Predicate>
   void sometimes(std::string name, Predicate holds) {
     add(detail::Check::Kind::sometimes, std::move(name), std::move(holds));
   }
-  // A coverage probe for TestClient::reached().
+  // Declares a coverage probe that TestClient::reached() counts.
   void sometimes(std::string name) { workload_.checks.push_back({detail::Check::Kind::sometimes, std::move(name), {}}); }
 
-  // A second, simpler implementation with the same service name. It gets each write once and in order, so it may keep its state in
-  // ordinary members, but nothing undoes changes to those. Its responses and error codes must equal the service's. So must the rows of each
-  // table that has the name of one of the service's. Its timers need such a name, and fire with the service's.
+  // Compares the service with `Model`, a second, simpler implementation with the same service name. The model gets each write once and in
+  // order, so it may keep its state in ordinary members, but nothing undoes changes to those. Its responses and error codes must equal the
+  // service's. If one of its tables has the name of a table of the service, their rows must be equal too. Its timers must have the names of
+  // the service's timers, and fire with them.
   template <typename Model>
   void model() {
     workload_.make_model = detail::make_service<Model>;
@@ -132,8 +133,8 @@ class Simulation {
   // In the scenario `life`, an operator erases rows of this table with `edit`. Your handlers and checks must cope with that.
   void operator_may_erase(std::string table) { workload_.erasable_tables.push_back(std::move(table)); }
 
-  // The service's previous release, with a lower version. Some runs begin with it on some members, and upgrade them. Until the cluster has
-  // adopted the new version, both must do the same in every write.
+  // Names the service's previous release, which has a lower version. Some runs begin with it on some members, and upgrade them. Until the
+  // cluster has adopted the new version, both must do the same in every write.
   template <typename Previous>
   void upgrade_from() {
     workload_.make_previous = detail::make_service<Previous>;
@@ -146,7 +147,7 @@ class Simulation {
   // pass, and otherwise a failing one, shrunk. In doctest: `CHECK(simulation.find_counterexample() == "");`
   [[nodiscard]] std::string find_counterexample(int test_count = 100) const { return detail::find_counterexample(workload_, test_count); }
 
-  // Not public API.
+  // This function is not public API.
   const detail::Workload& workload() const { return workload_; }
 
  private:

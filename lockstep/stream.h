@@ -38,15 +38,16 @@ class Stream {
   explicit Stream(std::unique_ptr<detail::StreamSource> source) : source_(std::move(source)) {}
 
   // Waits for the next message; the first call starts the stream. Returns nullopt if the stream has ended or failed, or if the timeout has
-  // passed. After a timeout you may call it again. Without one, a Client waits for as long as it takes, and a simulated run draws one.
+  // passed. After a timeout you may call it again. Without `timeout`, a Client waits for as long as it takes, and a simulated run chooses a
+  // random timeout.
   std::optional<Response> next(std::optional<Duration> timeout = std::nullopt) {
     error_.reset();
     Response message;
     if (!source_->next(message, timeout, error_)) return std::nullopt;
     return message;
   }
-  // Why the last next() returned no message: the handler's error, or one of the framework such as `deadline_exceeded`. Empty if a cursor
-  // has reached its end.
+  // Returns why the last next() returned no message: the handler's error, or an error of the framework such as `deadline_exceeded`. It is
+  // empty if a cursor has reached its end.
   const std::optional<Error>& error() const { return error_; }
 
  private:

@@ -25,7 +25,7 @@
 namespace lockstep {
 namespace detail {
 
-// While it exists, this thread runs a function of the user's that is no handler. Using a table then throws an exception.
+// While this object exists, its thread runs a user's function that is not a handler. Using a table then throws an exception.
 struct OutsideHandlers {
   OutsideHandlers();
   OutsideHandlers(const OutsideHandlers&) = delete;
@@ -101,15 +101,15 @@ class Ordered : protected RawTable {
   std::optional<Element> first() const { return all().first(); }
   std::optional<Element> last() const { return all().reversed().first(); }
 
-  // Scans, in the order of the keys. A handler blocks its member while it runs, so stop after a few thousand rows.
+  // A scan visits the rows in the order of their keys. A handler blocks its member while it runs, so stop after a few thousand rows.
   Iterator begin() const { return all().begin(); }
   std::default_sentinel_t end() const { return {}; }
   Scan all() const { return {*this, {}}; }
   Scan reversed() const { return all().reversed(); }
   Scan from(const Key& first_key) const { return {*this, {encode(first_key), std::nullopt}}; }
-  // Without `end_key` itself.
+  // Scans the rows whose keys are at least `first_key` and less than `end_key`.
   Scan range(const Key& first_key, const Key& end_key) const { return {*this, {encode(first_key), encode(end_key)}}; }
-  // The strings that begin with this text, or the tuples that begin with these elements.
+  // Scans the rows whose string keys begin with this text, or whose tuple keys begin with these elements.
   template <typename... Parts>
   Scan with_prefix(const Parts&... parts) const {
     std::string prefix;
@@ -169,10 +169,10 @@ class Table final : public detail::Ordered<Key, Mapped> {
  public:
   Table(Service* service, std::string name) : detail::Ordered<Key, Mapped>(service, std::move(name)) {}
 
-  // Returns a copy. To change a row, put() it again.
+  // Returns a copy of the row's value, or nullopt if there is no such row. To change a row, put() it again.
   detail::Copy<std::optional<Mapped>> get(const Key& key) const { return this->template value_at<Mapped>(detail::encode(key)); }
   void put(const Key& key, const Mapped& value) { this->put_value(detail::encode(key), value); }
-  // Returns false if there was no such row.
+  // Removes a row. Returns false if there was no such row.
   bool erase(const Key& key) { return this->erase_row(detail::encode(key)); }
 };
 
@@ -182,7 +182,7 @@ class Set final : public detail::Ordered<Key, void> {
  public:
   Set(Service* service, std::string name) : detail::Ordered<Key, void>(service, std::move(name)) {}
 
-  // These two return false if they changed nothing.
+  // insert() and erase() return false if they changed nothing.
   bool insert(const Key& key) {
     if (this->contains(key)) return false;
     this->rows().put(this->id_, detail::encode(key), {});
@@ -231,9 +231,9 @@ class Timers final : public detail::Ordered<Key, Time> {
   }
 
   std::optional<Time> get(const Key& key) const { return this->template value_at<Time>(detail::encode(key)); }
-  // Replaces the key's earlier timer.
+  // Sets a timer for the key, and replaces any earlier timer of that key.
   void set(const Key& key, Time deadline) { this->rows().set_timer(this->id_, detail::encode(key), deadline); }
-  // Returns false if the timer was not set, or has fired.
+  // Cancels the key's timer. Returns false if the timer was not set, or has fired.
   bool cancel(const Key& key) { return this->rows().set_timer(this->id_, detail::encode(key), std::nullopt); }
 };
 
@@ -261,7 +261,7 @@ class Tasks final : public detail::Ordered<Key, void> {
     }
   }
 
-  // These two return false if they changed nothing.
+  // start() and cancel() return false if they changed nothing.
   bool start(const Key& key) {
     if (this->contains(key)) return false;
     this->rows().set_timer(this->id_, detail::encode(key), this->writer().now);

@@ -27,33 +27,34 @@ namespace lockstep {
 
 class TestClient : public TestContext {
  public:
-  // As lockstep::Client::call(). Any call may fail because of a fault, and a write may then have taken effect or not: see is_unknown().
-  // Without `timeout`, the run draws one.
+  // Calls a method, as lockstep::Client::call() does. Any call may fail because of a fault, and a write may then have taken effect or not:
+  // see is_unknown(). Without `timeout`, the run chooses a random timeout.
   template <typename Response>
   Result<Response> call(std::string_view method, const google::protobuf::Message& request, std::optional<Duration> timeout = std::nullopt) {
     return call_as<Response>(method, request, timeout, false);
   }
-  // As lockstep::Client::call_stale().
+  // Makes a read that a member may serve from its own state, as lockstep::Client::call_stale() does.
   template <typename Response>
   Result<Response> call_stale(std::string_view method, const google::protobuf::Message& request,
                               std::optional<Duration> timeout = std::nullopt) {
     return call_as<Response>(method, request, timeout, true);
   }
-  // As lockstep::Client::stream(). The simulator keeps reading some streams after their actions have ended, and checks their messages.
+  // Calls a method that has a stream of responses, as lockstep::Client::stream() does. The simulator keeps reading some streams after their
+  // actions have ended, and checks their messages.
   template <typename Response>
   Stream<Response> stream(std::string_view method, const google::protobuf::Message& request) {
     return Stream<Response>(open_stream(method, request, Response::default_instance()));
   }
-  // For the following calls and streams of this action.
+  // Sets a header for the following calls and streams of this action.
   virtual void set_metadata(std::string name, std::string value) = 0;
 
-  // Whether the last call, or the last next() of a stream, ended without the handler's response or error.
+  // Returns whether the last call, or the last next() of a stream, ended without the handler's response or error.
   virtual bool is_unknown() const = 0;
   virtual void sleep(Duration time) = 0;
 
-  // A short text that no other call of this function in the run returns.
+  // Returns a short text that no other call of this function in the run returns.
   virtual std::string unique() = 0;
-  // From 0. A run has several clients, and each runs one action at a time.
+  // Returns this client's number, counted from 0. A run has several clients, and each runs one action at a time.
   virtual std::uint32_t number() const = 0;
 
  protected:

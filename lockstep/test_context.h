@@ -21,7 +21,7 @@ class TestContext {
   TestContext(const TestContext&) = delete;
   TestContext& operator=(const TestContext&) = delete;
 
-  // Random choices. Both ends of a range are included.
+  // Returns a random value from `first` to `last`, both included.
   template <std::integral T>
   T between(T first, std::type_identity_t<T> last) {
     const auto low = static_cast<std::uint64_t>(first);
@@ -29,7 +29,7 @@ class TestContext {
   }
   Duration between(Duration first, Duration last) { return Duration(between(first.count(), last.count())); }
   bool chance(int percent) { return between(0, 99) >= 100 - percent; }
-  // One element of a container that is not empty.
+  // Returns a random element of the container, which must not be empty.
   template <typename Container>
   typename Container::value_type pick(const Container& choices) {
     return *std::next(std::begin(choices), between(std::ptrdiff_t{0}, std::ssize(choices) - 1));
@@ -39,8 +39,8 @@ class TestContext {
     return pick<std::initializer_list<T>>(choices);
   }
 
-  // A copyable object of that type, which is `T{}` at the start of a run. Each client has its own, and keeps the changes of each action
-  // that completes. All fakes share one.
+  // Returns the stored object of the copyable type `T`, which is `T{}` at the start of a run. Each client has its own, and keeps the
+  // changes of each action that completes. All fakes share one.
   template <typename T>
   T& memory() {
     for (std::any& object : objects()) {
@@ -59,7 +59,7 @@ class TestContext {
   ~TestContext() = default;
 
  private:
-  // Returns a number in [0, max]. nullopt: the range is empty, which fails the run.
+  // Returns a number in [0, max]. If `max` is nullopt, the range is empty, which fails the run.
   virtual std::uint64_t draw(std::optional<std::uint64_t> max) = 0;
   virtual std::list<std::any>& objects() = 0;
 };

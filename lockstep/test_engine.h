@@ -15,7 +15,7 @@
 
 namespace lockstep::detail {
 
-// A message, or one in protobuf text. It refers to its argument.
+// A request, given as a message or in protobuf's text format. It refers to its argument and does not copy it.
 struct TestRequest {
   TestRequest() = default;
   TestRequest(const google::protobuf::Message& its_message) : message(&its_message) {}

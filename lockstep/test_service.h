@@ -27,7 +27,8 @@
 
 namespace lockstep {
 
-// A handler has thrown, is not deterministic or has misused a table, or the test has misused TestService. The text has the last steps.
+// TestService throws this if a handler has thrown, is not deterministic or has misused a table, or if the test has misused TestService. The
+// text lists the last steps.
 struct TestFailure : std::logic_error {
   using std::logic_error::logic_error;
 };
@@ -43,15 +44,15 @@ T decoded_in_test(std::string_view bytes) {
   return value;
 }
 
-// `NOT_FOUND: there is no job 7`
+// Returns a text such as `NOT_FOUND: there is no job 7`.
 std::string error_text(const Error& error);
 
 }  // namespace detail
 
-// For the messages of test frameworks.
+// Prints a status code, so that test frameworks can show it in their messages.
 std::ostream& operator<<(std::ostream& out, Code code);
 
-// A Result that says what it holds if the test expects the other.
+// A response or an error, like Result. If the test accesses the wrong one, a TestFailure shows what the result holds.
 template <typename Response>
 class TestResult {
  public:
@@ -84,7 +85,7 @@ class [[nodiscard]] TestCall {
   explicit TestCall(std::shared_ptr<detail::TestEngine::Slot> slot) : slot_(std::move(slot)) {}
 
   bool is_waiting() const { return !slot_->has_value(); }
-  // DEADLINE_EXCEEDED while it waits.
+  // Returns the call's result, or the error DEADLINE_EXCEEDED while the call still waits.
   TestResult<Response> result() const {
     return TestResult<Response>(slot_->value_or(Error{Code::deadline_exceeded, "lockstep: the handler waits"}));
   }
@@ -102,9 +103,9 @@ struct TestDelivery {
 template <typename S>
 class TestService {
  public:
-  // Like a new cluster, it has run all hooks and filled all indexes.
+  // Creates the service. Like a new cluster, it has already run all hooks and filled all indexes.
   TestService() : TestService([] { return std::make_unique<S>(); }) {}
-  // For a service whose constructor takes arguments. `make_service` is called many times.
+  // Use this overload for a service whose constructor takes arguments. `make_service` is called many times.
   explicit TestService(std::function<std::unique_ptr<S>()> make_service) : engine_(detail::TestEngine::make(std::move(make_service))) {}
   TestService(TestService&&) noexcept = default;
   TestService& operator=(TestService&&) noexcept = default;
@@ -116,20 +117,20 @@ class TestService {
     engine_->set_caller(std::move(caller));
     return *this;
   }
-  // For the following calls, such as `authorization` or `idempotency-key`. An empty value removes it.
+  // Sets a header, such as `authorization` or `idempotency-key`, for the following calls. An empty value removes the header.
   void set_metadata(std::string name, std::string value) { engine_->set_metadata(std::move(name), std::move(value)); }
 
-  // Fails with DEADLINE_EXCEEDED if the handler waits.
+  // Calls a method and returns its result. The call fails with DEADLINE_EXCEEDED if the handler waits.
   template <typename Response>
   TestResult<Response> call(std::string_view method, detail::TestRequest request = {}) {
     return start<Response>(method, request).result();
   }
-  // If the handler waits, later steps of the test wake it.
+  // Starts a call that may wait. If the handler waits, later steps of the test wake it.
   template <typename Response>
   TestCall<Response> start(std::string_view method, detail::TestRequest request = {}) {
     return TestCall<Response>(engine_->start(method, request, Response::default_instance()));
   }
-  // Its next() never waits: without a message it returns nullopt, with the error DEADLINE_EXCEEDED.
+  // Opens a stream. Its next() never waits: if no message is ready, it returns nullopt with the error DEADLINE_EXCEEDED.
   template <typename Response>
   Stream<Response> stream(std::string_view method, detail::TestRequest request = {}) {
     return Stream<Response>(engine_->open(method, request, Response::default_instance()));
@@ -138,9 +139,9 @@ class TestService {
   // --- time, tasks and releases ---
 
   Time now() const { return engine_->now(); }
-  // Fires each timer at its deadline. Tasks run to their end meanwhile.
+  // Moves the time forward, and fires each timer at its deadline. Tasks run to their end meanwhile.
   void advance(Duration time) { engine_->advance(time); }
-  // Lets the tasks take turns until all have ended, or for so many steps. No time passes. Returns the number of steps.
+  // Lets the tasks take turns until all have ended, or for at most `steps_max` steps. No time passes. Returns the number of steps.
   std::size_t run_tasks(std::optional<std::size_t> steps_max = std::nullopt) { return engine_->run_tasks(steps_max); }
 
   // Replaces the service with its next release, which must fit the schema, and runs the new hooks. Migrations and the filling of new indexes
@@ -167,7 +168,7 @@ class TestService {
     using Stored = std::conditional_t<std::is_convertible_v<Response, std::string_view>, std::string, Response>;
     engine_->end_attempt(outbox, position, detail::shape_of<Stored>, detail::encode(Stored(response)));
   }
-  // An attempt fails before it reaches the outside system, so the request stays.
+  // Fails one delivery attempt before it reaches the outside system, so the request stays in the outbox.
   void fail(const std::string& outbox, std::size_t position = 0) { engine_->end_attempt(outbox, position, nullptr, Error()); }
   // Calls the service's own delivery function, and then the result handler. Returns the function's error, after which the request stays.
   std::optional<Error> deliver(const std::string& outbox, std::size_t position = 0) {
@@ -175,7 +176,7 @@ class TestService {
     engine_->end_attempt(outbox, position, nullptr, response);
     return response ? std::nullopt : std::optional(response.error());
   }
-  // Calls that function, but loses its response, so the request stays.
+  // Calls the service's own delivery function, but loses its response, so the request stays in the outbox.
   void lose_response(const std::string& outbox, std::size_t position = 0) {
     static_cast<void>(engine_->call_delivery_function(outbox, position));
     fail(outbox, position);
@@ -183,7 +184,7 @@ class TestService {
 
   // --- tables: the types must be those of the declaration, which may be private ---
 
-  // Of a Table, or of Timers with lockstep::Time as the value.
+  // Returns all rows of a Table. It also reads Timers, with lockstep::Time as `Mapped`.
   template <typename Key, typename Mapped>
   std::map<Key, Mapped> rows(const std::string& table) {
     std::map<Key, Mapped> all;
@@ -192,14 +193,14 @@ class TestService {
     }
     return all;
   }
-  // Of those, a Set or Tasks.
+  // Returns all keys of a Table, a Set, Timers or Tasks.
   template <typename Key>
   std::vector<Key> keys(const std::string& table) {
     std::vector<Key> all;
     for (const auto& row : engine_->rows(table, detail::shape_of<Key>, nullptr)) all.push_back(detail::decoded_in_test<Key>(row.first));
     return all;
   }
-  // Of a Value.
+  // Returns the content of a Value, or `T{}` if it has not been set.
   template <typename T>
   T value(const std::string& name) {
     const auto all = engine_->rows(name, detail::shape_of<void>, detail::shape_of<T>);
@@ -217,7 +218,7 @@ class TestService {
     return std::move(*result);
   }
 
-  // The last writes, timers, task steps, hooks and results, with the rows that they changed.
+  // Describes the last writes, timers, task steps, hooks and results, with the rows that they changed.
   std::string history() const { return engine_->history(); }
 
  private:

@@ -40,7 +40,7 @@ std::string value_text(const T& value) {
   }
 }
 
-// Of an encoded `T`.
+// Returns the text of an encoded `T`. Bytes that cannot be decoded are shown as a string.
 template <typename T>
 std::string bytes_text(std::string_view bytes) {
   if constexpr (ProtobufMessage<T> || Encodable<T>) {
