@@ -48,7 +48,7 @@ class Budget {
   // Whether long work should yield.
   bool is_spent() const { return spent_ >= kTurnShare; }
 
-  // Since the turn began.
+  // These return what has been charged since the turn began.
   base::Duration spent() const { return spent_; }
   std::uint64_t count(Work kind) const { return counts_[static_cast<std::size_t>(kind)]; }
   // The units charged, of all kinds except kilobytes.
@@ -70,7 +70,7 @@ class Budget {
   std::array<OwnCount, OwnWork::kSlots> own_{};
 };
 
-// For example "key_seen 12000, row_read 250". Empty if nothing was charged.
+// Returns a text such as "key_seen 12000, row_read 250", which is empty if nothing was charged.
 std::string to_text(const Budget& budget);
 
 }  // namespace io

@@ -17,8 +17,8 @@
 
 namespace io::inline lockstep_internal {
 
-// For bytes with a checksum. `read_and_verify(is_repeat)` is repeated while it fails as `damaged`, so that error means that the damage is
-// on the disk. A repeat must use PageFile::read(), not read_at_once().
+// Use it for bytes with a checksum. `read_and_verify(is_repeat)` is repeated while it fails as `damaged`, so that error means that the
+// damage is on the disk. A repeat must use PageFile::read(), not read_at_once().
 template <typename ReadAndVerify>
 auto confirm_damage(const ReadAndVerify& read_and_verify) {
   constexpr int kRepeatsMax = 2;
@@ -30,8 +30,8 @@ auto confirm_damage(const ReadAndVerify& read_and_verify) {
   return result;
 }
 
-// For bytes that are copied unverified, or whose mismatch would count as the end of a log. As PageFile::read(), but it reads each piece
-// until two reads in a row agree. Fails as `io` if they never do. Requires: no other thread writes those bytes.
+// Reads as PageFile::read() does, but repeats each piece until two reads in a row agree, and fails as `io` if they never do. Use it for
+// bytes that are copied unverified, or whose mismatch would count as the end of a log. Requires: no other thread writes those bytes.
 inline base::Result<std::size_t> read_confirmed(PageFile& file, std::uint64_t offset, std::span<std::byte> into,
                                                 ReplayHook& replay_hook = no_replay_hook()) {
   constexpr std::size_t kPieceBytes = 256U << 10U;  // both copies stay in the CPU's cache

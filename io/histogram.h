@@ -70,10 +70,10 @@ class BasicHistogram {
   base::Duration max_{};
 };
 
-// For metrics: each bound is twice the previous one.
+// Metrics use this histogram, in which each bound is twice the previous one.
 using Histogram = BasicHistogram<0, 24>;
 
-// For benchmarks: from one nanosecond to a century, with quantiles that are at most 1.6 % too large.
+// Benchmarks use this histogram. It covers one nanosecond to a century, and its quantiles are at most 1.6 % too large.
 class PreciseHistogram : public BasicHistogram<6, std::size_t{64} * 57> {
  public:
   PreciseHistogram() : BasicHistogram({base::Duration(1), kBoundsMax}) {}

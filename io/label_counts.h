@@ -27,7 +27,7 @@ class LabelCounts {
   // Only the last non-empty label may be chosen by a client.
   void add(const Words& words) { ++at(words); }
   void set(const Words& words, std::uint64_t value) { at(words) = value; }
-  // Sorted.
+  // Returns the counts, sorted by their labels.
   const std::map<Key, std::uint64_t>& counts() const { return counts_; }
 
  private:

@@ -20,7 +20,7 @@
 
 namespace io::inline lockstep_internal {
 
-// measure_list.h
+// measure_list.h defines these enumerations.
 enum class Count : std::uint8_t;
 enum class Timed : std::uint8_t;
 enum class Tallied : std::uint8_t;
@@ -99,7 +99,7 @@ class Measures {
   // Counts a slow apply if a log entry or a read took too long.
   void note_apply(base::Duration duration);
   void set_slow_apply(base::Duration above) { slow_apply_ = above; }
-  // Also kept for former members. The reference stays valid.
+  // Returns a peer's metrics, which are kept after it has left the cluster. The reference stays valid.
   PeerMeasures& peer(base::MemberId member) { return peers_[member]; }
 
   std::uint64_t of(Count what) const { return counts_[static_cast<std::size_t>(what)]; }

@@ -16,13 +16,13 @@ class ReplayHook {
  public:
   virtual ~ReplayHook() = default;
 
-  // For code that a replay must not run. Its result still passes through one of the functions below.
+  // Lets the caller skip code that a replay must not run. That code's result still passes through one of the functions below.
   virtual bool is_replaying() const { return false; }
   // A recording stores `found`, so it must not be a secret. A replay returns the stored value.
   virtual std::uint64_t number(std::uint64_t found) { return found; }
   virtual std::string text(std::string found) { return found; }
   bool verdict(bool found) { return number(found ? 1 : 0) != 0; }
-  // For the result of a comparison. Returns -1, 0 or 1 by the sign of `found`.
+  // Records or replays the result of a comparison. Returns -1, 0 or 1 by the sign of `found`.
   int order(int found) { return static_cast<int>(number(found < 0 ? 0 : found == 0 ? 1 : 2)) - 1; }
 
  private:

@@ -27,7 +27,7 @@ class Slice {
   static Slice beside_others(Budget& budget, std::uint64_t steps_max = kNoLimit) {
     return {budget, std::max(kTurnShare, budget.spent() + kTurnShare / 5), steps_max};
   }
-  // For tests, and for work that is known to be small.
+  // Returns a slice without a limit, for tests and for work that is known to be small.
   static Slice unlimited(Budget& budget) { return {budget, base::Duration::max(), kNoLimit}; }
 
   bool is_over() const { return budget_.spent() >= end_ || steps() >= steps_max_; }

@@ -26,7 +26,7 @@ enum class Work : std::uint8_t {
 inline constexpr std::size_t kWorkCount = static_cast<std::size_t>(Work::slice) + 1;  // the last one
 static_assert(kWorkCount <= kWorkSlots);
 
-// In nanoseconds, on a 2 GHz core.
+// Returns the cost of one unit of work, in nanoseconds on a 2 GHz core.
 constexpr std::int64_t price_of(Work kind) {
   switch (kind) {
     case Work::key_seen: return 80;

@@ -20,7 +20,7 @@ namespace sim::inline lockstep_internal {
 
 using EventCounts = std::map<std::string, std::uint32_t, std::less<>>;
 
-// Empty for an event that no fault can be aimed at.
+// The name is empty for an event that no fault can be aimed at.
 std::string event_name(const io::Event& event);
 
 class AimedFaults {
@@ -34,7 +34,7 @@ class AimedFaults {
   explicit AimedFaults(const Plan& plan);
 
   void on_event(std::uint32_t member, std::string_view name);
-  // Between turns.
+  // Call these between turns.
   std::optional<Due> take_due();
   std::vector<Due> take_due_second_faults();
   bool has_struck() const { return has_struck_; }

@@ -117,7 +117,7 @@ struct ExemptionInfo {
   bool is_counted = true;  // false if no run reports it
 };
 
-// In the order of the enumeration.
+// Returns the exemptions in the order of the enumeration.
 std::span<const ExemptionInfo> all_exemptions();
 std::string_view exemption_name(Exemption exemption);
 

@@ -31,7 +31,7 @@ class RecoveryWatch {
   void on_shutdown(std::uint32_t member);
   void on_failed(std::uint32_t member, const base::Error& error);
   void on_down(std::uint32_t member);
-  // From now on, for the rest of the run.
+  // Counts the member as hindered for the rest of the run.
   void on_broken(std::uint32_t member) { hindrances_.hinder_member(member, Hindrances::kForever); }
   void on_waited(const ClientWait& wait);
   void after_turn();

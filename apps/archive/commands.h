@@ -28,7 +28,8 @@ struct Application {
   bool has_keys = false;  // and revisions
   std::function<std::unique_ptr<node::Application>(const io::World& world)> make;
   Replay::MakeBackup make_backup;
-  // nullopt if the command is the cluster's own, and no client's. The text has no value unless `with_values`, and never a credential.
+  // Describes a client's command, or returns nullopt if the cluster itself has proposed it. The text has no value unless `with_values`, and
+  // never a credential.
   std::function<std::optional<Request>(std::string_view command, bool with_values)> describe;
 };
 

@@ -21,7 +21,7 @@ struct Invariant {
   std::string name;
   std::function<bool(const lockstep::Service& service, const lockstep::Read& at)> holds;
 };
-// `archive bisect`. Likewise.
+// Returns the command `archive bisect`. `application` belongs to a service, and outlives the command.
 runs::Command bisect_command(const Application& application, std::vector<Invariant> invariants);
 
 }  // namespace archive

@@ -29,7 +29,7 @@ inline constexpr runs::Flag kFromFlag{"from", "INDEX", "begin at the newest base
 inline constexpr runs::Flag kSkipHashFlag{"skip-hash-check", "", "do not compare the replay's state with the members' hashes"};
 inline constexpr std::string_view kReplayHelp = " It needs disk space for a copy of the store in TMPDIR (default: /var/tmp).";
 
-// nullopt if the flag is not given. `invalid` if it is malformed.
+// Returns the flag's number, or nullopt if it is not given. Fails with `invalid` if it is malformed.
 base::Result<std::optional<std::uint64_t>> number_flag(const runs::Flags& flags, std::string_view name);
 // RFC 3339, also with a space for the `T`.
 base::Result<std::optional<base::WallTime>> time_flag(const runs::Flags& flags, std::string_view name);
@@ -39,7 +39,7 @@ class Session final : public ReplayHost, private io::real::SignalHandler {
   // Opens the directory and the history that the command line names, and runs `work`. Prints any error, and returns the exit code.
   static base::Result<int> run(const Application& application, const runs::Flags& flags,
                                const std::function<base::Result<int>(Session&)>& work);
-  // Likewise, but `work` chooses a history if it needs one.
+  // Works like run(), but leaves it to `work` to choose a history if it needs one.
   static base::Result<int> run_without_history(const Application& application, const runs::Flags& flags,
                                                const std::function<base::Result<int>(Session&)>& work);
   Session(const Session&) = delete;
@@ -52,7 +52,7 @@ class Session final : public ReplayHost, private io::real::SignalHandler {
   // Requires: it is one of histories(), and none is chosen yet.
   base::Status choose(const History& history);
   const History& history() const;
-  // Those of history() that --from selects. Fails if there is none.
+  // Returns the ranges of history() that --from selects. Fails if there is none.
   base::Result<std::vector<Range>> ranges() const;
   void warn(const std::string& text) const;
 

@@ -12,7 +12,7 @@ namespace lockstep {
 
 class PartFile {
  public:
-  // Only its owner may read it. Fails with `unavailable` if another process is writing it.
+  // Creates the file, which only its owner may read. Fails with `unavailable` if another process is writing it.
   static base::Result<PartFile> create(const std::string& path);
   PartFile(PartFile&&) = default;
   PartFile& operator=(PartFile&&) = delete;

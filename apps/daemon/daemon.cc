@@ -38,7 +38,7 @@ node::Config with_tools(node::Config config, std::shared_ptr<ProcessTools> tools
   return config;
 }
 
-// In etcd's words.
+// Describes the TLS settings as etcd's log does.
 std::string to_text(const io::real::tls::Settings& tls) {
   const std::string demands = tls.demands_certificates ? "true" : "false";
   return "cert = " + tls.own.certificate_file + ", key = " + tls.own.key_file + ", client-cert=" + tls.dialling.certificate_file +

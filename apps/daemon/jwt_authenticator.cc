@@ -18,7 +18,7 @@ namespace {
 Error bad_jwt_options(const std::string& why) { return {Code::invalid_argument, "cannot verify JWTs: " + why}; }
 Error bad_token(const std::string& why) { return {Code::unauthenticated, why}; }
 
-// Empty if the claim is missing, or is no string.
+// Returns an empty string if the claim is missing or is not a string.
 std::string text_claim(const nlohmann::json& claims, const std::string& name) {
   const auto found = claims.find(name);
   return found != claims.end() && found->is_string() ? found->get<std::string>() : std::string();

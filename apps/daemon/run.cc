@@ -46,13 +46,14 @@ int report_refusal(const Program& program, const Refusal& why) {
   return static_cast<int>(why.exit_code);
 }
 
-// Also a fatal line in the log, once that is open.
+// Reports the error as report_refusal() does, and also writes a fatal line to the log if that is open.
 int report_failure(const Program& program, const base::Error& error) {
   io::real::log_fatal(start_failed(program), error.detail);
   return report_refusal(program, {ExitCode::failed, error.detail});
 }
 
-// Also a fatal line in the log that `settings` describe, unless they ask for a check or that log cannot be opened.
+// Reports the refusal, and also writes a fatal line to the log that `settings` describe, unless this is a check or that log cannot be
+// opened.
 int refused_settings(const Refusal& why, const Settings& settings, bool is_check) {
   if (const Parsed<LogOptions> log = read_log(settings); log && !is_check) {
     if (const auto writer = open_log(*log))

@@ -45,7 +45,8 @@ Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Mem
   return names;
 }
 
-// Without --admin-names every client of a service without an authenticator is an administrator. Rows are not for all of a network.
+// Without --admin-names, every client of a service without an authenticator is an administrator. The rows must not be open to a whole
+// network.
 Parsed<bool> read_row_access(const Settings& settings, const std::string& flag, const node::Config& config, bool has_admins,
                              bool has_authenticator) {
   if (!boolean_of(settings, flag)) return false;
@@ -63,7 +64,7 @@ Parsed<bool> read_row_access(const Settings& settings, const std::string& flag, 
   return true;
 }
 
-// In JSON. Empty: a first call omits the field.
+// Returns an example value in JSON, or an empty string if the suggested first call omits the field.
 std::string_view sample_value(const google::protobuf::FieldDescriptor& field) {
   using Field = google::protobuf::FieldDescriptor;
   const bool is_plain = !field.is_repeated() && field.containing_oneof() == nullptr && field.message_type() == nullptr;

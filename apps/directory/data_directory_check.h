@@ -12,11 +12,11 @@
 
 namespace shell::inline lockstep_internal {
 
-// Creates the parents of the data directory where they lack. Refuses, with what to do, a directory that holds another program's data, a new one that holds
-// something else, and a WAL directory that cannot be used. Returns warnings for the log: of what belongs to the volume and stays where it is
-// (volume_names.h).
+// Creates the missing parents of the data directory. Fails, with advice, if the directory holds another program's data, if a new one holds
+// other files, or if the WAL directory cannot be used. Returns warnings for the log about entries that belong to the volume and are left in
+// place (volume_names.h).
 base::Result<std::vector<std::string>> prepare_data_directory(const Settings& settings, const Member& member);
-// Likewise, and creates nothing.
+// Makes the checks of prepare_data_directory(), but creates nothing.
 base::Result<std::vector<std::string>> look_at_data_directory(const Settings& settings, const Member& member);
 
 }  // namespace shell

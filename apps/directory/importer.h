@@ -13,7 +13,7 @@ namespace shell::inline lockstep_internal {
 class Importer {
  public:
   virtual bool is_needed(const ProcessOptions& options) const = 0;
-  // For --check: lines that describe the import. Changes nothing.
+  // Returns the lines with which --check describes the import. Changes nothing.
   virtual base::Result<std::string> describe(const Settings& settings, const Host& host) const = 0;
   // Returns 0 when the directory is the member's, or the signal that interrupted the import. `log` is open.
   virtual base::Result<int> run(const Settings& settings, const Host& host, const LogOptions& log) const = 0;

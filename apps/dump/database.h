@@ -30,7 +30,7 @@ class Database {
   base::Result<Statement> prepare(const std::string& sql);
   // Returns whether there is a row. Otherwise the statement is reset.
   base::Result<bool> step(const Statement& statement);
-  // For a statement without rows. Afterwards its parameters are NULL.
+  // Runs a statement that returns no rows. Afterwards its parameters are NULL.
   base::Status run(const Statement& statement);
 
  private:

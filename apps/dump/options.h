@@ -19,7 +19,7 @@ namespace shell::dump::inline lockstep_internal {
 
 // The rows that --table and --prefix select.
 struct Selection {
-  // Empty: all tables but the internal ones, including those that this build lacks.
+  // An empty map selects all tables but the internal ones, including those that this build lacks.
   std::map<std::string, lockstep::detail::KeyRange, std::less<>> ranges;
 
   bool has_table(std::string_view table) const;

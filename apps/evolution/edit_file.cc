@@ -71,7 +71,7 @@ base::Result<std::string> encode_value(const service::Shape& shape, const nlohma
   return request ? lockstep::detail::encode(std::pair(key->get<std::string>(), *request)) : request;
 }
 
-// nullopt if the row has neither NAME nor raw_NAME.
+// Returns nullopt if the row has neither NAME nor raw_NAME.
 base::Result<std::optional<std::string>> read_part(const nlohmann::json& row, const std::string& name, const service::Shape& shape) {
   const auto raw = row.find("raw_" + name);
   if (raw != row.end() && row.contains(name)) return bad_line("the row has both \"" + name + "\" and \"raw_" + name + "\"; keep one");

@@ -7,7 +7,8 @@
 
 namespace shell::evolution::inline lockstep_internal {
 
-// As clean_text() (apps/settings/file_text.h). The path `-` is the standard input. An error does not name the path.
+// Reads a file, and cleans its text with clean_text() (apps/settings/file_text.h). The path `-` is the standard input. An error does not
+// name the path.
 base::Result<std::string> read_text_file(const std::string& path);
 
 }  // namespace shell::evolution

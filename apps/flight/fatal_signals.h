@@ -19,8 +19,8 @@ class CrashListener {
   // Called in a signal handler on the thread that crashed. `text` is the failed assertion, or else the name of the signal. Afterwards the
   // process ends by the signal. If this call does not return, the process ends a few seconds later.
   virtual void on_crash(std::string_view text, bool is_from_outside) = 0;
-  // Likewise, before an earlier handler gets a signal of this process. That handler may resume the thread, or end the process itself.
-  // `frame` is as FatalSignals::signal_frame().
+  // Is called like on_crash(), but before a previously installed handler gets a signal of this process. That handler may resume the thread,
+  // or end the process itself. FatalSignals::signal_frame() explains `frame`.
   virtual void on_possible_crash(std::string_view /*signal*/, const void* /*frame*/) {}
 
  protected:
@@ -51,9 +51,10 @@ class FatalSignals {
 
   // From now on the listeners do not hear of a crash in the child of a fork(), whose parent lives on.
   static void ignore_children();
-  // For a crash without a signal: calls the listeners, and ends the process by SIGABRT. It returns only in a child that is ignored.
+  // Reports a crash that has no signal: it calls the listeners, and ends the process by SIGABRT. It returns only in a child that is
+  // ignored.
   static void crash(std::string_view text);
-  // For a listener: the return address of the signal handler, which precedes the crashed code in a stack trace.
+  // Gives a listener the return address of the signal handler, which precedes the crashed code in a stack trace.
   static const void* signal_frame();
 
  private:

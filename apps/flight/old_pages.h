@@ -26,7 +26,7 @@ struct FileChange {
   std::uint64_t end = UINT64_MAX;
 };
 
-// Of one recording. Thread-safe.
+// Keeps the old pages of one recording. It is thread-safe.
 class OldPages {
  public:
   // Protects those of the recording's files that are among `member_files`.
@@ -35,7 +35,7 @@ class OldPages {
   // The disk space that the recording's files took when they were opened: old pages, and files that the member does not share.
   std::uint64_t initial_bytes() const { return initial_bytes_; }
   bool shares(FileId file) const { return linked_.contains(file); }  // never waits
-  // What save() would write.
+  // Returns how many bytes save() would write.
   std::uint64_t unsaved_bytes(const FileChange& change);
   base::Status save(const FileChange& change, io::PageFile& file);
   void sync();

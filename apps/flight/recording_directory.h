@@ -15,7 +15,7 @@ bool has_ended_badly(const Recording& recording);
 
 // Returns the recordings, oldest first. Skips those that cannot be opened.
 std::vector<Recording> recordings_on(const std::string& shelf);
-// Only those that archive_current() has named. Copies that an operator saved here have other names.
+// Lists only the recordings that archive_current() has named. Copies that an operator saved here have other names.
 std::vector<Recording> archives_on(const std::string& shelf);
 
 // Renames the current recording and returns it, if its process did not stop cleanly or has just renewed it. Otherwise removes it. Call it

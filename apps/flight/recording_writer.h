@@ -48,7 +48,7 @@ class RecordingWriter final : public io::recording::Sink {
   End ending();
   std::uint64_t free_bytes() const;  // bytes left until the limit; 0 after the recording has ended
 
-  // For the handler of a fatal signal: writes all pending blocks, then `last`. Nothing can be appended afterwards.
+  // The handler of a fatal signal calls this to write all pending blocks, and then `last`. Nothing can be appended afterwards.
   void write_after_crash(const io::recording::Chunk& last, EndKind kind, std::string_view text);
 
  private:

@@ -27,7 +27,7 @@ inline constexpr double kHangSeconds = 10;
 // The child's side of the connection.
 class ParentLink {
  public:
-  // For sim::RunOptions::turn_begun.
+  // Returns the shared variable for sim::RunOptions::turn_begun.
   std::uint64_t* turn_begun() const;
   // Whether the parent has called ask_to_stop().
   bool should_stop() const;

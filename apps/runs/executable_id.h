@@ -41,7 +41,7 @@ inline std::string executable_id() {
   return base::to_text(base::hash128(facts));
 }
 
-// Of the shared libraries that are loaded now.
+// Returns an ID of the shared libraries that are currently loaded.
 inline std::string libraries_id() {
   const auto read_library = [](dl_phdr_info* object, std::size_t /*size*/, void* facts) {
     // The executable and the vDSO have no path.

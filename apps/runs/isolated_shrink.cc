@@ -26,7 +26,7 @@ class IsolatedRunner final : public sim::PlanRunner {
     return {report.outcome.verdict, report.outcome.simulated};
   }
 
-  // Empty for a run that ends its process.
+  // The result is empty for a run that ends its process.
   std::vector<std::uint64_t> hits(const sim::Plan& plan) override {
     return run_isolated(scenario_, plan, {hang_seconds_, Hits::kept, {}, Stderr::hidden}).hits;
   }

@@ -12,7 +12,7 @@ namespace runs::inline lockstep_internal {
 
 namespace {
 
-// In the child. The first run always happens, so a batch that has started has a result.
+// Runs the batch in the child. The first run always happens, so a batch that has started has a result.
 int run_seeds(const RunPool::Batch& batch, const ParentLink& parent) {
   for (std::uint64_t seed = batch.first;; seed += batch.step) {
     RunReport report = run_here(*batch.plans, batch.plans->draw_plan(seed), batch.twice, parent.turn_begun());

@@ -21,8 +21,8 @@ struct Normalised {
   bool wants_help = false;
 };
 
-// Go's rules (package flag): one or two dashes; a boolean's value stands behind `=` only; the first argument that
-// is no flag, and everything behind `--`, is a stray one.
+// Follows the rules of Go's package flag. A flag has one or two dashes, and a boolean takes a value only after `=`. The first argument that
+// is not a flag, and everything after `--`, is a stray argument.
 Parsed<Normalised> normalise(const Program& program, std::span<const std::string> arguments) {
   Normalised result;
   for (std::size_t i = 0; i < arguments.size(); ++i) {

@@ -26,7 +26,7 @@ struct Settings {
   std::map<std::string, std::string, std::less<>> values;  // by flag name
   std::vector<std::string> warnings;                       // for the log, once there is one
 
-  // Of settings that come from a file (config_file.h).
+  // These fields are set only if the settings come from a file (config_file.h).
   std::string file = {};
   std::map<std::string, std::size_t, std::less<>> lines = {};               // by flag name
   std::map<std::string, std::vector<std::string>, std::less<>> lists = {};  // written as lists; `values` has the items joined by commas
@@ -40,8 +40,8 @@ struct Settings {
   std::vector<std::string> list(std::string_view flag) const;
 };
 
-// Each flag that stands in `arguments` (argv without the program); add_value() says what several of a name mean together.
-// Asked for help it says so, whatever else is wrong behind it.
+// Parses the flags in `arguments`, which is argv without the program. add_value() defines what a repeated flag means. A request for help is
+// reported even if later arguments are invalid.
 Parsed<Settings> parse_arguments(const Program& program, std::span<const std::string> arguments);
 
 // Adds a value that was given under an earlier name, unless it is invalid or the successor has one. Call it after all other values are set.

@@ -203,7 +203,7 @@ std::string fault_in(Kind kind, std::string_view value) {
   ASSERT(false);
 }
 
-// In any unit.
+// Returns whether the retention is zero, in any unit.
 bool is_nothing(std::string_view retention) { return parse_number(retention) == 0 || parse_duration(retention) == base::Duration(0); }
 
 bool is_same_value(Kind kind, std::string_view left, std::string_view right) {

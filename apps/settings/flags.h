@@ -57,7 +57,7 @@ struct Successor {
 
 class Program;
 
-// In the order in which --help shows them. A Program adds its own.
+// Returns the flags of every daemon, in the order in which --help shows them. A Program adds its own.
 std::span<const Flag> shared_flags();
 
 // Where a value stood, for messages and for the exit code.

@@ -15,7 +15,7 @@ namespace {
 
 using Files = std::vector<std::pair<std::string, std::string>>;
 
-// With a machine of 8 GB.
+// Returns the memory that is detected with these files on a machine with 8 GB.
 std::uint64_t memory_with(const Files& files) {
   std::string directory = std::filesystem::temp_directory_path() / "lockstep-memory-XXXXXX";
   REQUIRE(::mkdtemp(directory.data()) != nullptr);

@@ -60,7 +60,7 @@ Parsed<bool> read_member(const Settings& settings, const std::string& default_ho
                          node::Config& config);
 // The flight recorder, access by HTTP, and what the process requests from the kernel.
 Parsed<bool> read_process(const Settings& settings, ProcessOptions& options, node::Config& config);
-// TLS and discovery.
+// Reads the settings of TLS and discovery.
 Parsed<bool> read_connections(const Settings& settings, ProcessOptions& options, const node::Config& config);
 
 // Without --memory-limit a member may use three quarters of these bytes, which the machine has. 0: unknown.

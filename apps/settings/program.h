@@ -46,7 +46,7 @@ class Program {
   // Whether defaults and messages must be etcd's, which scripts rely on.
   bool is_etcd() const { return service_.empty(); }
 
-  // In the order in which --help shows them.
+  // Returns the flags in the order in which --help shows them.
   std::span<const Flag> flags() const { return flags_; }
   // Returns null if the program has no such flag.
   const Flag* find_flag(std::string_view name) const;
@@ -61,7 +61,7 @@ class Program {
   virtual std::string version_text() const = 0;
   // A shell command that calls the member at `host:port`, for a newcomer.
   virtual std::string first_call(const std::string& endpoint) const { return "etcdctl --endpoints " + endpoint + " put greeting hello"; }
-  // For --check, of a directory that has data. Returns lines to print, or why this build would refuse that data.
+  // --check calls this for a directory that has data. Returns lines to print, or why this build would refuse that data.
   virtual base::Result<std::string> check_data(const Settings& /*settings*/, const std::string& /*directory*/) const {
     return std::string();
   }

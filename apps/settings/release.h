@@ -13,10 +13,10 @@ std::string release_version();
 // Eight digits, followed by `-dirty` if tracked files had changes; or `unknown` (apps/packages/commit.py).
 std::string release_commit();
 
-// `lockstep 0.4.0 (commit 1234abcd)`.
+// Returns a text such as `lockstep 0.4.0 (commit 1234abcd)`.
 std::string release_text();
 
-// The same, followed by the versions of the libraries that can change a simulated or replayed run.
+// Returns release_text(), followed by the versions of the libraries that can change a simulated or replayed run.
 std::string build_text();
 
 }  // namespace shell

@@ -9,7 +9,7 @@
 
 namespace shell::inline lockstep_internal {
 
-// As etcd reads it: blanks around it count nothing, and `HTTP://` is `http://`.
+// Parses a URL as etcd does: white space around it is ignored, and `HTTP://` means `http://`.
 base::Result<base::Url> read_url(std::string_view text);
 // Separated by commas; sorted by text, and none twice.
 base::Result<std::vector<base::Url>> read_urls(std::string_view text);

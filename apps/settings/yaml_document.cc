@@ -92,7 +92,7 @@ class YamlParser {
     return (expanded_bytes_ <= kExpandedBytesMax && depth <= kDepthMax) || fail(line(), kTooMuch);
   }
 
-  // Without the anchors, which stay with the original.
+  // Copies a node without the anchors, which stay with the original.
   bool copy(const Setting& from, Setting& to, std::size_t depth) {
     if (!charge(from.key.size() + from.text.size(), depth)) return false;
     to = {.key = from.key, .line = from.line, .kind = from.kind, .text = from.text, .is_merged = from.is_merged};
@@ -100,7 +100,7 @@ class YamlParser {
                        [&](const Setting& part) { return copy(part, to.parts.emplace_back(), depth + 1); });
   }
 
-  // From the current event to the last one of that node.
+  // Reads one YAML node, from the current event to the node's last event.
   bool read_node(Setting& out, std::size_t depth) {
     if (event_.type == YAML_ALIAS_EVENT) return read_alias(out, depth);
     const bool is_scalar = event_.type == YAML_SCALAR_EVENT;

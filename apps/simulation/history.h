@@ -53,9 +53,9 @@ struct History {
 // Whether the status is the handler's. After any other, a write may or may not have taken effect.
 bool is_from_handler(const rpc::Status& status);
 
-// nullopt if the entry is not a command of a service. The result points into the entry.
+// Returns nullopt if the entry is not a command of a service. The result points into the entry.
 std::optional<service::Command> command_in(const base::Entry& entry);
-// nullopt if the entry is not a valid write.
+// Returns nullopt if the entry is not a valid write.
 std::optional<sim::service::Call> write_in(const sim::service::Definition& definition, const base::Entry& entry);
 
 // Formats the lines of a file, each with its newline.
@@ -65,7 +65,7 @@ class HistoryWriter {
   HistoryWriter(const sim::service::Definition& definition, const History& history) : definition_(definition), history_(history) {}
 
   std::string first_line() const;
-  // Of the events that were added since the last call.
+  // Returns the JSON lines of the events that were added since the last call.
   std::string new_lines();
   std::string last_line() const;
 

@@ -17,7 +17,7 @@ namespace simulation::inline lockstep_internal {
 
 struct CallCounts {
   std::uint64_t succeeded = 0;
-  // By the name of the code.
+  // These count the errors by the name of their status code.
   std::map<std::string, std::uint64_t> handler_errors;
   std::map<std::string, std::uint64_t> other_errors;  // a write may have taken effect all the same
 };

@@ -28,7 +28,7 @@ class LogReader {
   bool has_started() const;
   // The client's name, as handlers see it. Requires: has_started().
   const std::string& caller() const { return caller_; }
-  // Not empty: why waiting cannot help.
+  // Returns an error that waiting cannot fix, or an empty string.
   const std::string& fatal_error() const { return fatal_error_; }
   // One line for each endpoint whose last poll failed, each after a newline.
   std::string problems() const;

@@ -34,7 +34,7 @@ struct RecordedCall {
   bool has_timed_out = false;
 };
 
-// By the time of the request. A call that has no end lasts until the incident.
+// Returns the recorded calls in the order of their request times. A call that has no end lasts until the incident.
 std::vector<RecordedCall> recorded_calls(const std::vector<IncidentLog>& incident_logs, std::int64_t from) {
   std::vector<RecordedCall> calls;
   for (const IncidentLog& one : incident_logs) {
@@ -56,7 +56,7 @@ std::vector<RecordedCall> recorded_calls(const std::vector<IncidentLog>& inciden
   return calls;
 }
 
-// Empty if it is not a valid call of the service.
+// Returns an empty string if the recorded call is not a valid call of the service.
 std::string call_line(const sim::service::Definition& definition, const std::string& method, const RecordedCall& recorded) {
   sim::service::Line line;
   line.call.method = sim::service::find_method(definition, method);

@@ -51,7 +51,7 @@ class UnitRun final : public lockstep::detail::TestEngine, public std::enable_sh
   std::string history() const override;
 
  private:
-  // Of tasks, timers or skips in a row. Only one that never ends has more.
+  // This limits the task steps, timers or skips in a row. Only one that never ends has more.
   static constexpr std::size_t kEndlessSteps = 100'000;
 
   class Source;

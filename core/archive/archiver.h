@@ -59,7 +59,7 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   // Seals the open file, so that it can be uploaded.
   void stop(io::Completion& done);
 
-  // Its entries are durable.
+  // Returns where the archive ends. All entries up to there are durable.
   const Position& position() const { return writer_.position(); }
   // All entries that were committed before this time are durable in the archive, or lie in a gap.
   base::WallTime complete_until() const { return complete_until_; }

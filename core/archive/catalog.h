@@ -17,7 +17,7 @@ namespace archive::inline lockstep_internal {
 // Sorted by history, and then with bases first, by index. Other files in the directory are ignored.
 base::Result<std::vector<FileName>> list_files(io::Disk& disk);
 
-// As FileReader::open(), but a running archiver may have sealed an open file since it was listed.
+// Opens a file as FileReader::open() does, even if a running archiver has sealed it since it was listed.
 base::Result<FileReader> open_listed(io::Disk& disk, const FileName& name);
 
 struct File {
@@ -50,10 +50,10 @@ struct History {
 
   // Fails if a later release has written a file.
   base::Status check_formats() const;
-  // When its last base or batch was received.
+  // Returns when the history's last base or batch was received.
   base::WallTime end_time() const;
 
-  // Null if no file has the entry, to judge by the names.
+  // Returns the file whose name shows that it has the entry, or null if there is none.
   const File* log_with(base::LogIndex entry) const;
   // Requires: no readable file has the entry after `last`.
   Extent end_at(base::LogIndex last) const;

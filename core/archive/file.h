@@ -25,7 +25,7 @@ using lockstep::records::LogSource;
 
 inline constexpr std::uint32_t kFormatVersion = 1;
 
-// The lineage may differ.
+// Compares the application and the cluster ID, but not the lineage.
 bool is_same_cluster(const LogSource& one, const LogSource& other);
 bool is_same_source(const LogSource& one, const LogSource& other);
 // `etcd, cluster cdf818194e3a8c32, lineage 5b1c09e2`
@@ -49,7 +49,7 @@ struct FileName {
 };
 
 std::string to_text(const FileName& name);
-// nullopt: the file is not one of an archive.
+// Returns nullopt if the name is not that of an archive's file.
 std::optional<FileName> parse_file_name(std::string_view text);
 
 // What the trailer of a log file says about its batches. That of a base is empty.

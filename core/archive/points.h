@@ -25,7 +25,7 @@ base::LogIndex find_end(const History& history);
 // These begin at the newest base that leads to the point. They add a warning for each base that they cannot use.
 using Warnings = std::vector<std::string>;
 base::Result<std::unique_ptr<Replay>> replay_to_index(ReplayHost& host, const History& history, base::LogIndex index, Warnings& warnings);
-// To the first point with that revision, unless a base has it.
+// Replays the history to the first point with that revision, unless a base already has the revision.
 base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const History& history, std::int64_t revision,
                                                          Warnings& warnings);
 // Goes on to the next member's hash, which covers the point. Returns false if the archive has none, or cannot be replayed that far.
@@ -36,7 +36,8 @@ struct Range {
   const File* base = nullptr;  // the first point
   Extent extent;
 };
-// To judge by the names, headers and trailers. It omits the bases before the last one at or before `from`.
+// Returns the ranges that can be restored, judging only by the files' names, headers and trailers. It omits the bases before the last one
+// at or before `from`.
 std::vector<Range> ranges_of(const History& history, base::LogIndex from = {});
 // What is wrong with the files, likewise. A recorded gap is not.
 std::vector<std::string> faults_of(const History& history);

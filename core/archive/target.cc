@@ -43,7 +43,8 @@ std::string doubt_about(io::Disk& archive, const std::vector<History>& histories
   return {};
 }
 
-// Likewise, if no time shows which one is meant.
+// Returns why the operator may mean another history than the newest, when no time selects one. Returns an empty string if there is no
+// doubt.
 std::string doubt_about_newest(io::Disk& archive, const std::vector<History>& histories) {
   const History& newest = histories.back();
   for (auto other = histories.begin(); &*other != &newest; ++other) {

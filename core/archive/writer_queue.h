@@ -22,7 +22,7 @@ class WriterQueue {
 
   // `then` follows on a later turn, unless the work fails or is dropped.
   void submit(Work work, std::function<void()> then = {});
-  // As of the last work that has ended.
+  // These report the writer's state after the last work that has ended.
   const Position& position() const { return position_; }
   bool is_open() const { return is_open_; }
   bool is_idle() const { return tasks_.empty(); }

@@ -31,7 +31,7 @@ class KeyMap {
   std::optional<std::string_view> find(std::string_view key) const;
   std::optional<std::string> first_at_or_after(std::string_view key) const;
   std::optional<std::string> first_after(std::string_view key) const;
-  // nullopt: before the end.
+  // Returns the last key before `key`, or the last key of all if `key` is nullopt.
   std::optional<std::string> last_before(std::optional<std::string_view> key) const;
 
   // Stores `make(old value or nullopt)`, which has at most 255 bytes and is no view into the map.
@@ -50,7 +50,7 @@ class KeyMap {
     KeyBlock keys;
     std::size_t count = 0;
   };
-  // By the lowest key that a block may hold. The first has the empty string, and is the only one that may be empty.
+  // Each block is stored under the lowest key that it may hold. The first has the empty string, and is the only one that may be empty.
   using Blocks = absl::btree_map<std::string, Block, std::less<>>;
 
   Blocks::iterator block_of(std::string_view key) { return --blocks_.upper_bound(key); }
@@ -79,7 +79,7 @@ class KeyMap::Builder {
  public:
   // Requires: the map is empty, and is not used before finish().
   explicit Builder(KeyMap& map);
-  // In ascending order of the keys.
+  // Call add() in ascending order of the keys.
   void add(std::string_view key, std::string_view value);
   void finish();
 

@@ -91,7 +91,7 @@ class RadixSort {
     groups_.push_back({group.items, depth});
   }
 
-  // By the first byte in which the digits differ.
+  // Splits the group by the first byte in which the digits differ.
   void split(const Group& group, std::uint64_t differing) {
     const auto shift = static_cast<unsigned>(63 - std::countl_zero(differing)) / 8 * 8;
     std::array<std::size_t, 256> places{};
@@ -106,7 +106,7 @@ class RadixSort {
     for (const Item& item : copy_) group.items[places[item.digits >> shift & 0xffU]++] = item;
   }
 
-  // By all digits.
+  // Sorts a small group by all its digits, and splits it where they differ.
   void split_small(const Group& group) {
     const std::span<Item> items = group.items;
     for (std::size_t i = 1; i < items.size(); ++i) {

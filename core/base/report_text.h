@@ -10,7 +10,7 @@
 
 namespace base::inline lockstep_internal {
 
-// `3.201 s`, `12 ms`
+// Returns a text such as `3.201 s` or `12 ms`.
 inline std::string rounded_text(Duration time) {
   const auto nanoseconds = static_cast<double>(time.count());
   char text[40];

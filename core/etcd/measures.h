@@ -40,7 +40,7 @@ inline constexpr io::OwnTimed kWatchSlicePerEvent{9, {std::chrono::milliseconds(
 // Responding to a request that creates or cancels a watcher.
 inline constexpr io::OwnTimed kWatchControl{10, {std::chrono::milliseconds(1), 14}};
 inline constexpr io::OwnTimed kWatchProgress{11, {std::chrono::milliseconds(1), 14}};  // one slice of progress notifications for a stream
-// Not a measured time: the granted TTL, with one nanosecond for each second.
+// This histogram holds the granted TTLs instead of measured times, with one nanosecond for each second.
 inline constexpr io::OwnTimed kLeaseTtl{12, {std::chrono::nanoseconds(1), 24}};
 
 }  // namespace etcd::measure

@@ -42,7 +42,7 @@ class RandomTxn {
   std::uint64_t draws_ = 0;
 };
 
-// nullopt: refused.
+// Returns nullopt if the decoder rejects the bytes.
 std::optional<std::string> read_in_slices(std::string_view bytes, std::uint64_t steps, int& slices) {
   TxnRequest request;
   TxnDecoder parser;

@@ -21,7 +21,7 @@ std::string milliseconds_text(base::Duration duration) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) + "ms";
 }
 
-// In the words of etcd (embed/config.go).
+// The error messages are etcd's (embed/config.go).
 base::Status validate_timing(const Config& config) {
   const std::string heartbeat = milliseconds_text(config.heartbeat_interval);
   const std::string election = milliseconds_text(config.election_timeout);

@@ -67,7 +67,8 @@ struct Config {
   base::Duration election_timeout = std::chrono::milliseconds(1000);
   bool initial_election_tick_advance = true;  // a member that reaches the others does not wait out its first election timeout
 
-  // Of the store; request/quota.h. Negative: unlimited. 0: not set; the default, unless the store is larger at the start.
+  // The store's quota (request/quota.h). A negative value means no limit. With 0 the default applies, unless the store is already larger at
+  // the start.
   std::int64_t quota_backend_bytes = 0;
   std::uint64_t max_request_bytes = 1572864;  // of one proposal, its header included
   std::uint64_t memory_limit_bytes = 0;       // of the whole member; what clients may have of it: server/client_memory.h. 0: unlimited

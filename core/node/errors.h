@@ -60,7 +60,7 @@ struct ErrorId : WireError {  // NOLINTBEGIN(readability-identifier-naming): the
   static constexpr WireError unknown_method{Code::unknown, "etcdserver: unknown method"};
   static constexpr WireError no_space{Code::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
   static constexpr WireError permission_denied{Code::permission_denied, "etcdserver: permission denied"};
-  // Not an error of etcd.
+  // etcd has no such error.
   static constexpr WireError response_dropped{
       Code::unknown, "etcdserver: request was applied, but its response is too large to send; read fewer keys per request"};
 

@@ -11,7 +11,7 @@
 
 namespace node::inline lockstep_internal {
 
-// --self-repair
+// The values of --self-repair.
 enum class RepairMode : std::uint8_t {
   off,
   store,  // the store, and WAL segments that the member no longer needs
@@ -20,7 +20,7 @@ enum class RepairMode : std::uint8_t {
 
 enum class RepairCause : std::uint8_t { store, divergence, wal_segment, wal, empty };
 inline constexpr int kRepairCauseCount = 5;
-// For file names and metric labels.
+// Returns the cause as it appears in file names and metric labels.
 std::string_view to_text(RepairCause cause);
 
 // A step that changes files is reported once it is durable, except that a running member reports wal_dropped earlier.
@@ -51,14 +51,15 @@ struct RepairRecord {
 
 // The record that fences this store of the member, or null.
 const RepairRecord* find_fence(const std::vector<RepairRecord>& records, base::MemberId member, base::StoreGeneration store);
-// Within 24 hours. That includes later records, because the wall clock may have been set back.
+// Returns whether the record's time is within 24 hours of `now`. That includes later records, because the wall clock may have been set
+// back.
 bool is_recent(const RepairRecord& record, base::WallTime now);
 std::uint64_t unix_seconds(base::WallTime time);
 
 // What a running member needs of its self-repair.
 class Repairs {
  public:
-  // Oldest first.
+  // Returns the records, the oldest first.
   virtual const std::vector<RepairRecord>& records() const = 0;
   // The mode allows a repair, and the limit on repeated repairs is not reached.
   virtual bool may_repair() const = 0;

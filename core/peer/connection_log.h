@@ -20,7 +20,7 @@ inline void log_connected(io::Observer& observer, const Hello& hello) {
                {{"stream-writer-type", "stream Message"}, {"local-member-id", base::to_text(hello.from)}, {"remote-peer-id", peer}});
 }
 
-// That connection has ended.
+// Logs that the connection to a peer has ended.
 inline void log_disconnected(io::Observer& observer, const Hello& hello, std::string_view error) {
   const std::string peer = base::to_text(hello.to);
   observer.log(io::Level::warn, "lost TCP streaming connection with remote peer",

@@ -34,7 +34,7 @@ class LineageGuard {
 
 // Adds the claim to a call's metadata. `guard` may be null.
 void add_claim(const LineageGuard* guard, base::MemberId callee, rpc::CallOptions& options);
-// The same for a single call. It adds nothing unless `world` is a Member::world().
+// Adds the lineage claim to the metadata of a single call. It adds nothing unless `world` is a Member::world().
 void add_claim(const io::World& world, rpc::CallOptions& options);
 
 }  // namespace peer

@@ -34,7 +34,7 @@ class TunnelCarrier {
 
 class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private io::EndOfTurn {
  public:
-  // Not connected yet.
+  // Creates a tunnel that is not connected yet.
   Tunnel(io::Loop& loop, std::string peer_text) : loop_(loop), peer_text_(std::move(peer_text)) {}
   ~Tunnel() override;
 

@@ -39,7 +39,7 @@ class ApplyGate {
   // Returns true if StateMachine::apply() may follow now. Otherwise the replica holds the entry back, and asks again within a tick. While it
   // does, it accepts a snapshot that includes the entry, although its log has all of that. An error is the disk's.
   virtual base::Result<bool> admit(const Request& request) = 0;
-  // False: the replica declines this member's snapshot for now.
+  // If this returns false, the replica declines that member's snapshot for now.
   virtual bool accepts_snapshot(base::MemberId /*from*/) { return true; }
 
  protected:

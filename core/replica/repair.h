@@ -21,7 +21,7 @@ class RepairListener {
   virtual std::optional<base::Error> fence_of(base::MemberId member, base::StoreGeneration store) = 0;
   // Returns true if the replica should go on fenced. Otherwise it stops with this error.
   virtual bool on_store_damaged(const base::Error& error) = 0;
-  // As StateMachine::receive_snapshot(), for a fenced replica.
+  // A fenced replica calls this instead of StateMachine::receive_snapshot().
   virtual std::unique_ptr<SnapshotSink> receive_store(base::MemberId from, const base::StoreMark& mark) = 0;
   // The log durably names that store.
   virtual void on_store_replaced() = 0;

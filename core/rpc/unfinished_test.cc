@@ -18,7 +18,7 @@ void begin(RawClient& client, std::uint32_t stream_id, std::size_t size, const s
   for (std::size_t at = 0; at < data.size(); at += kPart) client.send({kData, 0, stream_id, data.substr(at, kPart)});
 }
 
-// With the windows that the server has offered.
+// Opens the connection, and acknowledges the windows that the server has offered.
 void say_hello(RawClient& client) {
   client.hello();
   REQUIRE(client.cluster.until([&] { return !client.frames(kSettings).empty(); }));

@@ -12,7 +12,7 @@
 
 namespace rpc::inline lockstep_internal {
 
-// Embedded in its connection.
+// Each connection embeds one of these.
 class UnreadOutput : public base::ListNode<UnreadOutput> {
  public:
   // Whether others are waiting for memory that closing this connection would free.

@@ -19,7 +19,7 @@ struct Heard final : WebSocketListener {
   std::string words;
 };
 
-// As a client sends it.
+// Returns a masked frame, as a client sends it.
 std::string masked(int first, std::string_view payload) {
   std::string frame(1, static_cast<char>(first));
   if (payload.size() < 126) {

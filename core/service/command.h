@@ -23,23 +23,24 @@ enum class CommandKind : std::uint8_t {
   close_session = 67,  // of `session`
   set_version = 68,    // all members run version `number` of the service `name`; `payload` names the hooks to run
   outbox_result = 69,  // of the outbox `name`, from feature level 13 on
-  // From feature level 14 on, each as a CrashCommand. The first two amend the entry `number` (core/replica/amendments.h).
+  // These commands need feature level 14, and each is encoded as a CrashCommand. The first two amend the entry `number`
+  // (core/replica/amendments.h).
   skip = 70,         // the handler of one step fails without running, and its crash is counted
   retry = 71,        // the member that drew the ID may run the entry again
   count_crash = 72,  // the handler `name` has crashed outside the log
   enable = 73,       // forgets the crashes of the handler `name`
-  // From feature level 17 on (state/work_tables.h).
+  // These commands need feature level 17 (state/work_tables.h).
   retry_work = 74,    // runs the failed work `number` of the handler `name` again
   discard_work = 75,  // removes the failed work `number` from the list; 0 forgets the count of lost work
   resume_fill = 76,   // starts the task `name` again, if its index is incomplete
   release = 77,       // ends the hold of a restore
 
-  // From feature level 18 on.
+  // These commands need feature level 18.
   erase_dropped = 78,  // erases the first `number` rows of the table `name`, if that is dropped
   edit = 79,           // `payload` is a lockstep::EditRequest
 };
 
-// From feature level 19 on, the first byte of a call with an idempotency key. decode() gives it the kind `call`.
+// From feature level 19 on, a call with an idempotency key begins with this byte. decode() gives it the kind `call`.
 inline constexpr std::uint8_t kCallWithKey = 80;
 
 constexpr bool is_about_crash(CommandKind kind) { return kind >= CommandKind::skip && kind <= CommandKind::enable; }
@@ -91,7 +92,7 @@ struct NamedHook {
 };
 // From feature level 18 on, the command may also have the schema to store (evolution/stored_schema.h).
 std::string encode_hooks(const std::vector<NamedHook>& hooks, std::string_view schema = {});
-// Empty if the payload has none.
+// Returns an empty string if the payload has no schema.
 std::string_view schema_in(std::string_view payload);
 // The result points into `payload`. nullopt: malformed.
 std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload);
@@ -113,7 +114,7 @@ struct CrashCommand {
   bool is_by_operator = false;
   std::uint64_t id = 0;                 // of the crash, or of the retry
   std::set<std::uint64_t> builds = {};  // in which the handler has crashed
-  // Of count_crash: the request's hash, in the place of `entry`. Its `step` is the handler's role (crash/record.h).
+  // A count_crash command stores the request's hash in place of `entry`. Its `step` is the handler's role (crash/record.h).
   std::uint64_t request = 0;
 };
 std::string encode_crash_command(const CrashCommand& command);

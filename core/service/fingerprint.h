@@ -19,7 +19,8 @@ namespace service::inline lockstep_internal {
 // `request` is what the client sent, and `payload_size` what this member makes of it.
 std::uint32_t fingerprint_of(std::string_view method, std::string_view request, std::size_t payload_size);
 
-// For a call with an idempotency key. Clients reuse keys far more often than sequence numbers, so the order of the bytes counts.
+// Returns the fingerprint of a call with an idempotency key. Clients reuse keys far more often than sequence numbers, so the order of the
+// bytes counts.
 std::uint32_t exact_fingerprint_of(std::string_view method, std::string_view request);
 
 // What a session stores of a call: the hash of its method and payload. A fingerprint replaces the lower half.

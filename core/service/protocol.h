@@ -22,9 +22,9 @@ inline constexpr std::string_view kCloseSessionPath = "/lockstep.Sessions/Close"
 inline constexpr std::string_view kKeyHeader = "idempotency-key";
 // A call asks for a stale read with the value `true`.
 inline constexpr std::string_view kStaleHeader = "lockstep-stale";
-// In the responses of a service that has stale reads. A stale read that sends one back sees no older state.
+// A service that has stale reads sends this header in its responses. A stale read that sends one back sees no older state.
 inline constexpr std::string_view kPositionHeader = "lockstep-position";
-// In the response of a cursor: the name of its position field.
+// In the response of a cursor, this header names the position field.
 inline constexpr std::string_view kCursorHeader = "lockstep-cursor";
 
 // Names a state of a cluster. Log indexes repeat after a restore, but the lineage is then another one.
@@ -32,11 +32,11 @@ struct Position {
   std::uint64_t lineage = 0;  // 0: the cluster has none yet
   std::uint64_t index = 0;
 };
-// `9f3a0c-1042`: hexadecimal and decimal
+// Returns a hexadecimal and a decimal number, such as `9f3a0c-1042`.
 std::string to_text(const Position& position);
 std::optional<Position> parse_position(std::string_view text);
 
-// Sixteen hexadecimal digits.
+// Formats the session's ID as sixteen hexadecimal digits.
 std::string session_text(std::uint64_t session);
 std::optional<std::uint64_t> parse_session(std::string_view text);
 

@@ -18,7 +18,7 @@ namespace {
 using lockstep::detail::Definition;
 using lockstep::detail::Method;
 
-// As Prometheus requires of a metric.
+// Returns whether the name has the form that Prometheus requires of a metric.
 bool is_identifier(std::string_view name) {
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; };
   const auto is_allowed = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9'); };

@@ -13,7 +13,7 @@
 
 namespace io::real::inline lockstep_internal {
 
-// For the loop and for jobs. Paths as in io/disk.h.
+// Both the event loop and workers' jobs may use this class. Paths have the form that io/disk.h describes.
 class HeldDirectories {
  public:
   // `root` is the data directory and outlives this.

@@ -59,7 +59,7 @@ struct Backup {
   bool is_packed = false;
 };
 
-// The newest first.
+// Lists the log file's backups, the newest first.
 std::vector<Backup> backups_of(const std::string& path) {
   const Parts parts = parts_of(path);
   std::filesystem::path folder = std::filesystem::path(path).parent_path();

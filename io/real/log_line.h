@@ -29,7 +29,7 @@ void append_line(std::string& out, LogFormat format, const LogLine& line);
 
 std::string_view level_text(Level level);
 
-// `2006-01-02T15:04:05.000000Z`
+// Returns a text such as `2006-01-02T15:04:05.000000Z`.
 std::string timestamp_text(base::WallTime time);
 
 }  // namespace io::real

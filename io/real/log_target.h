@@ -19,7 +19,7 @@ class LogTarget {
 // Writes all of `text`. Returns false with errno set if that fails, for example on a closed pipe or a full disk.
 bool write_whole(int descriptor, std::string_view text);
 
-// For messages outside the log, from any thread. Gives up if stderr accepts nothing for a second.
+// Writes a message that bypasses the log. Any thread may call it. Gives up if stderr accepts nothing for a second.
 void write_to_stderr(std::string_view text);
 
 // Writes to stderr or stdout.

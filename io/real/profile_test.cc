@@ -24,7 +24,7 @@ std::chrono::nanoseconds profiled_thread_time() {
 
 }  // namespace
 
-// Not static, so that every build has a name for it.
+// This function is not static, so that every build has a name for it.
 __attribute__((noinline)) std::uint64_t burn_time_for_profile(std::chrono::milliseconds time) {
   const auto end = profiled_thread_time() + time;
   volatile std::uint64_t sum = 0;

@@ -33,7 +33,7 @@ std::string name_or_address(const Symbols& symbols, std::uintptr_t address) {
   return text;
 }
 
-// Fields of protobuf.
+// These functions append fields in protobuf's wire format.
 void append_number(std::string& out, unsigned field, std::uint64_t value) {
   base::append_varint(out, field << 3U);
   base::append_varint(out, value);

@@ -11,8 +11,8 @@ constexpr bool is_shortage(int error_number) {
   return error_number == EMFILE || error_number == ENFILE || error_number == ENOMEM || error_number == ENOBUFS || error_number == EAGAIN;
 }
 
-// For a resource that the process needs to start, such as a thread. Prints the resource and the limit to raise on stderr, and exits with
-// code 1.
+// Call it when the process cannot get a resource that it needs to start, such as a thread. Prints the resource and the limit to raise on
+// stderr, and exits with code 1.
 [[noreturn]] void cannot_start_without(std::string_view what, int error_number);
 
 }  // namespace io::real

@@ -33,7 +33,7 @@ void shorten_in_steps(std::uint64_t size, const std::function<bool(std::uint64_t
 // space, because the caller's close() then frees the rest at once.
 void reclaim_if_unused(const Descriptor& file, const std::atomic<bool>& is_cancelled = false);
 
-// For any thread. It starts a thread of its own when the first large file is deleted.
+// Any thread may use this class. It starts a thread of its own when the first large file is deleted.
 class SpaceReclaimer {
  public:
   explicit SpaceReclaimer(std::shared_ptr<SyncFate> fate) : fate_(std::move(fate)) {}
@@ -42,7 +42,7 @@ class SpaceReclaimer {
   // Frees the remaining files at once.
   ~SpaceReclaimer();
 
-  // As unlinkat(). Returns 0 or an error number.
+  // Removes a file as unlinkat() does. Returns 0 or an error number.
   int unlink(int root, const std::string& path);
   // How many deleted files still hold space.
   std::size_t pending_count() const { return pending_count_; }

@@ -21,7 +21,7 @@ class TurnLengths {
   void add(base::Duration length);
   const std::array<std::uint64_t, kCounts>& counts() const { return counts_; }
   base::Duration longest() const { return longest_; }
-  // For example "128us:1200 256us:3 longer:0".
+  // Returns a text such as "128us:1200 256us:3 longer:0".
   std::string to_text() const;
 
  private:

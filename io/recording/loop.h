@@ -29,11 +29,11 @@ class Loop final : public io::Loop, private io::EndOfTurn {
   std::uint64_t paid();
   void pay_up_to(std::uint64_t kilobytes);
 
-  // For recording. The first input of a turn begins the turn.
+  // These functions are used while recording. The first input of a turn begins the turn.
   void begin();
   void input(Entry entry, std::uint64_t object, std::string_view bytes = {});
 
-  // For replay.
+  // These functions are used during a replay.
   void begin(const Record& turn);
   void end_turn();
   bool run_later(std::uint64_t number);  // false: no such callback is pending
@@ -68,7 +68,7 @@ class Clock final : public io::Clock {
   void arm(io::Timer& timer, base::Instant at) override;
   void disarm(io::Timer& timer) override;
 
-  // For replay. Returns false if no such timer is armed.
+  // Fires a timer during a replay. Returns false if no such timer is armed.
   bool fire(std::uint64_t number);
 
  private:

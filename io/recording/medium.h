@@ -74,7 +74,7 @@ class FileCopies {
   ~FileCopies() = default;
 };
 
-// For a world with one thread.
+// Keeps a recording in memory. It suits only a world with one thread.
 class MemoryRecording final : public Sink, public Source {
  public:
   bool append(const Chunk& chunk) override {

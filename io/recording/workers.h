@@ -22,7 +22,7 @@ class Workers final : public io::Workers {
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view owner) override;
   std::unique_ptr<io::ExternalCall> call(std::function<std::string()> function, io::ExternalCallListener& listener) override;
 
-  // For replay. These act on the oldest job, and return false if there is none.
+  // A replay calls these functions. They act on the oldest job, and return false if there is none.
   bool run(std::uint64_t queue);
   // `queue` may also be an external call, which returns `result`.
   bool finish(std::uint64_t queue, std::string_view result);

@@ -109,11 +109,12 @@ class Recording {
   Observer& observer() { return parts_.observer; }
   // Call it within a turn, before the host program calls the member. A replay passes both arguments to its Driver.
   void mark(std::uint64_t number, std::string_view bytes = {}) { parts_.loop.input(Entry::mark, number, bytes); }
-  // Between turns, for the member's metrics.
+  // Records a turn's length for the member's metrics. Call it between turns.
   void on_turn_over(base::Duration length);
   // Stops recording.
   void end() { log_.end(); }
-  // For the handler of a fatal signal: whether this thread is running a job, and its records that the sink does not have yet.
+  // The handler of a fatal signal calls these. They return whether this thread is running a job, and its records that the sink does not
+  // have yet.
   bool is_in_job() { return log_.strand().id != kLoopStrand; }
   Chunk unwritten() { return {log_.strand().id, log_.strand().buffer.bytes()}; }
 

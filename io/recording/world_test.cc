@@ -176,7 +176,7 @@ struct Life final : sim::ProgramFactory {
   MemoryRecording recorded;
 };
 
-// The same member once more.
+// Runs the same member again, from its recording.
 struct Again final : Driver {
   explicit Again(Life& life) : playback(life.recorded, *this), busy(playback.world(), life.looks_aside) {
     busy.start();

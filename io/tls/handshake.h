@@ -40,7 +40,7 @@ class HandshakeListener {
 
 class Handshake final : private StreamHandler {
  public:
-  // For an accepted stream, from which `arrived` has already been read.
+  // Starts the handshake on an accepted stream, from which `arrived` has already been read.
   Handshake(Side& side, std::unique_ptr<Stream> accepted, std::string arrived, HandshakeListener& listener);
   // Dials `address` on `network`.
   Handshake(Side& side, Network& network, const Address& address, HandshakeListener& listener);

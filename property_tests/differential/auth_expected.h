@@ -13,7 +13,7 @@ struct AuthDifference {
   bool (*is_it)(const AuthStep& step, const AuthAnswer& ours, const AuthAnswer& theirs);
 };
 
-// Null: these answers should be the same.
+// Returns null if no known difference explains these responses.
 const AuthDifference* expected_difference(const AuthStep& step, const AuthAnswer& ours, const AuthAnswer& theirs);
 
 }  // namespace property_tests::differential

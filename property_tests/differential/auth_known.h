@@ -36,7 +36,7 @@ struct AuthKnown {
   bool is_enabled = false;
   std::int64_t revision = 1;
   std::map<std::string, User> users;
-  // By role: keys and ends in the order in which they were granted.
+  // Maps each role to its keys and range ends, in the order in which they were granted.
   std::map<std::string, std::vector<std::pair<std::string, std::string>>> roles;
   std::string election = "none";  // the last election that a client won
   std::vector<Login> logins;      // whose tokens should count

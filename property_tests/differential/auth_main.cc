@@ -64,7 +64,7 @@ class TokenKey {
   ~TokenKey() { std::remove(file_.c_str()); }
   TokenKey(const TokenKey&) = delete;
   TokenKey& operator=(const TokenKey&) = delete;
-  // The same for both servers.
+  // Returns the --auth-token flag, which both servers get.
   std::string flag(const AuthOptions& options) const {
     return options.is_signed == 0 ? "--auth-token=simple" : "--auth-token=jwt,sign-method=HS256,ttl=5h,priv-key=" + file_;
   }
@@ -78,7 +78,7 @@ class AuthPair {
   AuthPair(io::real::RealWorld& world, const Programs& programs, const std::string& token_flag)
       : ours_(world, programs.ours, programs.parent, token_flag), theirs_(world, programs.theirs, programs.parent, token_flag) {}
 
-  // Empty: they agree, or differ as expected. Otherwise both answers in words.
+  // Returns an empty string if the servers agree, or differ as expected. Otherwise it describes both responses.
   std::string step(const AuthStep& step, AuthKnown* known, Outcomes* outcomes) {
     ours_.begin(step);
     theirs_.begin(step);

@@ -20,7 +20,7 @@ class AuthSide {
   AuthSide(io::real::RealWorld& world, const std::string& program, const std::string& parent, const std::string& token_flag);
   ~AuthSide();
 
-  // The answer comes with finish(). Of a watch it is the first one, and of a stream that keeps a lease all there are.
+  // finish() returns the response. For a watch that is the first message, and for a keep-alive stream it is all messages.
   void begin(const AuthStep& step);
   AuthAnswer finish();
 

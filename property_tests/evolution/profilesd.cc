@@ -12,7 +12,7 @@
 
 namespace {
 
-// As if the author had changed the source.
+// Changes the definition as if the author had changed the source.
 void plant_bug(std::string_view bug, lockstep::detail::Definition& definition) {
   for (lockstep::detail::TableDefinition& table : definition.tables) {
     if (table.name == "count" && bug == "type") table.value_shape = lockstep::detail::shape_of<std::int64_t>;

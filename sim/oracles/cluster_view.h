@@ -13,7 +13,7 @@ namespace sim::inline lockstep_internal {
 
 class ClusterView {
  public:
-  // Of a member's current process; all zero while there is none.
+  // The state of a member's current process. All fields are zero while it has no process.
   struct Member {
     base::MemberId id;
     base::Term term;

@@ -24,7 +24,7 @@ class ForwardingOracle final : public Oracle {
 
   void on_event(std::string_view member, const io::Event& event) override;
   void on_crash(std::string_view member) override;
-  // At the end of a run, for each member that has recovered.
+  // Call it at the end of a run, for each member that has recovered.
   void judge(std::string_view member);
 
  private:

@@ -28,7 +28,7 @@ class Hindrances {
   // Members are the numbers of their machines.
   static std::uint32_t number_of(std::string_view member);
 
-  // Of the newest committed configuration.
+  // Sets the members of the newest committed configuration.
   void set_members(std::vector<std::uint32_t> voters, std::vector<std::uint32_t> learners);
   const std::vector<std::uint32_t>& voters() const { return voters_; }
   const std::vector<std::uint32_t>& members() const { return members_; }

@@ -43,7 +43,7 @@ class FocusedFaultDrawer {
     return action;
   }
 
-  // Within two seconds after `at`.
+  // Restarts the member within two seconds after `at`.
   void add_restart(std::uint32_t member, base::Duration at) {
     Action restart =
         action_of(below("focus-killed", 2) == 0 ? ActionKind::process_kill : ActionKind::power_loss, member, Milliseconds(300));

@@ -16,7 +16,7 @@ namespace sim::inline lockstep_internal {
 
 inline constexpr base::Duration kLeaderFaultsFor = std::chrono::seconds(25);
 
-// True for two seeds of three.
+// Returns true for two seeds of three.
 bool is_leader_fault_run(io::sim::Decisions& decisions);
 
 // Replaces draw_faults(), draw_more_faults() and draw_damage(), and corrupts no disk. A round lasts a few `election_timeout`s, even for a

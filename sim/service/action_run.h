@@ -46,7 +46,7 @@ class ActionRun final : private lockstep::TestClient {
   Step next();
   // `is_known`: the status is the handler's.
   void on_result(const rpc::Status& status, std::string response, bool is_known);
-  // Instead, for a stream that has ended with the status OK.
+  // Call it instead of on_result() for a stream that has ended with the status OK.
   void on_stream_end();
 
   // The operation that a failed check refers to.
@@ -95,7 +95,7 @@ class ActionRun final : private lockstep::TestClient {
   std::vector<Past> past_;
   std::string last_call_;  // as text, with its result
 
-  // Of the current execution.
+  // These fields describe the current execution of the action.
   std::size_t position_ = 0;  // in `past_`
   std::uint64_t draw_count_ = 0;
   std::uint64_t unique_count_ = 0;

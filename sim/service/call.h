@@ -37,14 +37,14 @@ struct Answer {
   friend auto operator<=>(const Answer&, const Answer&) = default;
 };
 
-// Null if there is none.
+// Returns null if the service has no such method.
 const lockstep::detail::Method* find_method(const lockstep::detail::Definition& definition, std::string_view name);
-// Null if the bytes are not a message of the prototype's type.
+// Returns null if the bytes are not a message of the prototype's type.
 std::unique_ptr<google::protobuf::Message> parse_as(const google::protobuf::Message& prototype, std::string_view bytes);
 
-// `Put {body: "a"}`
+// Returns a text such as `Put {body: "a"}`.
 std::string call_text(const Call& call);
-// `{id: 7}` or `NOT_FOUND`
+// Returns a text such as `{id: 7}` or `NOT_FOUND`.
 std::string answer_text(const Call& call, const Answer& answer);
 
 }  // namespace sim::service

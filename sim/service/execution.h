@@ -35,7 +35,7 @@ struct Moment {
   lockstep::Duration wall_time{};
   std::uint64_t origin = 0;  // lockstep::detail::Effects::origin
 
-  // For the report of a crash.
+  // The report of a crash uses these fields.
   base::LogIndex entry = {};  // the last one that the reference has reached
   ::service::HandlerWatch* watch = nullptr;
 
@@ -57,7 +57,7 @@ struct Execution {
   std::string bug;                       // not empty: the handler threw an exception, or misused a table
 
   SystemReads system_reads;
-  // Of a cursor.
+  // Only a cursor sets these fields.
   bool is_skip = false;
   bool is_end = false;
   std::string next_request;  // serialized, after a message or a skip

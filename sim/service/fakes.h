@@ -45,7 +45,7 @@ class Fakes final : public lockstep::TestContext {
   std::list<std::any> objects_;
   std::map<std::string, std::uint32_t> call_counts_;  // by Delivery::key
   std::set<std::string> answered_;                    // likewise
-  // Of the running call.
+  // These fields describe the running call.
   std::string subject_;
   std::uint64_t last_draw_ = 0;
 };

@@ -45,7 +45,7 @@ class Inspection final : public io::sim::Program, private LeftStoreListener {
 
  private:
   void on_store_read(base::Status status) override;
-  // Empty if the rows are the reference's.
+  // Returns an empty string if the rows equal those of the reference.
   std::string difference() const;
 
   const std::string member_;

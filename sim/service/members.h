@@ -21,7 +21,7 @@ struct MemberEvents {
   std::function<void()> on_damaged;  // as MemberSetup::on_damaged()
   ::service::ChangeObserver on_change;
   std::function<void(io::Disk& disk)> on_starting;
-  // As HandlerBugs::strike(), before each handler.
+  // Is called before each handler, and works like HandlerBugs::strike().
   std::function<bool(const ::service::RunningHandler& handler, io::Disk& disk)> crashes;
   std::function<void(const ::service::RunningHandler& handler)> on_returned;
   ::service::AppliedNote* note = nullptr;   // its machine's; may be null

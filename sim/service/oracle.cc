@@ -373,7 +373,7 @@ void ServiceOracle::on_member_started(std::uint32_t member) {
   for (auto& [client, open] : calls_) open.is_orphaned = open.is_orphaned || open.call.member == member;
 }
 
-// nullopt: the call is at a member that never recovers.
+// Returns nullopt if the call is at a member that never recovers.
 std::optional<base::Duration> ServiceOracle::wait_limit(const Call& call) const {
   base::Duration limit = kLeaderWithin;
   for (const Broken& broken : plan_.broken) {

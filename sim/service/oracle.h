@@ -70,7 +70,7 @@ class ServiceOracle {
   void report_to(OperationListener& listener);
   void on_outside_fault(const std::string& what);
 
-  // `skips` as for Replay::apply().
+  // Replay::apply() explains `skips`.
   void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
   // A client makes one call at a time.
   void on_called(OperationName name, const Call& call, base::Duration now);
@@ -95,13 +95,13 @@ class ServiceOracle {
   void at_end(base::Duration now);
 
   const Definition& definition() const { return definition_; }
-  // From index 1 on.
+  // Returns the entries from index 1 on.
   const std::vector<CrashOracle::Decided>& entries() const { return entries_; }
   const Replay& replay() const { return replay_; }
   const Tables& tables() const { return reference_.tables(); }
   // The rows of all tables after that entry. nullopt if it is not committed.
   std::optional<Tables> rows_at(base::LogIndex applied) const;
-  // Null if the entry is not committed.
+  // Returns null if the entry is not committed.
   const Replay::Effect* effect_of(base::LogIndex index) const;
   // The call that the entry executed, or an equal one.
   std::optional<OperationName> asked_by(base::LogIndex index) const;

@@ -20,7 +20,7 @@ struct PastState {
 
 class PastStates {
  public:
-  // For each entry in order. `now` is the true time.
+  // Call it for each entry in order. `now` is the true time.
   void add(Changes changes, const Moment& after, base::Duration now) { entries_.push_back({std::move(changes), after, now}); }
 
   std::size_t last_index() const { return entries_.size(); }

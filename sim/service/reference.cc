@@ -33,7 +33,7 @@ constexpr std::array<std::chrono::seconds, 14> kClockShifts = [] {
   return shifts;
 }();
 
-// Empty if the handler has read neither.
+// Returns an empty string if the handler has read neither the system's clock nor its randomness.
 std::string system_cause(const SystemReads& reads) {
   std::string cause;
   if (!reads.clock.empty()) cause = "it reads the system's clock with " + std::string(reads.clock) + ", so use `at.now` or `at.wall_time`";
@@ -49,7 +49,7 @@ bool declares_map(const google::protobuf::Descriptor& type) {
   return type.map_key() != nullptr;
 }
 
-// With the files that it imports.
+// Returns whether the file, or any file that it imports, declares a map field.
 bool declares_map(const google::protobuf::FileDescriptor& file) {
   for (int i = 0; i < file.message_type_count(); ++i) {
     if (declares_map(*file.message_type(i))) return true;
@@ -241,7 +241,7 @@ std::optional<Reference::Timer> Reference::first_timer() const {
   return first;
 }
 
-// nullopt: this implementation has no handler for the step.
+// Returns nullopt if this implementation has no handler for the step.
 std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tables, const Step& step) {
   const Definition& definition = definition_of(service);
   switch (step.kind) {

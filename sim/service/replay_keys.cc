@@ -26,7 +26,7 @@ bool Replay::allows_keys() const {
   return node::Level{level_} >= node::Level::idempotency_keys && schema_ && schema_->keys_since <= version_;
 }
 
-// nullopt: the call runs.
+// Returns nullopt if the call's handler must run.
 std::optional<Replay::Fate> Replay::check_key(const ::service::CallKey& key) {
   if (!allows_keys()) effect_.problem = "has an idempotency key, which a member may still ignore";
   effect_.call.key = key.text;

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kRowsShownMax = 6;
 
-// Empty for a row of a Set.
+// The text is empty for a row of a Set.
 std::string row_value(const Definition& definition, const std::string& name, const std::string& value) {
   const lockstep::detail::TableDefinition* const table = find_table(definition, name);
   if (table == nullptr) return lockstep::detail::string_text(value);

@@ -28,9 +28,9 @@ using Changes = std::vector<Change>;
 std::optional<std::string> find_row(const Tables& tables, const std::string& table, const std::string& key);
 void apply_changes(const Changes& changes, Tables& tables);
 
-// Null if the service has no such table.
+// Returns null if the service has no such table.
 const lockstep::detail::TableDefinition* find_table(const Definition& definition, const std::string& name);
-// `jobs[7]`
+// Returns a text such as `jobs[7]`.
 std::string row_name(const Definition& definition, const std::string& table, const std::string& key);
 // `jobs[7] = {body: "a"}, ready[7] erased`. It names only the first few.
 std::string changes_text(const Definition& definition, const Changes& changes);

@@ -38,7 +38,8 @@ namespace sim::service::inline lockstep_internal {
 
 namespace {
 
-// Before the end of the faults. A member may wait for its peers for most of this time before it refuses.
+// No wrong build starts within this time before the end of the faults. A member may wait for its peers for most of this time before it
+// refuses.
 constexpr base::Duration kNoWrongBuildBefore = std::chrono::seconds(12);
 
 // The clients that run the workload's actions.

@@ -26,7 +26,7 @@ class StreamCheck {
   StreamCheck(Reference& reference, const Call& call)
       : reference_(reference), call_(call), requests_{lockstep::detail::encode(*call.request)} {}
 
-  // With the request that would resume the stream behind its last message.
+  // Returns the call, with the request that would resume the stream after its last message.
   const Call& call() const { return call_; }
   // What a member with these rows may do next; never a skip. Call it for states in their order, because the member may have skipped rows
   // in any of them.

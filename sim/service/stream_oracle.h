@@ -28,7 +28,7 @@ class StreamOracle {
 
   Id on_opened(OperationName name, const Call& call, base::Duration now);
   void on_message(Id id, const std::string& message);
-  // With the status OK, or an error that no fault explains.
+  // Call it when a stream ends with the status OK, or with an error that no fault explains.
   void on_ended(Id id, const rpc::Status& status);
   OperationName name_of(Id id) const { return streams_.at(id).name; }
   // Call it last for each stream. May be called twice.

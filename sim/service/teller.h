@@ -15,7 +15,7 @@ class ServiceTeller final : public Teller {
   // `oracle` outlives it.
   explicit ServiceTeller(ServiceOracle& oracle) : oracle_(oracle) {}
 
-  // Null unless the run is reported.
+  // Returns null unless the run is reported.
   OperationListener* listener() const { return listener_; }
 
   void tell(OperationListener& listener) override {

@@ -12,7 +12,7 @@ namespace sim::service::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kWrongBuildKey = "a key of a wrong build";
-// In the order of WrongBuild::Kind.
+// The names are in the order of WrongBuild::Kind.
 constexpr std::array<const char*, WrongBuild::kKindCount> kWrongBuildNames = {"type",    "method", "skipped_step",
                                                                               "cleaned", "write",  "index"};
 

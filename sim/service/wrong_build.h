@@ -29,7 +29,7 @@ class WrongBuild final : private io::Observer {
   };
   static constexpr std::uint64_t kKindCount = 6;
 
-  // Null if the member would have no way to know this kind now. `noted` is its note. Both references outlive the result.
+  // Returns null if the member could not detect this kind of wrong build now. `noted` is its note. Both references outlive the result.
   static std::unique_ptr<WrongBuild> make(Kind kind, const std::optional<::service::AppliedState>& noted, ServiceOracle& oracle,
                                           Findings& findings);
   WrongBuild(Kind kind, const ::service::AppliedState& noted, ServiceOracle& oracle, Findings& findings)

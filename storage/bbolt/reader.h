@@ -36,7 +36,7 @@ class Reader {
   Cursor buckets(PageSet* reached = nullptr) const;
   // Requires: bucket.is_bucket.
   base::Result<Cursor> records(const Element& bucket, PageSet* reached = nullptr) const;
-  // nullopt: there is no such bucket.
+  // Returns nullopt if there is no such bucket.
   base::Result<std::optional<Cursor>> find(std::string_view bucket) const;
 
   // Fails with `damaged` if the freelist contains a page that is in `reached`.

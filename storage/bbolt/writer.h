@@ -29,7 +29,7 @@ struct FileShape {
 // Receives finished pages.
 class PageSink {
  public:
-  // Only counts pages.
+  // This sink only counts pages.
   PageSink() = default;
   // Appends pages to `out`, which the caller drains periodically.
   explicit PageSink(std::string& out) : out_(&out) {}

@@ -29,7 +29,7 @@ class KeyLeaf {
   template <typename Take>
   void drain(const Take& take);
 
-  // As in KeyIndex.
+  // These functions work like those of the same names in KeyIndex.
   KeyVersion put(std::string_view key, Revision revision, RowId row);
   void erase(std::string_view key, Revision revision, RowId row);
   void append(std::string_view key, const KeyVersion& version);

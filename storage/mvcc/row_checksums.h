@@ -43,7 +43,7 @@ class RowChecksums {
 
   explicit RowChecksums(std::size_t block_size) : block_size_(block_size) {}
 
-  // In the order of IDs.
+  // Add the rows in the order of their IDs.
   void add(const sqlite::RowView& row);
   // The next rows from `first` on, up to the end of their block. Empty after the last row.
   std::vector<Entry> block_from(RowId first) const;

@@ -26,12 +26,12 @@ class KeyTable {
   KeyTable(Store& store, Connection& connection, const BackendOptions& options);
   base::Status prepare();
 
-  // As walk_store(), and opens the volumes.
+  // Visits all rows as walk_store() does, and opens the volumes.
   base::Result<base::Hash128> load(std::uint64_t page_count, RowVisitor& visitor);
 
   // The row's value must live until flush().
   base::Status put(const RowView& row, bool may_use_volume);
-  // Before the commit; as Volumes::flush().
+  // Inserts the appended rows, and calls Volumes::flush(). Call it before the commit.
   base::Status flush(std::uint64_t unsynced_max);
   void roll_back();
   // Returns the row's hash, or nullopt if there was no such row.

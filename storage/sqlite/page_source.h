@@ -17,7 +17,7 @@ class PageSource {
   // Requires: the connection has read from the store, and no connection writes while this exists.
   PageSource(Store& store, Connection& connection);
 
-  // From `-wal` if that has a newer copy. Its checksum is verified.
+  // Reads a page and verifies its checksum. The page comes from `-wal` if that file has a newer copy.
   base::Status read(std::uint64_t number, std::span<char, kPageBytes> page);
 
  private:

@@ -46,7 +46,8 @@ class ScrubJob final : public io::Job {
 
  private:
   base::Status read(io::PageFile& file);
-  // With one read. Leaves next_ at the first page that it has not verified, and returns false at the end of the file.
+  // Verifies up to `wanted` pages with one read. Leaves next_ at the first page that it has not verified, and returns false at the end of
+  // the file.
   base::Result<bool> verify_pages(io::PageFile& file, std::uint64_t wanted);
 
   ScrubJobListener& listener_;

@@ -37,7 +37,7 @@ class StoreWalk {
     return walk_page(root, 0);
   }
 
-  // §1.5
+  // Checks the list of free pages (SQLite's file format, §1.5).
   base::Status walk_free_list() {
     if (base::Status read = pages_.read(1, page_); !read) return read;
     std::uint64_t left = big_endian(page_, 36, 4);
@@ -53,7 +53,7 @@ class StoreWalk {
     return left == 0 ? base::Status() : refuse(1, "has the wrong length of the free list");
   }
 
-  // After all pages have been claimed.
+  // Call it after all pages have been claimed.
   base::Status check_pointer_maps() {
     std::uint64_t map = 0;
     for (std::uint64_t number = 2; number < uses_.size(); ++number) {
@@ -164,7 +164,7 @@ class StoreWalk {
   std::array<char, kPageBytes> page_{};  // any other one
   std::string large_;                    // a record with overflow pages
 
-  // Of the current table.
+  // These fields describe the table that is being walked.
   std::optional<Bucket> bucket_;
   std::optional<std::uint64_t> last_id_;
   std::optional<std::size_t> leaf_depth_;

@@ -61,12 +61,13 @@ class Volumes {
   // Fails as `damaged` if a counted reference points outside the files, or the references claim more bytes than a file has.
   base::Status open();
 
-  // Within a transaction. All its bulks go to one volume. Sets the volume and offset of `reference`, and counts it.
+  // Call it within a transaction. All bulks of one transaction go to one volume. It sets the volume and offset of `reference`, and counts
+  // the reference.
   base::Status append(Age age, std::uint64_t id, std::string_view bulk, BulkReference& reference);
   base::Status release(const BulkReference& reference);
   // The rows below `id` have left this volume.
   void advance(std::uint64_t number, std::uint64_t id);
-  // Before the commit. Afterwards at most `unsynced_max` appended bytes are not durable.
+  // Call it before the commit. Afterwards at most `unsynced_max` appended bytes are not durable.
   base::Status flush(std::uint64_t unsynced_max);
   void commit();
   void roll_back();

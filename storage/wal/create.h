@@ -6,7 +6,7 @@
 
 namespace wal::inline lockstep_internal {
 
-// In a job. Makes all of `state` durable, and closes the files. Fails with `invalid` if `options.directory` holds a log.
+// Call it in a worker's job. Makes all of `state` durable, and closes the files. Fails with `invalid` if `options.directory` holds a log.
 base::Status create(io::Disk& disk, io::Random& random, const Options& options, const State& state);
 
 }  // namespace wal

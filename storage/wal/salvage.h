@@ -20,9 +20,9 @@ struct Salvage {
   SegmentNumber first_kept;          // 0 if it cannot repair the log
 };
 
-// In a job. Changes nothing.
+// Finds out what can be saved of a damaged WAL, and changes nothing. Call it in a worker's job.
 base::Result<Salvage> salvage(io::Disk& disk, const Options& options);
-// In a job. Afterwards recover() opens the log.
+// Call it in a worker's job. Afterwards recover() opens the log.
 base::Status drop_history(io::Disk& disk, io::Random& random, const Options& options);
 
 // Their parts that need no disk. The first batch of the result starts at its anchor, or later.

@@ -11,9 +11,9 @@ namespace wal::inline lockstep_internal {
 
 class ScrubListener {
  public:
-  // As Segments::at_or_after(). Batches from `batches_end` on are not checked.
+  // Returns the next segment to check, as Segments::at_or_after() does. Batches from `batches_end` on are not checked.
   virtual ClosedSegment to_scrub(SegmentNumber from) const = 0;
-  // Also called after stop(), for the segment that was being read.
+  // This is also called after stop(), for the segment that was being read.
   virtual void on_scrubbed(SegmentNumber segment, base::Status status) = 0;
 
  protected:

@@ -103,7 +103,7 @@ std::optional<int> ChildMember::poll() {
   return status;
 }
 
-// Also kills the processes that the member's outboxes have started.
+// Kills the member and the processes that its outboxes have started, and returns its wait status.
 int ChildMember::reap() {
   ::kill(pid_, SIGKILL);
   ::kill(-pid_, SIGKILL);

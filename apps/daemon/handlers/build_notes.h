@@ -11,7 +11,7 @@
 
 namespace shell::inline lockstep_internal {
 
-// Within the data directory. Only --check reads it, and it is never synced.
+// The path is relative to the data directory. Only --check reads it, and it is never synced.
 inline constexpr const char* kSchemaCopyPath = "crashes/schema-1";
 
 class BuildNotes {
@@ -19,7 +19,7 @@ class BuildNotes {
   // Requires: this process has the data directory's lock, and has created `crashes`.
   explicit BuildNotes(const std::string& data_directory);
 
-  // Null if the disk is full, or cannot map files.
+  // Returns null if the disk is full, or cannot map files.
   service::AppliedNote* applied_note() const;
   // Replaces the copy on another thread. An empty text removes it.
   void copy_schema(const std::string& text);

@@ -21,13 +21,13 @@ class CrashFiles {
 
   // A signal handler may call these two. If a write returns false, the next process runs the handler again.
   bool write_record(const service::CrashRecord& record) const;
-  // The cause of this process's death is known, and is none of the other handlers.
+  // Call it when the cause of this process's death is known, so that no other running handler is blamed.
   void acquit_all();
 
   // The removal is durable when this returns. If that is impossible, the process ends.
   void remove_record(const service::CrashRecord& record) const;
 
-  // As service::RunningNote, for any thread.
+  // These work like the functions of service::RunningNote, but any thread may call them.
   service::RunningNote::Slot* enter(const service::CrashRecord& place, bool is_delivery);
   void leave(service::RunningNote::Slot& slot, bool is_delivery);
   // These are for the loop.

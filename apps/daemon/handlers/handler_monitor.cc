@@ -27,9 +27,9 @@ constexpr base::Duration kSlowHandlerTime = std::chrono::seconds(5);
 constexpr base::Duration kReportTimeout = std::chrono::seconds(3);
 
 std::atomic<HandlerMonitor*> the_monitor = nullptr;
-// Null outside handlers, and once the thread's end has been reported.
+// This is null outside handlers, and once the thread's end has been reported.
 thread_local std::atomic<const service::RunningHandler*> running_handler = nullptr;
-// Not null: the running handler has this record on the disk.
+// Unless this is null, the running handler has this record on the disk.
 thread_local std::atomic<const service::CrashRecord*> written_record = nullptr;
 thread_local service::RunningNote::Slot* noted_slot = nullptr;
 

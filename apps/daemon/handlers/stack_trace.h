@@ -12,14 +12,15 @@ class StackTrace {
   // Call it once before any capture(), which must not be the first to load the unwinder.
   static void prepare();
 
-  // For a signal handler whose return address is `signal_frame`. It allocates nothing, and keeps what it has if the stack is corrupt.
+  // Captures the stack in a signal handler whose return address is `signal_frame`. It allocates nothing, and keeps what it has if the stack
+  // is corrupt.
   void capture(const void* signal_frame);
 
   struct Frame {
     std::string function;  // `?` if the file has no symbols
     std::string place;     // `ordersd+0x1a2b3`, for addr2line
   };
-  // The innermost first.
+  // Returns the frames, the innermost first.
   std::vector<Frame> frames() const;
 
  private:

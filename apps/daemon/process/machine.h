@@ -12,8 +12,8 @@ std::string default_host();
 // Tells systemd, when it started us and wants to know (sd_notify(3)): `READY=1`.
 void notify_supervisor(std::string_view state);
 
-// Before any file is opened. Of stdin, stdout and stderr those that are closed lead to /dev/null: otherwise the first files of the member
-// would get their numbers, and log lines would go into them.
+// Opens /dev/null for each of stdin, stdout and stderr that is closed. Otherwise the member's first files would get those descriptors, and
+// log lines would go into them. Call it before any file is opened.
 void open_missing_descriptors();
 
 // Ends the process by `signal` as it is, without waiting for any thread, so that its parent sees why; as process 1, where the kernel ignores that,

@@ -35,7 +35,7 @@ std::uint64_t limit_of(int resource) {
   return limit.rlim_cur;
 }
 
-// `btime 1700000000`
+// Reads the boot time from a line such as `btime 1700000000`.
 double boot_time(const std::string& path) {
   std::ifstream file(path);
   std::string name;

@@ -36,7 +36,7 @@ struct Played {
   bool is_faithful() const { return end == End::recorded || end == End::early; }
 };
 
-// Fails with advice if the recording is of another service, whose code `program` does not have.
+// Fails with advice if the recording comes from another service, whose code `program` does not have.
 base::Status check_replayable(const Program& program, const flight::Recording& recording);
 
 // Replays in a child process, because the member may crash. Fails only if the recording cannot be replayed at all.

@@ -5,9 +5,9 @@
 
 namespace lockstep {
 
-// For lockstepd and for every service.
+// This command works for lockstepd and for every service.
 runs::Command archive_follow_command();
-// For archive::reading_commands().
+// Describes etcd to archive::reading_commands().
 const archive::Application& etcd_archive();
 
 }  // namespace lockstep

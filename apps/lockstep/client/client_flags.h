@@ -27,7 +27,7 @@ inline constexpr std::string_view kVariablesHelp =
 
 // A command's `own` flags, followed by the other global flags of etcdctl and etcdutl, which the command accepts and ignores.
 std::vector<runs::Flag> with_global_flags(std::vector<runs::Flag> own);
-// As with_global_flags(), for a command that calls client_options(): the help also describes the TLS and login flags.
+// Extends with_global_flags() for a command that calls client_options(), so that the help also describes the TLS and login flags.
 std::vector<runs::Flag> with_client_flags(std::vector<runs::Flag> own);
 
 // The value of the flag if it is given, or else of its ETCDCTL_* variable, or else the flag's default.

@@ -18,7 +18,7 @@ struct MemberChange {
   MemberList list;      // after the change
 };
 
-// Also sets `member.client_urls`. Succeeds without a change if the member has been added already, and has not started.
+// Adds the member, and sets `member.client_urls`. Succeeds without a change if the member has been added already, and has not started.
 base::Result<MemberChange> add_member(AdminClient& client, NewMember& member);
 // `word` is a name or an ID. Promoting a voter succeeds without a change.
 base::Result<MemberChange> promote_member(AdminClient& client, std::string_view word);

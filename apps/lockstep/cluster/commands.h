@@ -13,7 +13,7 @@ runs::Command member_update_command();
 runs::Command member_remove_command();
 runs::Command alarm_disarm_command();
 
-// For services (crash_commands.cc).
+// These commands apply only to services (crash_commands.cc).
 runs::Command crashes_list_command();
 runs::Command crashes_skip_command();
 runs::Command crashes_retry_command();

@@ -26,7 +26,7 @@ ClusterStatus cluster_status(const ClusterFacts& facts);
 // The cluster's members, as the one that has applied the most entries lists them.
 MemberList listed_in(const ClusterFacts& facts);
 
-// `NOSPACE on m1 (8e9e05c52164694d)`
+// Returns a text such as `NOSPACE on m1 (8e9e05c52164694d)`
 std::string alarm_text(const ActiveAlarm& alarm, const MemberList& list);
 Json alarms_json(const std::set<ActiveAlarm>& alarms);
 

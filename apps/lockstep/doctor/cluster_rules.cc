@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kVotersMax = 7;
 
-// The same test that members use for promotion: the learner has 90% of the log.
+// This is the same test that members use for promotion: the learner has 90% of the log.
 bool has_caught_up(const ClusterFacts& facts, const StatusFacts& learner) { return 10 * learner.applied >= 9 * newest_index(facts); }
 
 std::string age_of(const ClusterFacts& facts, const ProbeResult& answer) {

@@ -8,7 +8,7 @@ namespace lockstep {
 
 namespace {
 
-// In the order of the enumeration.
+// The words are in the order of the enumeration.
 constexpr std::array<std::string_view, kCauseCount> kWords = {
     "certificate-ended", "nobody-answers",
     "no-quorum",         "no-leader",

@@ -9,7 +9,7 @@ namespace lockstep {
 
 namespace {
 
-// `1.5e+06`, `+Inf`, `NaN`
+// Parses a sample's value, such as `1.5e+06`, `+Inf` or `NaN`.
 std::optional<double> number_in(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
   double value = 0;

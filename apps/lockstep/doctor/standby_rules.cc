@@ -9,7 +9,7 @@ namespace {
 
 constexpr double kStandbyLagSecondsMax = 10;
 
-// The leader's, if it responds, since only they have the lag. Null if the cluster is no standby.
+// Returns the leader's metrics if it responds, since only they include the lag. Returns null if the cluster is not a standby.
 const Metrics* standby_metrics(const ClusterFacts& facts) {
   const Metrics* found = nullptr;
   for (const MemberFacts& member : facts.members) {

@@ -96,7 +96,7 @@ base::Status redact_kept_files(const std::string& directory, const std::vector<f
   return {};
 }
 
-// Also clears the hashes of what the member wrote.
+// Copies a recording in redacted form, and clears the hashes of what the member wrote.
 base::Status redact_recording(flight::RecordingReader from, flight::BlockWriter to, io::Redaction& redaction) {
   using io::recording::Entry;
   std::map<std::uint64_t, std::unique_ptr<io::Redactor>> streams;

@@ -124,7 +124,7 @@ class WalFrames {
     const Bytes rest = file_.subspan(kHeaderBytes + i * sqlite::kWalFrameBytes);
     return rest.first(std::min(rest.size(), sqlite::kWalFrameBytes));
   }
-  // §4.2
+  // Computes the checksum of a WAL frame (SQLite's file format, §4.2).
   std::uint64_t checksum(Bytes one, std::uint64_t before) const {
     std::array<std::uint32_t, 2> sums = {static_cast<std::uint32_t>(before >> 32U), static_cast<std::uint32_t>(before)};
     for (const Bytes part : {one.first(8), one.last(kPageBytes)}) {
@@ -178,7 +178,7 @@ class PageWalk {
     return pages_[number].first(kUsable);
   }
 
-  // §1.6
+  // Redacts a B-tree page (SQLite's file format, §1.6).
   bool redact_page(Bytes page, const Node& node) {
     const std::size_t head = node.number == 1 ? sqlite::kFileHeaderBytes : 0;
     const bool is_leaf = page[head] == sqlite::format::kLeafPage;

@@ -21,7 +21,7 @@ constexpr std::uint64_t kJointBatchSeeds = 16;
 // A sweep learns for 16 runs, and pays only in a long search.
 constexpr std::uint64_t kSweepBatchSeeds = 256;
 constexpr double kSweepAfterCpuSeconds = 1800;
-// Of a scenario in which one bug is missing, against the weights of the test programs.
+// The weight of a scenario in which one bug is still missing, relative to the weights of the test programs.
 constexpr double kJointScenarioWeight = 20;
 constexpr double kFoundBugWeight = 0.1;
 // Charged in advance, so that parallel jobs take different strategies and do not isolate the same bugs.

@@ -23,7 +23,7 @@ class ProcessPool {
 
   // `done` may add commands.
   void add(std::string command, Done done) { waiting_.emplace_back(std::move(command), std::move(done)); }
-  // Until no command is left.
+  // Runs until no command is left.
   void run();
 
  private:

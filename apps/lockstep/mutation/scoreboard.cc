@@ -38,7 +38,7 @@ std::optional<Sighting> sighting_of(const Json& json) {
                   json.value("joint_cpu_seconds", 0.0)};
 }
 
-// With so many digits behind the point.
+// Formats the number with `digits` decimal places.
 std::string number_text(double number, int digits) {
   if (number == kInVain) return "-";
   const double least = std::pow(10.0, -digits);

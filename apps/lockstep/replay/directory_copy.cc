@@ -114,7 +114,7 @@ base::Result<io::sim::FileImage> read(const std::string& path) {
   }
 }
 
-// Excludes holes.
+// Returns the size of the files without their holes.
 std::uint64_t bytes_of(const Scan& files) {
   std::uint64_t bytes = 0;
   for (const Seen& file : files) bytes += std::min(file.size, file.disk_bytes);

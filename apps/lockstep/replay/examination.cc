@@ -23,7 +23,7 @@ namespace {
 // Any seed works, because this world injects no faults.
 constexpr std::uint64_t kReadSeed = 1;
 constexpr std::string_view kMachine = "copy";
-// In simulated time, which advances during disk reads.
+// This timeout is in simulated time, which advances during disk reads.
 constexpr base::Duration kReadTimeout = std::chrono::hours(100);
 
 std::string id_text(base::MemberId id) { return id == base::MemberId::none ? std::string() : base::to_text(id); }

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::uint64_t kStartSeed = 1;
 constexpr std::uint32_t kLane = 0;
-// In simulated time. Election, lease and background timers have all fired by then.
+// This duration is in simulated time. Election, lease and background timers have all fired by then.
 constexpr base::Duration kObservationTime = std::chrono::seconds(10);
 // A member scrubs its whole store continuously, one MiB at a time (sqlite/scrub.h).
 constexpr base::Duration kPerMebibyte = std::chrono::milliseconds(300);

@@ -167,7 +167,7 @@ class OfflineMember final : private replica::StateMachineListener,
     return has_more ? file_.write(writer_->checksum()) : base::fail(has_more.error());
   }
 
-  // Until the next completion.
+  // Runs turns until the next completion.
   void wait() {
     while (!std::exchange(is_complete_, false)) world_.run_turn(std::chrono::seconds(1));
   }

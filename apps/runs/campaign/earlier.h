@@ -23,7 +23,7 @@ class EarlierTrace final : public sim::Scenario {
 
   const std::string& file() const { return file_; }
   const sim::Trace& trace() const { return trace_; }
-  // False if the file is not a trace, or is one of a scenario that the program does not have.
+  // Returns false if the file is not a trace, or is one of a scenario that the program does not have.
   bool can_run() const { return scenario_ != nullptr; }
 
   std::string_view name() const override { return trace_.plan.scenario; }

@@ -16,7 +16,7 @@ inline constexpr std::uint64_t kShardsMax = 100'000;
 
 using Counts = std::map<std::string, std::uint64_t>;
 
-// Of one strategy in one scenario.
+// The totals of one strategy in one scenario.
 struct SearchTotals {
   std::string scenario = {};
   std::string strategy = {};
@@ -25,7 +25,7 @@ struct SearchTotals {
   std::uint64_t failures = 0;
   double cpu_seconds = 0;
   double simulated_seconds = 0;
-  // Only of a sweep: its pairs of an event and a fault, and sim::Sweep::tries().
+  // Only a sweep sets these fields, which count its pairs of an event and a fault, and hold sim::Sweep::tries().
   std::uint64_t pairs_tried = 0;
   std::uint64_t pairs_left = 0;
   Counts tries = {};

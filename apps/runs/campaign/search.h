@@ -27,7 +27,7 @@ class Search {
   double rank() const;
   // A sweep learns from each round before it plans the next.
   bool can_start() const { return sweep_ == nullptr || running_ == 0; }
-  // At most `runs_max` seeds, without callbacks. Call on_report() for each of them, and then on_batch_end().
+  // Returns a batch of at most `runs_max` seeds, without callbacks. Call on_report() for each of them, and then on_batch_end().
   RunPool::Batch next_batch(std::uint64_t runs_max);
   void on_report(const RunReport& report);
   void on_batch_end();

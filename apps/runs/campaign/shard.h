@@ -18,7 +18,7 @@
 
 namespace runs::campaign::inline lockstep_internal {
 
-// For all processes of a shard together. 0 means no limit.
+// These limits apply to all processes of a shard together. 0 means no limit.
 struct Budget {
   double wall_seconds = 0;
   double cpu_seconds = 0;  // of the searches, without replays and examinations

@@ -11,13 +11,13 @@
 
 namespace runs::campaign::inline lockstep_internal {
 
-// "1 run", "2 runs"
+// Returns a text such as "1 run" or "2 runs".
 std::string count_text(std::uint64_t count, std::string_view noun);
 // "40 s", "12.5 min", "4.10 h"
 std::string duration_text(double seconds);
 // "seed 7 of cluster (sweep)"
 std::string origin_text(const Finding& finding);
-// "cluster: 3, single: 1"
+// Returns a text such as "cluster: 3, single: 1".
 std::string failures_text(const Finding& finding);
 // "2 earlier traces (passes: 1, still fails: 1)"; empty without any.
 std::string replays_text(const Results& totals);

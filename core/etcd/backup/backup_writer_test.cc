@@ -95,7 +95,7 @@ std::string hex_of(std::string_view bytes) {
   return out;
 }
 
-// `key value` in hexadecimal.
+// Returns each record as `key value` in hexadecimal.
 std::vector<std::string> lines_of(const Records& records) {
   std::vector<std::string> lines;
   for (const auto& [key, value] : records) lines.push_back(hex_of(key) + " " + hex_of(value));

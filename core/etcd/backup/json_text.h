@@ -6,7 +6,8 @@
 
 namespace etcd::inline lockstep_internal {
 
-// With its quotes. `text` is UTF-8. Go escapes what could end a script in a page, too.
+// Returns `text`, which is UTF-8, as a JSON string with its quotes. Like Go, it also escapes the characters that could end a script in
+// HTML.
 std::string json_text(std::string_view text);
 
 }  // namespace etcd

@@ -25,7 +25,7 @@ class LeaseOrder {
   static constexpr std::size_t kAtOnce = 200'000;
   explicit LeaseOrder(std::size_t at_once = kAtOnce) : at_once_(at_once) {}
 
-  // In a job. nullopt: there are no more.
+  // Returns the next lease, or nullopt after the last one. Call it in a worker's job.
   base::Result<std::optional<StoredLease>> next(sqlite::Rows& rows);
   std::size_t bytes() const { return leases_.capacity() * sizeof(StoredLease); }
 

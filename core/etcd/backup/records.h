@@ -34,13 +34,13 @@ class BackupRecords {
   // `backend` is not looked at.
   BackupRecords(sqlite::Backend& backend, const BackupMoment& moment) : backend_(backend), moment_(moment) {}
 
-  // In jobs, and so below: all records follow, from the first on.
+  // Starts again at the first record. Call this function and those below in a worker's job.
   void restart(WithValues with_values);
   // Gives `records_max` of them to the sink, or fewer when that is full. False: those were the last. `invalid`: the rows make no
   // sense here, or there is something that no file of etcd's can have.
   base::Result<bool> run(sqlite::Rows& rows, RecordSink& sink, std::uint64_t records_max);
 
-  // Of etcd's storage format, once run() was called; or empty.
+  // Returns the version of etcd's storage format, which may be empty. Call run() first.
   const std::string& storage_version() const;
   // What it holds in memory.
   std::size_t bytes() const;

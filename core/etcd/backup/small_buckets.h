@@ -31,12 +31,12 @@ struct SmallBuckets {
   std::string storage_version;             // `3.7.0`; empty while the cluster has not decided on one
   std::int64_t last_revision = INT64_MAX;  // a standby has only staged the rows above it
 
-  // Of all records.
+  // Returns the memory that all records use.
   std::size_t bytes() const;
 };
 
-// In a job. `backend` is not looked at. `cleared`: of what compaction at this revision made superfluous nothing is among the rows; not known
-// of any if there is none. `invalid`: the rows make no sense here. The member goes by what it has in memory, so that is no reason for it to stop.
+// Call it in a worker's job; it does not read `backend`. If `cleared` is set, the rows contain nothing that a compaction at that revision
+// removes. It fails with `invalid` if the rows are inconsistent. The member relies on its state in memory, so it need not stop then.
 base::Result<SmallBuckets> read_small_buckets(sqlite::Rows& rows, sqlite::Backend& backend, base::EntryId applied,
                                               std::optional<mvcc::Revision> cleared);
 

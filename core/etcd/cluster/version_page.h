@@ -10,7 +10,7 @@
 
 namespace etcd::inline lockstep_internal {
 
-// Empty while the cluster has not decided.
+// `cluster_version` is empty while the cluster has not decided on its version.
 std::string version_page(const std::string& cluster_version);
 
 class VersionPage final : public rpc::HttpHandler {

@@ -24,7 +24,7 @@ std::string_view name_of(io::Level level) {
   return {};
 }
 
-// nullopt: there is none of that name, or the text is something else.
+// Returns nullopt if the body is malformed, or names an unknown level.
 std::optional<io::Level> level_in(std::string_view body) {
   if (body.size() > rpc::kFreeHttpBytes) return std::nullopt;  // parsing megabytes would stall the loop
   const nlohmann::json json = nlohmann::json::parse(body, nullptr, false);

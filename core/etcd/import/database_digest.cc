@@ -78,7 +78,7 @@ class DatabaseDigest::RowHasher final : public node::RowConsumer {
 
   DatabaseDigest& digest_;
   node::RowConsumer& next_;
-  // From the hash of a key to that of its current record. Keys with equal hashes collide alike on all members.
+  // Maps the hash of a key to the hash of its current record. Keys with equal hashes collide alike on all members.
   std::unordered_map<std::uint64_t, std::uint64_t> current_records_;
 };
 

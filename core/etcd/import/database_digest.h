@@ -31,7 +31,8 @@ class DatabaseDigest {
   static base::Result<DatabaseDigest> read(const node::BackupRows& rows, std::int64_t compacted, const EtcdDirectory& directory,
                                            node::RestoreTimeouts* timeouts);
 
-  // Of exactly the rows that were hashed. A conversion that checks them copies nothing that has changed since the comparison.
+  // Returns the totals of exactly the rows that were hashed. A conversion that checks them copies nothing that has changed since the
+  // comparison.
   const node::RowTotals& totals() const { return totals_; }
   std::uint64_t revision() const { return key_hashes_.back().revision; }
 

@@ -35,7 +35,7 @@ std::optional<std::uint64_t> parse_hex(std::string_view digits) {
   return std::from_chars(digits.data(), end, number, 16).ptr == end ? std::optional(number) : std::nullopt;
 }
 
-// In ascending order.
+// Lists the numbered files with this suffix, in ascending order.
 base::Result<std::vector<NumberedFile>> list_numbered(io::Disk& disk, const std::string& directory, std::string_view suffix) {
   const base::Result<std::vector<std::string>> names = disk.list(directory);
   if (!names && names.error().code != base::Code::not_found) return base::fail(names.error());

@@ -14,7 +14,7 @@
 
 namespace etcd::inline lockstep_internal {
 
-// In the data directory. It holds etcd's files and the record.
+// This subdirectory of the data directory holds etcd's files and the import record.
 inline constexpr std::string_view kBeforeImport = "before-import";
 
 // The member whose data the cluster takes.

@@ -55,7 +55,7 @@ using Voters = std::vector<const ImportReport*>;
 base::MemberId id_of(const ImportReport& voter) { return base::MemberId(voter.own().member_id()); }
 bool is_majority(std::size_t count, const Voters& voters) { return 2 * count > voters.size(); }
 
-// For each voter, the others whose database differs, and in what.
+// Maps each voter to the other voters whose databases differ from its own, and to what differs.
 using Differences = std::map<base::MemberId, std::map<base::MemberId, std::string_view>>;
 
 // Returns nullopt while a report lacks values that a comparison needs.

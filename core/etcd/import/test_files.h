@@ -19,7 +19,7 @@ namespace etcd::testing {
 
 inline base::EntryId entry_id(std::uint64_t term, std::uint64_t index) { return {base::Term(term), base::LogIndex(index)}; }
 
-// `0000000000000002-000000000000001f`
+// Returns a name such as `0000000000000002-000000000000001f`.
 inline std::string numbered_name(std::uint64_t first, std::uint64_t second) {
   const auto padded = [](std::uint64_t number) { return std::string(16 - base::hex(number).size(), '0') + base::hex(number); };
   return padded(first) + "-" + padded(second);

@@ -17,7 +17,7 @@
 
 namespace etcd::inline lockstep_internal {
 
-// Of terms and log indices. The peer protocol carries up to 2^62.
+// The highest term or log index that an import accepts. The peer protocol carries up to 2^62.
 inline constexpr std::uint64_t kEtcdCounterMax = std::uint64_t{1} << 60U;
 
 struct EtcdEntry {

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// A put a second.
+// Makes one put each second.
 void write_for(TestServer& server, int seconds) {
   for (int i = 0; i < seconds; ++i) {
     REQUIRE(server.put("key", std::to_string(i)).ok());

@@ -23,7 +23,7 @@ std::string downgrade(TestCluster& cluster, std::size_t at, DowngradeRequest::Do
   return answer.ok() ? answer.body.version() : answer.status.message;
 }
 
-// `storage version, target`
+// Returns the member's storage version and downgrade target.
 std::string versions_at(TestCluster& cluster, std::size_t member) {
   const etcdserverpb::StatusResponse status = cluster.status(member);
   CHECK(status.has_downgradeinfo());

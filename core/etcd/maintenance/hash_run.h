@@ -40,7 +40,7 @@ class HashRun final : private node::Sliced {
 
   // `revision` is the client's number. Requires: idle.
   void start(std::int64_t revision);
-  // For the current revision, without reading rows (storage/mvcc/quick_hash.h).
+  // Starts to hash the current revision without reading rows (storage/mvcc/quick_hash.h).
   void start_quick();
   void stop();  // does not notify the listener; no effect when idle
 

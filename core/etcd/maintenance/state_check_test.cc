@@ -16,7 +16,7 @@ using testing::Changing;
 using testing::EntryPassedOver;
 using testing::TestCluster;
 
-// `memberID alarm` of each.
+// Lists each alarm as `memberID alarm`.
 std::string alarms_of(TestCluster& cluster, std::size_t member) {
   std::string all;
   const auto answer = cluster.call<etcdserverpb::AlarmResponse>(member, "/etcdserverpb.Maintenance/Alarm", etcdserverpb::AlarmRequest());

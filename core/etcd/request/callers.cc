@@ -49,7 +49,7 @@ void Callers::on_all_tokens_void() {
   tokens_.forget_all();
 }
 
-// Also while authentication is off here: the entry that enables it may be among those that this member lacks.
+// A token can be ahead even while authentication is off here, because this member may still lack the entry that enables it.
 bool Callers::is_ahead(const rpc::CallContext& call) {
   const std::optional<std::string_view> token = token_of(call);
   if (!token) return false;

@@ -39,7 +39,8 @@ class Callers final : public node::Authenticator, private LoginListener {
   // The caller's permissions under the current users and roles. Do not keep the result beyond this turn.
   Access access_of(const node::Credential& credential) const { return {machine_.users(), machine_.leases(), Author{credential, false}}; }
   tl::expected<Access, ErrorId> access_of(const rpc::CallContext& call);
-  // The same for a call that does not wait for a read index: `login_not_applied` while its token is ahead.
+  // Returns the permissions of a call that does not wait for a read index. Fails with `login_not_applied` while its token is ahead of this
+  // member's state.
   tl::expected<Access, ErrorId> access_without_waiting(const rpc::CallContext& call);
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;

@@ -21,7 +21,7 @@ struct ServiceContext : node::Context {
   ServiceContext(const node::MemberParts& parts, const ServerConfig& its_config, StateMachine& its_machine, Callers& its_callers)
       : node::Context{parts, its_callers}, config(its_config), machine(its_machine), callers(its_callers) {}
 
-  // Also before the entry that makes the cluster a standby.
+  // With a configured source, this is true even before the entry that makes the cluster a standby is applied.
   bool is_standby() const {
     return machine.standby().is_active() || (machine.standby().state().phase() == standby::NONE && !config.standby.source.empty());
   }
@@ -38,8 +38,8 @@ struct ServiceContext : node::Context {
   std::optional<StandbyLag> standby_lag;  // on the leader of a standby
 };
 
-// For a read over several turns whose store has been replaced by a raft snapshot's meanwhile: it would have to begin anew, and clients do
-// that by themselves when they see this.
+// A read that spans several turns fails with this error if a Raft snapshot replaces its store. Clients retry after this error by
+// themselves.
 inline constexpr ErrorId kStoreReplaced = ErrorId::leader_changed;
 
 // Records per job of a backup or a hash, which takes some tens of milliseconds.

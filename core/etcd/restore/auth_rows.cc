@@ -78,7 +78,7 @@ base::Status AuthRows::add_user(std::string_view name, std::string_view value) {
   return {};
 }
 
-// In the form that state/users.cc writes. Of permissions for one key etcd's order stays.
+// Writes the rows in the form that state/users.cc uses. Permissions for the same key keep etcd's order.
 base::Status AuthRows::write(node::RowConsumer& taker) const {
   if (is_empty()) return {};
   std::uint64_t row = 0;

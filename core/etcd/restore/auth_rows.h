@@ -16,7 +16,7 @@ namespace etcd::inline lockstep_internal {
 
 class AuthRows {
  public:
-  // Of etcd's buckets `auth`, `authRoles` and `authUsers`.
+  // Reads etcd's buckets `auth`, `authRoles` and `authUsers`.
   base::Status read(const BackupFile& file);
 
   // There is nothing to write. The auth revision outlives the last user: otherwise old JWTs would be valid for a new user of that name.

@@ -23,7 +23,7 @@ class BackupFile {
 
   // Its history begins here; 0: nothing was ever compacted. What is older may still be there.
   std::int64_t compacted() const { return compacted_; }
-  // `3.7.0`; empty before 3.6.
+  // Returns a version such as `3.7.0`, or an empty string for a backup from before etcd 3.6.
   const std::string& storage_version() const { return storage_version_; }
 
   // Calls visit(key, value) for each record, in order, until it returns an error. One without such a bucket has none.

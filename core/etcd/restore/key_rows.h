@@ -27,7 +27,7 @@ class KeyRows {
   // Both outlive it.
   KeyRows(const LeaseIds& leases, node::RowConsumer& taker) : leases_(leases), taker_(taker) {}
 
-  // Of etcd's bucket `key`, in order.
+  // Adds a record of etcd's bucket `key`. Call it in the order of the records.
   base::Status add(std::string_view key, std::string_view value);
   // Afterwards: the history ends here, whether anything was changed or not. Requires: revision >= newest().
   base::Status end_at(std::int64_t revision);

@@ -13,12 +13,12 @@ namespace etcd::inline lockstep_internal {
 
 class LeaseRows {
  public:
-  // Of etcd's bucket `lease`, in order.
+  // Adds a record of etcd's bucket `lease`. Call it in the order of the records.
   base::Status add(std::string_view key, std::string_view value);
   const KeyRows::LeaseIds& ids() const { return ids_; }
 
-  // Behind the keys. Of those whose lease is not there it makes one that never runs out: a store knows no key on a lease that is none, and
-  // a restore must not lose keys. Returns how many such leases there are.
+  // Call it after the keys are written. For each missing lease that a key refers to, it creates a lease that never expires, because a store
+  // allows no key with an unknown lease and a restore must not lose keys. Returns how many leases it has created.
   base::Result<std::size_t> write(const KeyRows::Attached& without_lease, node::RowConsumer& taker) const;
 
  private:

@@ -25,7 +25,7 @@ inline std::uint64_t read_big_endian(std::string_view bytes) {
   return value;
 }
 
-// nullopt: something else. Revisions are not negative.
+// Returns nullopt if `key` is not a revision key. Revisions are not negative.
 inline std::optional<RevisionKey> parse_revision_key(std::string_view key) {
   const bool is_deletion = key.size() == kRevisionKeyBytes + 1 && key.back() == 't';
   if ((key.size() != kRevisionKeyBytes && !is_deletion) || key[8] != '_') return std::nullopt;

@@ -56,8 +56,8 @@ class Connection {
   std::uint64_t member() const { return member_; }
   std::uint64_t cluster() const { return cluster_; }
 
-  // Also succeeds without a user, or if authentication is disabled. If the token expires later, a unary call logs in again and is
-  // repeated once. Open streams go on, since a server checks the token only when they start.
+  // Logs in. It also succeeds without a user, or if authentication is disabled. If the token expires later, a unary call logs in again and
+  // is repeated once. Open streams go on, since a server checks the token only when they start.
   void log_in(const std::string& user, const std::string& password, Then then);
   // Works without a login or a leader, since even a refused watch returns the ID. Reports 0 if there is no response. Call it only once.
   void read_cluster_id(const std::function<void(std::uint64_t)>& then);

@@ -49,7 +49,7 @@ ResponseLimit response_limit_of(const OpenStore& store, const Entry& entry) {
   return {entry.run.limits().write_response_bytes, store.members().level() >= node::Level::response_limit};
 }
 
-// For the KV and Lease services, where the message is the client's request.
+// Applies a command of the KV or Lease service, whose message is the client's request.
 template <typename Request>
 base::Result<bool> apply_request(OpenStore& store, const Entry& entry) {
   Request request;
@@ -62,7 +62,7 @@ base::Result<bool> apply_request(OpenStore& store, const Entry& entry) {
   return true;
 }
 
-// The same for requests that may change any number of keys.
+// Begins to apply a client's request that may change any number of keys.
 template <typename Request>
 base::Result<bool> begin_request(OpenStore& store, const Entry& entry) {
   Request request;
@@ -141,7 +141,7 @@ base::Result<bool> apply_for_node(OpenStore& store, const Entry& entry) {
   return node::apply_node_command(store, static_cast<std::uint8_t>(entry.command.kind), entry.command.message, header, entry.answer);
 }
 
-// For the Auth service. The author's permission is checked first.
+// Applies a command of the Auth service. The author's permission is checked first.
 template <typename Request>
 base::Result<bool> apply_auth(OpenStore& store, const Entry& entry) {
   Request request;

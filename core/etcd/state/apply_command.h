@@ -19,8 +19,8 @@ namespace etcd::inline lockstep_internal {
 base::Status apply_command(OpenStore& store, const replica::Command& command, node::Level understood, const Header& header,
                            std::string* answer, EntryRun& run);
 
-// False: apply_command() would stop every member at this command, so a leader must keep it out of the log. A transaction that is too large
-// to parse in one turn passes, and is refused when it is applied if it is malformed.
+// Returns false if apply_command() would stop every member at this command, so that a leader must keep it out of the log. A transaction
+// that is too large to parse in one turn passes, and is refused when it is applied if it is malformed.
 bool is_applicable(std::string_view command, node::Level understood, const Limits& limits);
 
 }  // namespace etcd

@@ -24,13 +24,14 @@ base::Result<Refusal> apply(mvcc::Store& store, const Leases& leases, const etcd
 base::Result<Refusal> apply(mvcc::Store& store, const Leases& leases, const etcdserverpb::CompactionRequest& request, Header header,
                             std::string* answer);
 
-// For commands that may change any number of keys. Takes the request over. `is_answered`: a client is waiting for the response.
+// Prepares a command that may change any number of keys, and takes over its request. `is_answered` means that a client is waiting for the
+// response.
 std::unique_ptr<KeyEntry> make_entry(mvcc::Store& store, etcdserverpb::DeleteRangeRequest& request, const Header& header, bool is_answered,
                                      ResponseLimit limit);
 // The transaction is refused if `access` denies any of its operations.
 std::unique_ptr<KeyEntry> make_entry(OpenStore& store, etcdserverpb::TxnRequest& request, Access access, const Header& header,
                                      bool is_answered, ResponseLimit limit);
-// The same for a transaction with very many operations. `request` is its serialized form, which is parsed over several turns.
+// Prepares a transaction with very many operations. `request` is its serialized form, which is parsed over several turns.
 std::unique_ptr<KeyEntry> make_large_entry(OpenStore& store, std::string request, Access access, const Header& header, bool is_answered,
                                            ResponseLimit limit, std::uint64_t piece_bytes);
 

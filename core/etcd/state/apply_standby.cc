@@ -13,7 +13,7 @@
 namespace etcd::inline lockstep_internal {
 namespace {
 
-// In seconds, of a lease that a key names before the leader has read its TTL from the source.
+// A lease gets this TTL, in seconds, if a key names it before the leader has read its real TTL from the source.
 constexpr std::int64_t kProvisionalTtl = 60;
 // No counter overflows below this.
 constexpr std::int64_t kStepNumberMax = std::int64_t{1} << 61U;

@@ -33,7 +33,7 @@ class ChangeLog : private node::ClusterChangeLog {
            (kind >= CommandKind::alarm && kind <= CommandKind::role_revoke_permission);
   }
 
-  // After a command was accepted.
+  // Logs what a command has changed. Call it after the command was accepted.
   void log_command(const CommandView& command) const {
     log_members();
     log_version();

@@ -26,7 +26,7 @@ class DowngradeJob {
   void on_row(const sqlite::RowView& row);
   base::Status loaded() const { return status_; }
 
-  // nullopt if no downgrade is in progress.
+  // Returns nullopt if no downgrade is in progress.
   const std::optional<node::Version>& target() const { return target_; }
 
   // Call it within an entry. A request that ends a downgrade may name a target, and then has no effect on a downgrade to another target.

@@ -31,7 +31,7 @@ namespace etcd::inline lockstep_internal {
 // Notified of changes in the store, and when another store replaces it.
 class StoreFollower : public mvcc::ChangeListener {
  public:
-  // A snapshot was installed. It stands at `old_current` or later, and the compacted revision may have passed that too.
+  // A snapshot was installed. Its revision is `old_current` or later, and the compacted revision may have passed that too.
   virtual void on_store_replaced(mvcc::Revision old_current) = 0;
 
   void on_some_changes(const std::vector<mvcc::KeyChange>& /*changes*/) final {}  // on_many_changes() is enough
@@ -40,7 +40,7 @@ class StoreFollower : public mvcc::ChangeListener {
   ~StoreFollower() = default;
 };
 
-// Likewise of leases, and of what concerns all of them.
+// Is notified of applied changes to leases, and of events that affect all leases.
 class AppliedLeaseListener : public LeaseListener {
  public:
   virtual void on_empty_applied(base::EntryId id) = 0;      // the entry with which a leader begins its term
@@ -61,11 +61,12 @@ class StateMachine final : public node::Machine, private mvcc::ChangeListener {
   // Requires: !is_open(), close() has completed, or the member crashed.
   ~StateMachine() = default;
 
-  // At most one of each; null removes it.
+  // The machine has at most one listener of each kind. Passing null removes it.
   void set_follower(StoreFollower* follower) { follower_ = follower; }
   void set_lease_listener(AppliedLeaseListener* listener);
 
-  // Likewise. An install makes all tokens void: this member may have missed who lost them.
+  // Sets the only login listener; null removes it. Installing a snapshot invalidates all tokens, because this member may have missed their
+  // revocation.
   void set_login_listener(LoginListener* listener);
   // It is called on the next turn after the standby's state may have changed.
   void set_standby_listener(io::EndOfTurn* listener) { standby_listener_ = listener; }
@@ -78,17 +79,17 @@ class StateMachine final : public node::Machine, private mvcc::ChangeListener {
   const Standby& standby() const { return open_store().standby(); }
   const Leases& leases() const { return open_store().leases(); }
   const Users& users() const { return open_store().users(); }
-  // With the store's current revision.
+  // Returns a response header with the store's current revision.
   Header header() const;
   // `revision` is the client's number. Not used any more when generation() is another one.
   mvcc::HashScan scan_hash(std::int64_t revision) { return {store(), open_store().backend(), revision}; }
-  // Of the newest compactions, the newest last: the rows that a scan would need are gone.
+  // Returns the hashes of the latest compactions, the newest last. They are kept because the rows needed to compute them again are gone.
   const std::deque<mvcc::KvHash>& compaction_hashes() { return open_store().compactor().hashes(); }
   // See Compactor::wait(). An install does not end the wait.
   void wait_for_removal(RemovalWait& wait) { open_store().compactor().wait(wait); }
   bool is_removing() override { return open_store().compactor().is_removing(); }
 
-  // Of what compaction at this revision and below made superfluous nothing is among them.
+  // Returns the revision up to which compaction has removed all obsolete rows from the store.
   std::optional<mvcc::Revision> cleared() { return open_store().compactor().cleared(); }
 
   // node::Machine

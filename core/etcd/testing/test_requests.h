@@ -78,7 +78,7 @@ struct RawClient {
     log_in("root");
   }
 
-  // With the empty password. The token is empty while authentication is off.
+  // Logs in with the empty password. The token is empty while authentication is off.
   void log_in(const std::string& user) {
     etcdserverpb::AuthenticateRequest request;
     request.set_name(user);

@@ -18,14 +18,14 @@ class BackupSource {
 
   // Reads some more rows. Returns false once size() is known.
   virtual base::Result<bool> measure_some(sqlite::Rows& rows) = 0;
-  // Without the checksum. That of a backup is a multiple of kChecksumAlignment (sha256.h).
+  // Returns the size without the checksum. A backup's size is a multiple of kChecksumAlignment (sha256.h).
   virtual std::uint64_t size() const = 0;
   // Appends about `bytes` bytes of the file to `out`. Returns false if these were the last. Requires: it is measured.
   virtual base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) = 0;
   // The SHA-256 of the file, which follows it (backup reference §1). Requires: it is written.
   virtual std::string checksum() const = 0;
 
-  // Of etcd's storage format, once something was measured; empty if there is none.
+  // Returns the version of etcd's storage format, or an empty string if there is none. It is valid once measuring has begun.
   virtual const std::string& storage_version() const = 0;
   // The memory that it holds, without `out`.
   virtual std::size_t bytes() const = 0;

@@ -18,7 +18,7 @@ class Sha256 {
  public:
   Sha256();
   void add(std::string_view bytes);
-  // Of all bytes so far; kChecksumBytes long. Others may follow.
+  // Returns the digest of all bytes so far, which is kChecksumBytes long. More bytes may be added afterwards.
   std::string value() const;
 
  private:

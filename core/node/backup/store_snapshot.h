@@ -17,7 +17,7 @@ class StoreSnapshot final : public BackupSource {
  public:
   // All rows, with the store's state hash.
   StoreSnapshot(base::EntryId applied, const base::Hash128& state);
-  // Only these buckets, ascending. The state hash is that of their rows.
+  // The snapshot contains only `buckets`, which are in ascending order. The state hash is that of their rows.
   StoreSnapshot(base::EntryId applied, std::vector<sqlite::Bucket> buckets) : buckets_(std::move(buckets)), header_{applied, {}, {}} {}
 
   base::Result<bool> measure_some(sqlite::Rows& rows) override;
@@ -28,7 +28,7 @@ class StoreSnapshot final : public BackupSource {
   std::size_t bytes() const override { return 0; }
 
  private:
-  // After nullopt it begins again.
+  // Returns the next row, or nullopt at the end. The call after that starts again at the first row.
   base::Result<std::optional<sqlite::RowView>> next(sqlite::Rows& rows);
 
   std::vector<sqlite::Bucket> buckets_;

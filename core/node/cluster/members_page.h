@@ -13,7 +13,7 @@ namespace node::inline lockstep_internal {
 
 std::string members_page(const google::protobuf::RepeatedPtrField<etcdserverpb::Member>& members);
 
-// Unavailable until begin().
+// This endpoint is unavailable until begin().
 class MembersPage final : public rpc::HttpHandler {
  public:
   void begin(const Context& context) { context_ = &context; }

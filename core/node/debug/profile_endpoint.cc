@@ -26,7 +26,7 @@ constexpr std::string_view kIndex =
     "<p><a href='cmdline'>cmdline</a>: how the process was started</p>\n"
     "</body></html>\n";
 
-// nullopt: no number of seconds that one can wait for.
+// Returns nullopt if the parameter `seconds` is not an acceptable number.
 std::optional<unsigned> profile_seconds(const rpc::HttpRequest& request) {
   const std::optional<std::string> text = request.parameter("seconds");
   if (!text) return kProfileSecondsDefault;

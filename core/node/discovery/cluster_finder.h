@@ -11,7 +11,7 @@
 
 namespace node::inline lockstep_internal {
 
-// Both take the place of what the flags say.
+// Both fields replace the values of the corresponding flags.
 struct FoundCluster {
   std::vector<InitialMember> members;  // this member is one of them, by its name
   std::string token;
@@ -19,7 +19,7 @@ struct FoundCluster {
 
 class FoundClusterListener {
  public:
-  // Once, on a turn of its own. An error ends the start of the member.
+  // Is called once, on a turn of its own. An error ends the start of the member.
   virtual void on_cluster_found(base::Result<FoundCluster> found) = 0;
 
  protected:
@@ -29,11 +29,11 @@ class FoundClusterListener {
 class ClusterFinder {
  public:
   virtual ~ClusterFinder() = default;
-  // Once. `self` and `listener` outlive the search.
+  // Starts the search. Call it only once. `self` and `listener` outlive the search.
   virtual void find(const Config& self, FoundClusterListener& listener) = 0;
   // The listener hears nothing from now on. At any time.
   virtual void stop() = 0;
-  // Instead of find(): the member has a log, which knows its cluster.
+  // Is called instead of find() if the member has a WAL, which already names its cluster.
   virtual void pass_over() {}
 };
 

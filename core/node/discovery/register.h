@@ -28,7 +28,7 @@ std::string register_member_key(std::string_view token, base::MemberId member);
 // Nothing for what is no number above 0.
 std::optional<std::size_t> parse_register_size(std::string_view value);
 
-// `name=url,name=url2`
+// Returns a text such as `name=url,name=url2`.
 std::string registered_text(const std::string& name, std::vector<std::string> peer_urls);
 
 struct RegisteredMember {

@@ -19,7 +19,7 @@ base::Result<std::string> from_json(const google::protobuf::Descriptor& type, st
 // All at once, without blanks. json_writer.h says what `message` must be like.
 std::string to_json(const google::protobuf::Descriptor& type, std::string_view message);
 
-// `{"code":5,"message":"…"}`
+// Returns a text such as `{"code":5,"message":"…"}`.
 std::string error_as_json(int code, std::string_view message);
 
 }  // namespace node

@@ -35,7 +35,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   void start(rpc::HttpCall& call, const GatewayMethod& method, rpc::UnaryHandler& handler, rpc::CallCounts& counts);
 
  private:
-  // For the service.
+  // The gRPC handler calls these functions.
   void set_response_metadata(std::string_view name, std::string_view value) override { output_.set_header(name, value); }
   void respond(std::string_view message) override { respond(std::vector<std::string>{std::string(message)}); }
   void respond(std::vector<std::string> parts) override;

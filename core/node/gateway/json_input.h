@@ -45,7 +45,7 @@ class LargeJsonQueue {
 
 class JsonInput final : public base::ListNode<JsonInput>, private Sliced {
  public:
-  // Both may call stop().
+  // Both callbacks may call stop().
   class Listener {
    public:
     // After an error the rest of that text is dropped.

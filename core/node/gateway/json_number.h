@@ -8,10 +8,11 @@
 
 namespace node::inline lockstep_internal {
 
-// Without point and exponent; nullopt: it is not whole, or has more than 20 digits. Requires: a number of JSON.
+// Returns the number without a decimal point or an exponent, or nullopt if it is not an integer or has more than 20 digits. Requires:
+// `number` is a valid JSON number.
 std::optional<std::string> whole_number(std::string_view number);
 
-// nullopt also for one that has no room.
+// It also returns nullopt if the number does not fit into `Int`.
 template <typename Int>
 std::optional<Int> integer_of(std::string_view number) {
   Int value{};

@@ -30,7 +30,7 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
    public:
     // The output is about to end the call. Calls stop(), and returns the call.
     virtual rpc::HttpCall& release_call() = 0;
-    // After want_drained(): the client has taken everything.
+    // Is called after want_drained(), once the client has read everything.
     virtual void on_drained() {}
 
    protected:
@@ -88,7 +88,7 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   bool wants_drained_ = false;
   bool wants_headers_ = false;
 
-  // Of the first message.
+  // These fields hold the conversion of the first queued message.
   Conversion* conversion_ = nullptr;  // while a worker has it
   std::optional<JsonWriter> writer_;
   std::optional<JsonWriter> measurer_;  // runs ahead to the end before anything is sent

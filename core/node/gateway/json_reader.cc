@@ -61,7 +61,7 @@ class Seen {
   std::uint64_t bits_ = 0;
 };
 
-// Of a text that is well-formed.
+// Reads a JSON text that is known to be well-formed.
 class Reader {
  public:
   explicit Reader(std::string_view json) : json_(json) {}
@@ -102,7 +102,7 @@ class Reader {
     return json_[at_];
   }
 
-  // Of a list or an object its first character alone.
+  // Consumes the next token. For an array or an object, that is only its opening bracket.
   std::string_view token() {
     const std::size_t begin = at_;
     if (json_[at_] == '{' || json_[at_] == '[') {
@@ -194,7 +194,7 @@ class Reader {
     return false;
   }
 
-  // Also in quotes. Like etcd, this ignores what follows the number there, from a character that cannot continue a word.
+  // The integer may be in quotes. Like etcd, this ignores what follows the number there, from a character that cannot continue a word.
   template <typename Int, typename Set, typename Add>
   bool put_integer(std::string_view value, const FieldDescriptor& field, Message& message, Set set, Add add) {
     std::string text;
@@ -225,7 +225,7 @@ class Reader {
     return number && put(field, message, &Reflection::SetEnumValue, &Reflection::AddEnumValue, *number);
   }
 
-  // What stands in quotes.
+  // Decodes a quoted JSON string into `text`.
   bool take_text(std::string_view quoted, std::string& text) {
     std::string_view rest = quoted.substr(1, quoted.size() - 2);
     if (!base::is_utf8(rest)) return fail("syntax error " + place(begin_of(quoted)) + "invalid UTF-8 in string");

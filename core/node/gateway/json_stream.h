@@ -30,14 +30,14 @@ class JsonStream final : private HttpCaller<rpc::StreamCall>,
 
   // Answers as they come, and returns to the pool. `method`, `handler` and its `counts` outlive the call.
   void start(rpc::HttpCall& call, const GatewayMethod& method, rpc::StreamHandler& handler, rpc::CallCounts& counts);
-  // The same for a client whose messages do not come with the request.
+  // Begins a stream as start() does, for a client whose messages arrive after the HTTP request.
   void open(rpc::HttpCall& call, const GatewayMethod& method, rpc::StreamHandler& handler, rpc::CallCounts& counts);
   // One or several of them, one value after the other. False: there is no memory for them. Requires: open() was called, and the response
   // has not ended.
   bool receive(std::string json, bool is_last = false);
 
  private:
-  // For the service.
+  // The gRPC handler calls these functions.
   void set_response_metadata(std::string_view name, std::string_view value) override { output_.set_header(name, value); }
   using StreamCall::send;
   void send_headers() override { output_.send_headers(); }

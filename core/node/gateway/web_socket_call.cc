@@ -30,7 +30,7 @@ std::string accept_of(std::string_view key) {
 }
 #pragma GCC diagnostic pop
 
-// Of the cookie `token`; empty: there is none.
+// Returns the value of the cookie `token`, or an empty string if there is none.
 std::string_view token_in_cookie(std::string_view cookies) {
   constexpr std::string_view kName = "token=";
   while (!cookies.empty()) {
@@ -41,7 +41,7 @@ std::string_view token_in_cookie(std::string_view cookies) {
   return {};
 }
 
-// What the gateway is to know of it: nothing else that came with it says who asks.
+// Builds the request that the gateway sees. No other part of the original request identifies the caller.
 rpc::HttpRequest request_for_gateway(const rpc::HttpRequest& came) {
   constexpr std::string_view kScheme = "Bearer,";
   rpc::HttpRequest request;

@@ -22,7 +22,7 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
  public:
   class Gateway {
    public:
-    // For a path whose stream takes any number of messages; null: it is another one.
+    // Opens a stream if the call's path names a client-streaming method. Returns null for any other path.
     virtual JsonStream* open_stream(rpc::HttpCall& call) = 0;
     virtual void answer(rpc::HttpCall& call) = 0;
 
@@ -37,7 +37,7 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
   void start(rpc::HttpCall& connection);
 
  private:
-  // To the gateway.
+  // The gateway calls these functions.
   const rpc::HttpRequest& request() const override { return request_; }
   std::string take_body() override { return std::exchange(request_.body, {}); }
   void respond(rpc::HttpResponse response) override;
@@ -57,7 +57,7 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
   std::uint64_t connection() const override { return connection_->connection(); }
   bool is_secure() const override { return connection_->is_secure(); }
 
-  // From the client.
+  // These functions receive the client's input.
   void on_bytes(std::string_view bytes) override { reader_->feed(bytes); }
   void on_end() override { on_socket_close(1000); }
   std::size_t unfinished_bytes() const override { return reader_->unfinished_bytes(); }

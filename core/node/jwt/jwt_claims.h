@@ -18,7 +18,7 @@ namespace node::inline lockstep_internal {
 std::string url_base64(std::string_view bytes);
 std::optional<std::string> from_url_base64(std::string_view url_text);
 
-// As find_jwt_method(), with an error that lists the supported names.
+// Looks up a method as find_jwt_method() does, but fails with an error that lists the supported names.
 base::Result<const JwtMethod*> require_jwt_method(std::string_view name);
 
 // Returns the time at which the token expires, and sets `claims` to an object. Returns nullopt if the token is malformed, has a wrong

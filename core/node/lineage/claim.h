@@ -27,7 +27,7 @@ struct LineageClaim {
 
 // The value of the metadata (docs/formats/lineage.md).
 std::string encode_claim(const LineageClaim& claim);
-// nullopt: it is malformed, or its checksum is wrong.
+// Returns nullopt if the text is malformed, or its checksum is wrong.
 std::optional<LineageClaim> decode_claim(std::string_view text);
 
 // Why the two members belong to different histories, and what to do; nullopt if nothing shows that. The order does not matter.

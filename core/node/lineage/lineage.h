@@ -63,7 +63,7 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
   void start(peer::Member& member, Leadership& leadership);
   // LineageListener::on_publication_allowed() follows. Requires: the feature level of a new cluster is set (cluster/founding.h).
   void prepare_publication();
-  // False also if the origin is unknown.
+  // Returns false if the origin is unknown, too.
   bool is_restored() const { return own_claim(base::MemberId::none).origin > kEmptyOrigin; }
 
   // May be called twice, and at any stage.
@@ -83,7 +83,7 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
   void on_timer() override;
 
   bool is_on() const;
-  // Null while the member has no state to read: before it has started, and while its store is fenced.
+  // Returns null while the member has no state to read: before it has started, and while its store is fenced.
   const Members* members() const;
   base::MemberId self() const;
   std::uint64_t id() const;

@@ -15,7 +15,7 @@ namespace node::inline lockstep_internal {
 inline constexpr std::string_view kLineageDirectory = "lineage";
 
 struct LineageRecord {
-  // In the order in which a data directory passes through them.
+  // The stages are listed in the order in which a data directory passes through them.
   enum class Stage : std::uint8_t {
     unknown,    // there is no record
     is_new,     // the member has never proposed its publication

@@ -21,7 +21,7 @@ namespace node::inline lockstep_internal {
 inline constexpr std::string_view kFollowLogPath = "/lockstep.Log/Follow";
 // As Maintenance/Snapshot, but the blobs are the whole store in the format of a Raft snapshot (docs/formats/snapshot.md).
 inline constexpr std::string_view kLogBasePath = "/lockstep.Log/Base";
-// For `drive` (docs/formats/service-history.md).
+// The command `drive` reads the log through this method (docs/formats/service-history.md).
 inline constexpr std::string_view kReadLogPath = "/lockstep.Log/Read";
 
 // FollowResponse::previous_hash. It is not 0.
@@ -38,7 +38,7 @@ struct LogPage {
 };
 
 std::string encode_log_request(base::LogIndex first);
-// nullopt: malformed.
+// Returns nullopt if the bytes are malformed.
 std::optional<LogPage> decode_log_page(std::string_view bytes);
 
 class LogApi final : private rpc::UnaryHandler {
@@ -73,7 +73,7 @@ class LogApi final : private rpc::UnaryHandler {
     LogApi& api_;
   };
 
-  // Of kReadLogPath.
+  // These functions serve the method kReadLogPath.
   void handle(rpc::UnaryCall& call, std::string_view request) override;
   void respond(rpc::UnaryCall& call, base::LogIndex first);
   void add_entries(base::LogIndex first, lockstep::records::FollowResponse& response);

@@ -16,7 +16,7 @@ namespace {
 std::string range_error(std::string_view error) { return error.empty() ? std::string() : "RANGE ERROR:" + std::string(error); }
 std::string range_error(ErrorId error) { return range_error(wire_error(error).text); }
 
-// Empty: none.
+// Returns an empty string if no alarm makes the member unhealthy.
 std::string alarm_reason(const Alarms& alarms, const rpc::HttpRequest& request) {
   for (const auto& [alarm, stored] : alarms.all()) {
     const bool is_known = alarm.first == etcdserverpb::NOSPACE || alarm.first == etcdserverpb::CORRUPT;

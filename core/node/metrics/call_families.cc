@@ -12,7 +12,7 @@ namespace node::inline lockstep_internal {
 
 namespace {
 
-// As grpc-go names them: `DeadlineExceeded`, and `OK`.
+// Returns the code's name as grpc-go spells it, such as `DeadlineExceeded` or `OK`.
 std::string code_name(rpc::StatusCode code) {
   if (code == rpc::StatusCode::ok) return "OK";
   std::string name;

@@ -35,7 +35,7 @@ class MetricsText {
   void gauge(std::string_view name, std::string_view help, T value, const MetricLabels& labels = {}) {
     add(Kind::gauge, name, help, static_cast<double>(value), labels);
   }
-  // In units of `unit`.
+  // Writes a histogram of durations, as multiples of `unit`.
   void times(std::string_view name, std::string_view help, const io::Histogram& times, base::Duration unit = std::chrono::seconds(1),
              const MetricLabels& labels = {});
   void times(std::string_view name, std::string_view help, const rpc::CallTimes& times, const MetricLabels& labels);
@@ -52,7 +52,7 @@ class MetricsText {
   // Returns the text, with families sorted by name.
   std::string take() const;
 
-  // 2, 0.001, 2.147483648e+09
+  // Formats a sample's value, such as 2, 0.001 or 2.147483648e+09.
   static std::string number(double value);
 
  private:

@@ -105,7 +105,7 @@ void HeaderRedactor::redact_path(std::span<char> part) {
   if (number_ == 0) query_ = {};
 }
 
-// RFC 7541 §6.
+// Handles the first byte of a header field (RFC 7541 §6).
 inline void HeaderRedactor::on_field(std::uint8_t byte) {
   is_to_add_ = byte >= 0x40U;
   if (byte >= 0x80U) begin_number(Number::index, byte, 0x7fU);
@@ -156,7 +156,7 @@ void HeaderRedactor::on_string() {
   is_repeatable_ = false;
 }
 
-// As a name, and as a path.
+// Classifies the collected text both as a header name and as a path.
 HeaderRedactor::Field HeaderRedactor::meaning_of_text() {
   const std::string_view coded(text_.data(), text_size_);
   for (const auto& known : known_) {

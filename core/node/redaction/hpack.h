@@ -23,7 +23,7 @@ class HeaderRedactor final : public io::Redactor {
  public:
   explicit HeaderRedactor(Redaction& redaction) : redaction_(redaction), placeholder_(redaction.placeholder()) {}
   void feed(std::span<char> bytes) override;
-  // By the last path since the last call.
+  // Returns the kind of body that the latest `:path` implies, and forgets it.
   Body take_body() { return std::exchange(body_, {}).value_or(Body()); }
 
  private:
@@ -69,7 +69,8 @@ class HeaderRedactor final : public io::Redactor {
   QueryRedactor query_;
   bool is_to_add_ = false;
   bool is_at_name_ = false;
-  // Of a name or a path: its length with the flag of Huffman's code, and its coded bytes. None that matters is longer.
+  // Holds a header name or a path as it was sent: its length with the Huffman flag, and its encoded bytes. No name or path that matters is
+  // longer.
   std::array<char, 127> text_{};
   std::size_t text_size_ = 0;
 };

@@ -14,9 +14,9 @@ namespace node::redaction::inline lockstep_internal {
 
 class Http2Redactor final : public io::Redactor {
  public:
-  // Of a caller, behind its preface.
+  // Redacts what a client sends after its connection preface.
   explicit Http2Redactor(Redaction& redaction) : redaction_(redaction), headers_(redaction) {}
-  // For a connection that this member dialled. Only the responses to its first call are redacted.
+  // Redacts a connection that this member dialled. Only the responses to its first call are redacted.
   Http2Redactor(Redaction& redaction, std::unique_ptr<MessagesRedactor> first_call);
 
   void feed(std::span<char> bytes) override;

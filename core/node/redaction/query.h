@@ -10,12 +10,12 @@
 
 namespace node::redaction::inline lockstep_internal {
 
-// For one request line, or one `:path`.
+// Redacts the query of one request line, or of one `:path` header.
 class QueryRedactor {
  public:
   void feed(std::span<char> text, Placeholder& placeholder);
-  // For text in HPACK's Huffman code, of which `bytes_after` more bytes follow. Everything from the first secret on is replaced, because
-  // the lengths of the codes would reveal too much.
+  // Redacts text in HPACK's Huffman code, of which `bytes_after` more bytes follow. Everything from the first secret on is replaced,
+  // because the lengths of the codes would reveal too much.
   void feed_huffman(std::span<char> bytes, std::uint64_t bytes_after, Placeholder& placeholder);
   bool has_query() const { return part_ != Part::path; }
 

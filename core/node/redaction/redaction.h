@@ -44,7 +44,7 @@ class Redaction : public io::Redaction {
     return name.ends_with("token") || name.ends_with("authorization") || name == "cookie" || name == "sec-websocket-protocol";
   }
   virtual Body body_of(std::string_view /*path*/) const { return {}; }
-  // Null: the body stays as it is.
+  // Returns null if the body needs no redaction.
   virtual std::unique_ptr<io::Redactor> open_body(Body /*body*/) { return nullptr; }
 
  protected:

@@ -37,7 +37,7 @@ base::Status discard_store(io::Disk& disk, const std::string& directory);
 void quarantine_copy(io::Disk& disk, const RepairRecord& record, const std::string& path);
 // Moves the files. It deletes them instead if they cannot be moved, or if the disk has no space for their replacement.
 base::Status quarantine_files(io::Disk& disk, const RepairRecord& record, const std::vector<std::string>& paths);
-// Likewise for all files in these directories, which are left empty.
+// Quarantines all files in these directories as quarantine_files() does, and leaves the directories empty.
 base::Status quarantine_directories(io::Disk& disk, const RepairRecord& record, const std::vector<std::string>& directories);
 // Deletes the directories of all repairs, as far as it can. Returns whether it deleted a file.
 bool delete_quarantine(io::Disk& disk);

@@ -9,7 +9,8 @@ namespace node {
 
 namespace {
 
-// From a cluster of the voters 1 to 3 and the learner 4, which member 2 leads. With `is_replaced`, 4 is the successor of 3.
+// Returns a report from a cluster of the voters 1 to 3 and the learner 4, which member 2 leads. With `is_replaced`, 4 is the successor of
+// 3.
 RepairReport report_of(std::uint64_t member, std::uint64_t hash = 7, bool is_replaced = false) {
   etcdserverpb::MemberListResponse list;
   for (std::uint64_t id = 1; id <= 4; ++id) {
@@ -41,7 +42,7 @@ RepairReport damage_report_of(std::uint64_t member, Lost lost = Lost::store, Rep
   return report;
 }
 
-// By member 1.
+// Returns how member 1 judges the reports.
 SurveyResult judged(const std::vector<RepairReport>& reports, Lost lost = Lost::store) {
   return judge_reports({{}, base::MemberId(1), {}, lost == Lost::store}, reports, 3 - reports.size());
 }

@@ -56,7 +56,7 @@ class SelfRepair final : public Repairs, private replica::RepairListener, privat
   void resume();
   // The member has no WAL. It may be new, or have lost its disk.
   void on_empty(const PeerAddresses& peers);
-  // For replica::Options.
+  // Returns the listener for replica::Options, or null if self-repair is off.
   replica::RepairListener* listener() { return is_on() ? this : nullptr; }
   // Takes over after any error of the start. `is_booting`: the peer::Member has been started.
   void on_start_failed(const base::Error& error, bool is_booting, base::MemberId configured);

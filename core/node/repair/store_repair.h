@@ -26,7 +26,7 @@ class StoreRepair final : private SurveyListener, private io::Workers {
   void on_configuration() {
     if (peers_ != nullptr) peers_->follow();
   }
-  // As replica::RepairListener::receive_store().
+  // Implements replica::RepairListener::receive_store().
   std::unique_ptr<replica::SnapshotSink> receive(base::MemberId from, const base::StoreMark& mark);
 
   void stop();
@@ -41,7 +41,7 @@ class StoreRepair final : private SurveyListener, private io::Workers {
   void on_survey(const SurveyResult& result) override;
   bool is_log_full() const;
   void quarantine();
-  // For the receiver. The state machine has one too, and the names of queues must be unique.
+  // Opens the work queue of the snapshot receiver. The state machine has one too, and the names of queues must be unique.
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view /*owner*/) override { return context_.world.workers.open_queue("new store"); }
   std::unique_ptr<io::ExternalCall> call(std::function<std::string()> function, io::ExternalCallListener& listener) override {
     return context_.world.workers.call(std::move(function), listener);

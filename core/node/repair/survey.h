@@ -17,7 +17,7 @@ namespace node::inline lockstep_internal {
 // What a running member responds.
 RepairReport sound_report(const Context& context);
 
-// For peers whose IDs are unknown or may change: the key is the position in the list. Known addresses are not added again.
+// Adds a peer whose ID is unknown or may change, with its position in the list as the key. Known addresses are not added again.
 void add_unknown_peer(PeerAddresses& peers, const std::vector<io::Address>& addresses);
 
 class SurveyListener {
@@ -42,7 +42,7 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
   // Logs at intervals what the repair waits for, or that the result has no sound quorum.
   void log_waiting(std::string_view what, const std::string& reason);
   void log_waiting(const SurveyResult& result) { log_waiting("a leader and a majority of sound voters", result.obstacle); }
-  // As of the last result.
+  // Returns whether the survey's last result was confirmed.
   bool is_confirmed() const { return confirmation_.holds(); }
   void set_acknowledges_entries(bool acknowledges) { self_.acknowledges_entries = acknowledges; }
   void set_followed(base::MemberId leader) { self_.followed = leader; }

@@ -41,7 +41,7 @@ void ReadIndexWait::on_refused(const base::Error& error) {
   on_read_refused(refusal_of(error));
 }
 
-// With or without a leader: the question was never answered (behaviour reference §1.2, §1.4).
+// The read index request got no response. The error is the same with or without a leader (behaviour reference §1.2, §1.4).
 void ReadIndexWait::on_expired() {
   context_.world.observer.measures().add(io::Count::slow_read_indexes);
   context_.world.observer.log(io::Level::warn, "timed out waiting for read index response (local node might have slow network)",

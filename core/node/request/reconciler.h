@@ -39,8 +39,8 @@ class Reconciler final : private io::Timer, private LeaderWait {
   // Both replace a pending command.
   // For a command that stays right: it is repeated after each loss, so it never ends with an error. Cancel it before the replica stops.
   void propose_until_applied(std::string command);
-  // For a command that rests on a poll or on the current state, which the caller must look at again if it is lost. It ends with the term,
-  // a refusal or the request timeout, and never waits for the next leader. After an error here, nothing is pending.
+  // Proposes a command that is based on a poll or on the current state, which the caller must check again if the command is lost. It ends
+  // with the term, a refusal or the request timeout, and never waits for the next leader. After an error here, nothing is pending.
   base::Status propose_in_term(std::string_view command);
 
   bool is_pending() const { return is_pending_; }

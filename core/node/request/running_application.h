@@ -41,15 +41,15 @@ class RunningApplication {
   virtual base::Status on_serving() { return {}; }
   // Why no client may propose a command of this kind now.
   virtual std::optional<ErrorId> refused_command(std::uint8_t /*kind*/) const { return std::nullopt; }
-  // As BackgroundTask::on_leader(), after all tasks.
+  // Is called like BackgroundTask::on_leader(), after all tasks have been notified.
   virtual void on_leader(base::MemberId /*leader*/) {}
   // This member leads, and has found that the members' states differ. `member` is the one in the minority, or none.
   virtual void on_state_difference(base::MemberId /*member*/, base::LogIndex /*last_equal*/) {}
   virtual void add_metrics(MetricsText& text) = 0;
   virtual void add_status(etcdserverpb::StatusResponse& /*response*/) {}
-  // False while a new cluster serves only administrators.
+  // Returns false while a new cluster serves only administrators.
   virtual bool has_data_for_backup() const { return true; }
-  // For the store's rows as they are after the entry `applied`.
+  // Creates a backup source for the store's rows as they are after the entry `applied`.
   virtual std::unique_ptr<BackupSource> make_backup(base::EntryId applied) = 0;
 
   // The member is stopping, so nothing that takes long may start or continue. Each of these may be called twice.

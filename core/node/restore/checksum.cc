@@ -11,7 +11,7 @@ namespace node::inline lockstep_internal {
 
 namespace {
 
-// As Go prints a list of bytes.
+// Formats the bytes as Go prints a byte slice: `[1 2 3]`.
 std::string listed_bytes(std::string_view bytes) {
   std::string out = "[";
   for (const char byte : bytes) out += (out.size() > 1 ? " " : "") + std::to_string(static_cast<unsigned char>(byte));

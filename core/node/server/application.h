@@ -20,7 +20,7 @@ class Application {
  public:
   virtual ~Application() = default;
 
-  // For log messages, such as "closing etcd server".
+  // Returns the application's name for log messages, such as "closing etcd server".
   virtual std::string_view name() const = 0;
   // Requires: validate() accepts these two.
   virtual const Config& config() const = 0;

@@ -21,7 +21,7 @@ namespace node::inline lockstep_internal {
 
 class Application;
 
-// On turns of their own, but for on_identified().
+// Each callback except on_identified() runs on a turn of its own.
 class ServerListener {
  public:
   // Which member this is, as its log says or the group that it joins; said before it promises anything, and perhaps again. Nothing of the
@@ -50,8 +50,8 @@ class ServerListener {
 
 class Server {
  public:
-  // `names` and `finder` outlive the server. Without names URLs are compared by their text alone; with a finder a member without a log asks it
-  // who is in the cluster, and not the configuration.
+  // `names` and `finder` outlive the server. Without `names`, URLs are compared only as text. With a `finder`, a member without a WAL gets
+  // the cluster's members from it instead of from the configuration.
   Server(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names = nullptr,
          ClusterFinder* finder = nullptr);
   // Requires: start() was never called, stop() has completed, or the member crashed (its I/O is dead).
@@ -71,7 +71,8 @@ class Server {
 
   // The addresses bound, with the ports that were chosen. Requires: on_ready() was called.
   const std::vector<io::Address>& client_addresses() const;
-  // What /metrics says, without the process, for who has the member at hand. Between turns. Empty while it does not serve.
+  // Returns the text of /metrics without the metrics of the process, or an empty string while the member does not serve. Call it between
+  // turns.
   std::string metrics() const;
 
  private:

@@ -44,7 +44,7 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   // Stops notifying the listener. Returns false if a job is running, which cannot be cancelled; `done` then completes when it ends.
   bool stop(io::Completion& done);
   bool has_asked_to_join() const { return has_asked_to_join_; }
-  // Empty for a member without a WAL. Requires: the startup is over.
+  // The record is empty for a member without a WAL. Requires: the startup is over.
   const LineageRecord& lineage() const { return lineage_; }
 
  private:

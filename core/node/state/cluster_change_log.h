@@ -23,7 +23,7 @@ class ClusterChangeLog {
         members_(store.members().all()),
         alarm_count_(store.alarms().all().size()) {}
 
-  // After a configuration or a publication was applied.
+  // Logs the changes to the members. Call it after a configuration or a publication was applied.
   void log_members() const {
     for (const auto& [id, member] : store_.members().all()) {
       const auto before = members_.find(id);
@@ -42,7 +42,7 @@ class ClusterChangeLog {
     }
   }
 
-  // After an alarm command with this message was applied.
+  // Call it after an alarm command with this message was applied.
   void log_alarm(std::string_view message) const {
     const std::size_t count = store_.alarms().all().size();
     etcdserverpb::AlarmRequest request;

@@ -52,7 +52,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
 
   const sqlite::BackendOptions& store_options() const { return options_; }
 
-  // For the headers of responses. No call waits for a response before this is known.
+  // Sets the IDs for the headers of responses. No call waits for a response before this is known.
   void set_identity(base::ClusterId cluster, base::MemberId member);
   base::ClusterId cluster() const { return cluster_; }
   base::MemberId member() const { return member_; }
@@ -73,15 +73,15 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   // Hands a snapshot's chunks to a receiver's attempt.
   static std::unique_ptr<replica::SnapshotSink> sink_for(sqlite::Receiver::Attempt& attempt);
 
-  // Of the entries that were applied since the store was opened.
+  // Returns the state hashes of the entries that were applied since the store was opened.
   const StateHashes& state_marks() const { return marks_; }
   StateHashes& state_marks() { return marks_; }
-  // Those that other members may compare with theirs.
+  // Returns the state hashes that other members may compare with theirs.
   virtual std::map<base::LogIndex, base::Hash128> reported_hashes() const { return marks_.all(); }
   // The index of the snapshot that the store comes from, unless a majority had confirmed its sender's state. Otherwise 0. After a restart
   // it is an upper limit.
   base::LogIndex copied_at() const { return copied_at_; }
-  // For work that needs none of the member's state. close() waits for it.
+  // Runs work off the event loop, if that work needs none of the member's state. close() waits for it.
   OffLoop& off_loop() { return stores_.off_loop(); }
   // The rows in the store's files, for a worker that reads all of them `times` times.
   base::Result<std::unique_ptr<sqlite::RowSnapshot>> take_rows(unsigned times);
@@ -97,7 +97,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   virtual std::uint64_t key_count() const = 0;
   // An estimate of the memory that they need.
   virtual std::uint64_t key_memory_bytes() const = 0;
-  // For the headers of responses; 0 if the application has no revisions.
+  // Returns the revision for the headers of responses, or 0 if the application has no revisions.
   virtual std::int64_t revision() const { return 0; }
   // Obsolete rows are being deleted, so the store is about to shrink.
   virtual bool is_removing() { return false; }

@@ -26,7 +26,7 @@ class Store : private io::Completion, protected sqlite::RowVisitor {
   // The files are open, or the next completion of open() will report that.
   bool is_open() const { return is_open_; }
   base::StoreGeneration generation() const { return generation_; }
-  // At any time after open(); a pending open() completes first. Reads still see the rows.
+  // May be called at any time after open(); a pending open() completes first. Reads still see the rows.
   virtual void close(io::Completion& done) { backend_.close(done); }
 
   // This store came with a snapshot, and replaces `old`. An error rejects the snapshot.

@@ -19,7 +19,7 @@ constexpr std::int64_t as_etcd_counts(std::uint64_t store_bytes) {
 
 // The size of the database file and the volumes.
 inline std::int64_t store_size(const sqlite::Backend& backend) { return as_etcd_counts(backend.size_bytes()); }
-// The same without free pages and garbage.
+// Returns the store's size without free pages and garbage.
 inline std::int64_t store_size_in_use(const sqlite::Backend& backend) { return as_etcd_counts(backend.size_in_use_bytes()); }
 
 }  // namespace node

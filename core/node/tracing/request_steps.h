@@ -27,7 +27,7 @@ std::vector<RequestStep> steps_of(const rpc::EndedCall& call, const replica::Tim
 // How long each part took: `appended 0s, write begun 12ms, synced 140.2ms, committed 0s, applied 0s, answered 0s`.
 std::string steps_text(const rpc::EndedCall& call, const replica::Timeline& log);
 
-// `2006-01-02T15:04:05.000000Z`
+// Returns a text such as `2006-01-02T15:04:05.000000Z`.
 std::string wall_time_text(base::WallTime time);
 
 }  // namespace node

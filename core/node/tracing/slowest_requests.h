@@ -43,7 +43,7 @@ class SlowestRequests {
   bool wants(base::Instant ended, base::Duration took);
   // Requires: wants().
   void add(SlowRequest request);
-  // The slowest first.
+  // Returns the kept requests, the slowest first.
   std::vector<const SlowRequest*> all(base::Instant now);
 
  private:

@@ -10,7 +10,7 @@ namespace node::inline lockstep_internal {
 
 // Strings may contain any bytes. Invalid UTF-8 is replaced with U+FFFD.
 rpc::HttpResponse json_page(const nlohmann::json& page);
-// For text that is JSON already.
+// Builds the response for text that is JSON already.
 rpc::HttpResponse json_text_page(std::string json);
 
 }  // namespace node

@@ -34,7 +34,7 @@ class BackupFile {
   const BackupSummary& summary() const { return summary_; }
   // Reads the rows again, for node::restore_rows(). It repeats the checks of the rows, in case the file has changed.
   base::Status visit(node::RowConsumer& consumer) const;
-  // Likewise, but the restored cluster holds its timers, tasks and outboxes (Header::is_held).
+  // Reads the rows as visit() does, but makes the restored cluster hold its timers, tasks and outboxes (Header::is_held).
   base::Status visit_held(node::RowConsumer& consumer) const;
 
  private:

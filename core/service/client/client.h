@@ -52,9 +52,9 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   //   DEADLINE_EXCEEDED  the deadline passed. The message has the last failure. The write may still take effect, but not after a later one.
   //   session_expired()  the session expired after an attempt with an unknown outcome.
   void call(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
-  // The same for a stale read, which sees no older state than this client's earlier responses.
+  // Works like call(), but makes a stale read, which sees no older state than this client's earlier responses.
   void call_stale(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
-  // For all later attempts.
+  // Sets the metadata for all later attempts.
   void set_metadata(ClientMetadata metadata) { metadata_ = std::move(metadata); }
   // Closes the session, if there is one. A later call opens another. Requires: !is_busy().
   void close(std::optional<base::Instant> deadline, Callback done);
@@ -65,7 +65,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void leave_member();
 
   bool is_busy() const { return call_.has_value(); }
-  // Empty if there is no session.
+  // Returns the session's ID, or an empty string if there is no session.
   std::string_view session() const { return session_ ? std::string_view(session_->id) : std::string_view(); }
 
  private:

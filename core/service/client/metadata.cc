@@ -10,7 +10,7 @@ void set_item(ClientMetadata& metadata, std::string name, std::string value) {
   metadata.emplace_back(std::move(name), std::move(value));
 }
 
-// gRPC over HTTP/2, "Custom-Metadata".
+// Checks the rules for "Custom-Metadata" in the specification of gRPC over HTTP/2.
 std::string check_metadata(const ClientMetadata& metadata) {
   constexpr std::size_t kValueBytesMax = 16U << 10U;
   for (const auto& [name, value] : metadata) {

@@ -14,7 +14,7 @@
 
 namespace service::inline lockstep_internal {
 
-// Within the data directory. The number is the format.
+// The path is relative to the data directory. Its number is the version of the format.
 inline constexpr const char* kAppliedNotePath = "crashes/applied-1";
 
 struct AppliedState {

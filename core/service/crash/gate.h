@@ -45,7 +45,7 @@ class CrashGate final : public replica::ApplyGate {
   const CrashRecord* pending() const;
   // That entry is committed, and is the next one to apply.
   bool has_reached_pending() const;
-  // Not 0 while the pending record is retrying. The `retry` in the log must have this ID.
+  // Returns a nonzero ID while the pending record is retrying. The `retry` in the log must have this ID.
   std::uint64_t retry_id() const;
   // Requires: pending() is not null.
   void retry();

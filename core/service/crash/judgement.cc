@@ -15,7 +15,7 @@ bool has_applied(const ReportedMember& member, std::uint64_t entry) {
   return member.report && (member.report->applied() >= entry || member.report->record().entry() > entry);
 }
 
-// Null unless the member has died in the same entry.
+// Returns null unless the member has died in the same entry.
 const lockstep::CrashReport::Record* record_of_entry(const ReportedMember& member, const lockstep::CrashReport::Record& own) {
   if (!member.report) return nullptr;
   const lockstep::CrashReport::Record& record = member.report->record();

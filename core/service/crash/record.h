@@ -55,7 +55,7 @@ struct CrashRecord {
 
 // The path within the data directory, ended by a zero. It allocates nothing, so a signal handler may call it.
 std::array<char, 128> path_of(const CrashRecord& record);
-// nullopt: the file is not a record.
+// Returns nullopt if the name is not that of a crash record.
 std::optional<CrashRecord> parse_crash_record(std::string_view name);
 
 // The dying process need not sync: without the record, its successor only runs the entry once more.

@@ -24,12 +24,13 @@
 
 namespace service::inline lockstep_internal {
 
-// Within the data directory. The number is the format.
+// The path is relative to the data directory. Its number is the version of the format.
 inline constexpr const char* kRunningNotePath = "crashes/running-1";
 
 // After this many deaths at one place, each counts as a crash there.
 inline constexpr std::uint64_t kDeathsToBlame = 3;
-// Likewise if the deaths do not point to one request. Crashes in several requests disable their handler, so that is a last resort.
+// This limit replaces kDeathsToBlame if the deaths do not point to one request. Crashes in several requests disable their handler, so that
+// is a last resort.
 inline constexpr std::uint64_t kDeathsToBlameSeveral = 10;
 
 class RunningNote {
@@ -58,7 +59,8 @@ class RunningNote {
 
   // The places at which that process has died.
   const std::vector<Slot>& last_death() const { return last_death_; }
-  // Those of them that have killed too many processes. The caller writes them before the member starts.
+  // Returns crash records for those places of last_death() that have killed too many processes. The caller writes them before the member
+  // starts.
   std::vector<CrashRecord> records() const;
 
   // Calls for deliveries must not overlap each other, but may overlap those of the loop. Returns null if no slot is free.

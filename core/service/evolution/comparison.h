@@ -21,7 +21,7 @@ struct BreakingChange {
 
 // If there is none, the build reads all that the stored schema describes as it was written.
 std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build);
-// Likewise for one type of each.
+// Returns whether `build_type` reads every value of `stored_type` as it was written.
 bool reads_type(const StoredSchema& stored, const std::string& stored_type, const StoredSchema& build, const std::string& build_type);
 
 // Changes that the rules allow, but that are seldom meant. No member refuses them.
@@ -39,7 +39,8 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
 // What is left of a schema that an operator replaces with that of a build which does not fit it: only the retired names.
 StoredSchema retired_part(StoredSchema stored);
 
-// Of two types that are no messages: the one that can hold all values of both. nullopt if they differ in more than the widths of integers.
+// Takes two types that are not messages, and returns the type that can hold all values of both. Returns nullopt if they differ in more than
+// the widths of integers.
 std::optional<std::string> wider_type(std::string_view one, std::string_view other);
 
 }  // namespace service

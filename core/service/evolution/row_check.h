@@ -20,7 +20,7 @@ class RowCheck {
   // A table's ID is its position in `table_names`.
   RowCheck(const StoredSchema& schema, const std::vector<std::string>& table_names);
 
-  // Empty if the row can be read. Otherwise such as "its field owner.name is not UTF-8".
+  // Returns an empty string if the row can be read, and otherwise a reason such as "its field owner.name is not UTF-8".
   std::string fault_in(TableId table, std::string_view value) const;
 
  private:

@@ -39,12 +39,12 @@ struct StoredTable {
   std::string value = {};     // of an outbox: its request
   std::string response = {};  // of an outbox
 
-  // Of an index.
+  // These fields are used only for an index.
   std::string table = {};
   std::uint32_t since = 1;
   bool is_unique = false;
 
-  // As lockstep::detail::Drop.
+  // These fields mean the same as those of lockstep::detail::Drop.
   std::uint32_t dropped_since = kNoVersion;
   bool discards_work = false;
   std::set<std::string> unrelated_tasks = {};
@@ -75,9 +75,9 @@ struct StoredSchema {
   std::vector<StoredBuild> builds = {};                             // those that may still run; the last one was merged last
   std::uint32_t keys_since = kNoVersion;                            // the first version with idempotency keys
 
-  // Null if there is none.
+  // Returns null if the schema has no such table.
   const StoredTable* find(std::string_view table) const;
-  // Also true of the internal tables of a dropped index.
+  // The internal tables of a dropped index count as dropped too.
   bool is_dropped(std::string_view table) const;
   bool is_retired(std::string_view method) const;
   std::uint64_t hash() const;
@@ -86,7 +86,7 @@ struct StoredSchema {
 StoredSchema declared_schema(const Schema& schema);
 
 std::string to_text(const StoredSchema& schema);
-// `invalid` names the line.
+// Fails with `invalid`, and names the line, if the text is malformed.
 base::Result<StoredSchema> parse_schema(std::string_view text);
 
 // The index for one of its own tables, such as `$by_owner.state`. Any other name is returned unchanged.

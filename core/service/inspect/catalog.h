@@ -31,7 +31,7 @@ struct TableInfo {
 // All tables of this build, including the internal ones, in the order of their IDs.
 std::vector<TableInfo> catalog_of(const Schema& schema);
 
-// Null if there is none.
+// Returns null if the catalog has no such table.
 const TableInfo* find_table(const std::vector<TableInfo>& catalog, std::string_view name);
 
 }  // namespace service

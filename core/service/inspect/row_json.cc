@@ -14,7 +14,7 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-// With padding, which most decoders require.
+// The output has padding, which most decoders require.
 void append_quoted_base64(std::string& out, std::string_view bytes) {
   out.append("\"").append(rpc::base64_encode(bytes)).append((3 - bytes.size() % 3) % 3, '=').append("\"");
 }

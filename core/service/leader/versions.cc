@@ -46,7 +46,7 @@ bool founds_with_schema(const Machine& machine, std::uint32_t target) {
   return !machine.is_founded() && machine.stores_schema() && target == machine.declared_schema().version;
 }
 
-// For the node's monitor of versions, which leaves a running cluster with feature level 18 to SchemaMonitor.
+// Chooses the next version for the node's version monitor, which leaves a running cluster with feature level 18 to SchemaMonitor.
 std::optional<std::uint32_t> next_version(const Machine& machine, std::uint32_t target) {
   const lockstep::detail::Definition& definition = machine.schema().definition();
   if (must_wait(machine)) return std::nullopt;

@@ -43,12 +43,12 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
 
   // A blocked member opens this port early, so that its operator can reach it. The port outlives stop().
   void use(node::ClientPort& port) { port_ = &port; }
-  // As node::RunningApplication::begin_initial_check().
+  // Implements node::RunningApplication::begin_initial_check().
   bool delay_serving(io::Completion& done);
-  // Opens that port now.
+  // Opens the client port now, so that administrators can reach the member.
   void serve_administrators();
   void on_serving();
-  // For kPeerCrashPath. nullopt: the member cannot respond now.
+  // Returns the response to a request on kPeerCrashPath, or nullopt if the member cannot respond now.
   std::optional<std::string> respond(std::string_view request);
   void stop();
 

@@ -19,7 +19,7 @@ class StatePoll final : private node::PeerRoundListener {
 
   // Requests the state hashes of all members, unless a round is still open.
   void refresh(base::LogIndex entry);
-  // As of the last round. nullopt: that was not about this entry.
+  // Returns the members that the last round has confirmed, or nullopt if that round was about another entry.
   std::optional<std::set<base::MemberId>> confirmed(base::LogIndex entry) const;
   void stop() { round_.stop(); }
 

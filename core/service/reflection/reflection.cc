@@ -22,7 +22,8 @@ using google::protobuf::FileDescriptor;
 using ReflectionRequest = lockstep::reflection::Request;
 using ReflectionResponse = lockstep::reflection::Response;
 
-// Per stream. A response is hundreds of times larger than its request, so it is requests that wait for a client that does not read.
+// These limits apply to each stream. A response is hundreds of times larger than its request, so it is requests that wait for a client that
+// does not read.
 constexpr std::size_t kUnreadResponseBytesMax = 64U << 10U;
 constexpr std::size_t kWaitingRequestBytesMax = 256U << 10U;
 

@@ -42,7 +42,7 @@ class Reflection final : private rpc::StreamHandler {
   void respond(lockstep::reflection::Response& response) const;
   // `wanted` is the name of a file, or else of a symbol.
   void describe(const std::string& wanted, bool is_file, lockstep::reflection::Response& response) const;
-  // In the order in which they are searched.
+  // Returns the descriptor pools in the order in which they are searched.
   std::array<const google::protobuf::DescriptorPool*, 2> pools() const;
 
   io::Budget& budget_;

@@ -25,7 +25,7 @@ class Callers final : public node::Authenticator {
   // Returns lockstep::Read::caller, or the error for the client.
   tl::expected<std::string, rpc::Status> identify(const rpc::CallContext& call);
 
-  // For the commands of administrators, such as alarms.
+  // Identifies the author of an administrative command, such as an alarm.
   tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;

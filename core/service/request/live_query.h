@@ -55,7 +55,7 @@ class LiveQuery final : private node::Sliced, private Waiter {
   void release();
   void join(LiveStream& stream);
 
-  // For acquire() only.
+  // Only acquire() may call this constructor.
   LiveQuery(CallContext& context, LiveQueries& queries, std::uint64_t connection)
       : context_(context), queries_(queries), connection_(connection) {}
   ~LiveQuery() override { context_.waiters.leave(*this); }
@@ -79,7 +79,7 @@ class LiveQuery final : private node::Sliced, private Waiter {
   base::IntrusiveList<LiveStream> due_;
   base::IntrusiveList<LiveStream> current_;
   std::optional<base::Hash128> hash_;  // of the response that all current streams have
-  // While streams are due: the response, or null and the error.
+  // While streams wait to send the result, these fields hold the response, or null and the error.
   rpc::SharedBytes response_;
   rpc::Status error_;
 };

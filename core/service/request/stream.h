@@ -19,7 +19,7 @@ class Stream : public rpc::StreamReceiver, private node::ReadIndexWait, private 
  public:
   // Returns null if the stream has ended already.
   rpc::StreamReceiver* open(rpc::StreamCall& call, std::string caller, std::size_t method);
-  // For a running stream that has no message yet.
+  // Sends the headers of a running stream that has no message yet.
   void send_headers() { call_->send_headers(); }
   // The stream is idle afterwards.
   void end(const rpc::Status& status) { release().finish(status); }

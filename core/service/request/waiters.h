@@ -74,13 +74,13 @@ class Waiters final : private io::EndOfTurn {
   // No effect on a waiter that is not parked or woken.
   void leave(Waiter& waiter);
 
-  // While an entry is applied.
+  // These are called while an entry is applied.
   void on_changed(TableId table, std::string_view key, bool is_put);
   void on_notified(std::string_view condition);
   void on_entry_end() { entry_cost_ = {}; }
   // Wakes the session's calls, because an earlier attempt of one may have been executed through another member.
   void wake_session(std::uint64_t session);
-  // Over the next turns.
+  // Wakes all waiting calls, spread over the next turns.
   void notify_all();
 
   std::size_t size() const { return size_; }

@@ -29,7 +29,7 @@ struct Options {
   ChangeObserver on_change = {};
   std::string libraries = {};  // identifies the shared ones, because a fix of a crash may lie in one
 
-  // Without a quota, unless the operator sets one.
+  // Returns a service's defaults, which have no quota unless the operator sets one.
   static node::Tuning default_tuning();
 };
 

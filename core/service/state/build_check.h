@@ -30,11 +30,11 @@ class BuildCheck {
   // Both references outlive it.
   BuildCheck(const io::World& world, node::Machine& machine, std::uint64_t build) : world_(world), machine_(machine), build_(build) {}
 
-  // Before the store opens. `note` may be null.
+  // Call it before the store opens. `note` may be null.
   void configure(AppliedNote* note, SkippedChecks skipped);
-  // Once the store is open, and before any command is applied. Later calls have no effect.
+  // Call it once the store is open, and before any command is applied. Later calls have no effect.
   void begin();
-  // After each command. An error means that the member must stop.
+  // Call it after each command. An error means that the member must stop.
   base::Status on_applied();
   // The note's state cannot be reached: its entry is of another log, an operator has skipped an entry, or a snapshot has come.
   void forget_noted_entry() { noted_.entry = {}; }

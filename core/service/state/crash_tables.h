@@ -57,7 +57,7 @@ class CrashTables {
 
   bool was_skipped(base::LogIndex entry, std::uint64_t step) const;
   std::size_t skipped_count() const { return tables_.size(schema_.skipped()); }
-  // The highest indexes first.
+  // Returns the skipped handlers, those with the highest log indexes first.
   std::vector<SkippedHandler> last_skipped(std::size_t count_max) const;
 
   bool has_crashes() const { return tables_.size(schema_.crashes()) > 0; }

@@ -32,7 +32,7 @@ struct Deadline {
   friend auto operator<=>(const Deadline&, const Deadline&) = default;
 };
 
-// Of its row in `$deadlines` or `$parked`.
+// Returns the key of the deadline's row in `$deadlines` or `$parked`.
 std::string key_of(const Deadline& deadline);
 // The table of the timer that such a row schedules. Empty for any other row.
 std::string scheduled_table(const RowParts& row);

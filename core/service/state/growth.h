@@ -33,7 +33,7 @@ enum class Growth : std::uint8_t {
   rows,
 };
 
-// Of the open transaction, in bytes. An error is the disk's.
+// Measures how many bytes the open transaction adds. It fails only on a disk error.
 base::Result<Growth> measure_growth(const Schema& schema, Tables& tables);
 
 }  // namespace service

@@ -17,7 +17,7 @@ class HandlerReports {
   // Both outlive it.
   HandlerReports(const io::World& world, const lockstep::detail::Definition& definition);
 
-  // Of a handler that has succeeded.
+  // Writes the log lines and records the metric samples of a handler that has succeeded.
   void report(const lockstep::detail::Effects& effects);
   void add_to(node::MetricsText& text) const;
   // A histogram `items` takes names such as `items_count`, and Prometheus rejects a series that appears twice.

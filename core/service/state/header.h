@@ -35,7 +35,7 @@ struct Header {
 };
 
 std::string encode(const Header& header);
-// nullopt: it is not a header of a format that this version reads.
+// Returns nullopt if the row is not a header in a format that this version reads.
 std::optional<Header> decode_header(std::string_view row);
 
 }  // namespace service

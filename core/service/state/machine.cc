@@ -20,7 +20,7 @@ using lockstep::detail::FieldOrder;
 
 namespace {
 
-// Also nullopt for a malformed CrashCommand.
+// Decodes a command as decode() does, but also returns nullopt for a malformed CrashCommand.
 std::optional<Command> decode_checked(std::string_view bytes) {
   const std::optional<Command> command = decode(bytes);
   return command && is_about_crash(command->kind) && !decode_crash_command(bytes) ? std::nullopt : command;

@@ -74,7 +74,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   bool holds_work() const { return header().is_held || (keeps_work() && !is_founded()); }
   // A new version would forbid the rollback that may end a CORRUPT alarm.
   bool is_version_frozen() const;
-  // False if the handler is disabled, or if this member has died in it and the log does not have that yet.
+  // Returns false if the handler is disabled, or if this member has died in it and the log does not have that yet.
   bool may_run_outside_log(std::string_view handler, HandlerRole role) const;
   // The handlers of this term's entries write their log lines and metrics on this member. A term has one leader, and a restarted member
   // leads no old term, so each entry is reported at most once.
@@ -83,12 +83,13 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   const Schema& schema() const { return schema_; }
   const StoredSchema& declared_schema() const { return declared_; }
   std::uint64_t declared_hash() const { return declared_hash_; }
-  // As Store::stored_schema().
+  // Returns Store::stored_schema() of the current store.
   const StoredSchema* stored_schema() const { return store().stored_schema(); }
   // The cluster has feature level 18.
   bool stores_schema() const;
   bool is_dropped(std::string_view table) const;
-  // Not 0: the member applies no command, because its state has or would get this version, which this build's oldest_version() excludes.
+  // Returns the version that the state has or would get, if this build's oldest_version() excludes it, and otherwise 0. Unless it is 0, the
+  // member applies no command.
   std::uint64_t too_old_version() const;
   // This build has passed all checks against the member's data so far.
   bool has_accepted_build() const { return build_check_.has_passed() && too_old_version() == 0; }
@@ -98,7 +99,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   // The timer that a tick would fire first, or the one behind `after`. nullopt if all are parked, or if an alarm keeps them from firing.
   std::optional<Deadline> next_timer(bool may_grow, const Deadline* after = nullptr) const;
   bool still_waits(const Deadline& parked, bool may_grow) const;
-  // Empty unless the handler is that of timers or tasks.
+  // Returns an empty string unless the handler belongs to timers or tasks.
   std::string timer_key_text(std::string_view handler, std::string_view key) const;
   // The work that the table's timers have taken lately, each. Until one has fired on this member, it is a whole share of a turn.
   base::Duration timer_cost(std::string_view table) const;
@@ -121,7 +122,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   base::Result<Trial> try_call(std::string_view command, std::string_view caller, bool measures_growth);
   // Runs a function that may read the tables.
   base::Result<lockstep::detail::Outcome> inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader);
-  // nullopt if the gauge's function fails.
+  // Returns nullopt if the gauge's function fails.
   base::Result<std::optional<double>> measure(const lockstep::detail::Gauge& gauge);
 
   // node::Machine
@@ -191,7 +192,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   void on_committed() override;
   bool is_disabled_now(std::string_view handler, HandlerRole role) const;
   bool has_precise_limits() const;
-  // Of the open transaction. An error is the disk's.
+  // Measures how much the open transaction adds. It fails only on a disk error.
   base::Result<Growth> growth();
   // Drops the open transaction if it adds more than `allowed_bytes`, and returns whether it has.
   base::Result<bool> drop_if_growing(std::size_t allowed_bytes);
@@ -201,7 +202,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   void count_crash(Transaction& rows, const CrashCommand& command, const Crash& crash);
   void enable(Transaction& rows, std::string_view handler);
 
-  // Also prepares `effects_` for one handler.
+  // Fills in `at`, and prepares `effects_` for one handler.
   void describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp);
   void drop_effects();
   void warn_if_slow(std::string_view handler, base::Duration spent_before);

@@ -24,7 +24,7 @@ class ReadSet {
  public:
   void clear() { ranges_.clear(); }
   void add_row(TableId table, std::string_view key);
-  // Without `end`, all keys from `first` on.
+  // Records that the handler has read the keys in [first, end). Without `end`, the range has no upper limit.
   void add_range(TableId table, std::string_view first, const std::optional<std::string>& end);
   void add_condition(std::string_view condition);
 

@@ -33,7 +33,7 @@ class Store final : public node::Store {
   const Tables& tables() const { return tables_; }
   KeyIndex& key_index() { return key_index_; }
   const KeyIndex& key_index() const { return key_index_; }
-  // Null if the state has none, or if a release without schemas has raised the version since.
+  // Returns null if the state has none, or if a release without schemas has raised the version since.
   const StoredSchema* stored_schema() const { return stored_ ? &*stored_ : nullptr; }
   const RowCheck& row_check() const { return row_check_; }
   // Call it when the row of the schema or the version changes.

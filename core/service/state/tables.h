@@ -51,9 +51,9 @@ class Tables {
   // deleted as soon as they are superseded.
   Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count);
 
-  // While the store opens, for the rows of the bucket `key` in order. Returns false if the row is not a table's.
+  // Call it while the store opens, for each row of the bucket `key` in order. Returns false if the row is not a table's.
   bool load(const sqlite::RowView& row);
-  // After the last of them, and before any other call. Returns false if a key has too many rows.
+  // Call it after the last load(), and before any other function. Returns false if a key has too many rows.
   bool finish_loading();
   // Call it once all members can read a store with more than two rows for a key.
   void allow_several_garbage_rows() { rows_per_key_max_ = kRowsPerKeyMax; }
@@ -82,8 +82,8 @@ class Tables {
   bool erase(TableId table, std::string_view key);
   // The rows that the open transaction adds to the tables below `end`, minus those that it erases.
   std::int64_t growth(TableId end) const;
-  // Likewise in bytes of keys and values, for the tables that `counts`; 0 if they do not grow. It reads replaced rows, but only until they
-  // outweigh the new ones. An error is the disk's.
+  // Returns the bytes of keys and values that the open transaction adds to the tables that `counts` selects, or 0 if they do not grow. It
+  // reads replaced rows, but only until they outweigh the new ones. It fails only on a disk error.
   base::Result<std::size_t> added_bytes(const std::function<bool(TableId)>& counts);
   // An estimate of the memory that the open transaction holds.
   std::size_t changed_bytes() const;
@@ -120,7 +120,7 @@ class Tables {
   };
 
   static std::string_view key_of(const Change& change);
-  // nullopt if the key does not exist.
+  // Returns nullopt if the key does not exist.
   std::optional<std::uint64_t> newest_row(TableId table, std::string_view key) const;
   base::Result<std::string_view> value_in(std::uint64_t id, TableId table, std::string_view key);
   RowIds undeleted_rows(TableId table, std::string_view encoded) const;

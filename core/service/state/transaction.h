@@ -37,10 +37,10 @@ class Transaction final : public lockstep::detail::Rows {
   // error is the disk's, and the member must stop.
   base::Result<lockstep::detail::Outcome> run(const std::function<lockstep::detail::Outcome()>& handler, lockstep::Write& its_at,
                                               bool may_write, ReadSet* reads = nullptr);
-  // Of the calls below, outside run().
+  // Returns the status of the functions below when they are called outside run().
   const base::Status& status() const { return status_; }
 
-  // Those with `noexcept` could leave the index or a cache half changed, so a lack of memory in them ends the process.
+  // The `noexcept` functions could leave the index or a cache half changed, so a lack of memory in them ends the process.
   std::size_t size(TableId table) override;
   bool contains(TableId table, std::string_view key) override;
   std::optional<std::string_view> get(TableId table, std::string_view key) noexcept override;

@@ -17,7 +17,7 @@ std::string failed_key(const FailedWork& failed) {
   return lockstep::detail::encode(FailedKey(failed.id, failed.kind, failed.handler, failed.cause, failed.key_start));
 }
 
-// Of the row in `$failed_timers`, whose value is the key in `$failed`.
+// Returns the key of the row in `$failed_timers`, whose value is the key in `$failed`.
 std::string failed_timer_key(const std::string& table, std::string_view key) {
   return lockstep::detail::encode(std::pair(table, std::string(key)));
 }

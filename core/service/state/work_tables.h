@@ -25,7 +25,7 @@ namespace service::inline lockstep_internal {
 inline constexpr std::size_t kFailedWorkMax = 1000;
 inline constexpr std::size_t kFailedWorkBytesMax = 256U << 10U;  // of one's inputs
 
-// The numbers are stored.
+// These numbers are part of the stored format.
 enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
 enum class FailureCause : std::uint8_t {
   error = 1,
@@ -56,7 +56,7 @@ class WorkTables {
  public:
   WorkTables(const Schema& schema, const Tables& tables) : schema_(schema), tables_(tables) {}
 
-  // Oldest first.
+  // Returns the failed work, the oldest first.
   std::vector<FailedWork> failed() const;
   std::optional<FailedWork> find(std::uint64_t id) const;
   std::optional<FailedWork> first_pending_hook() const;

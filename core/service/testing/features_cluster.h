@@ -89,7 +89,7 @@ class FeaturesCluster : public TestCluster {
     }
     sim.partition({{&members[member]->machine}, others});
   }
-  // 0 if the member has no such sample.
+  // Returns 0 if the member has no such sample.
   double metric(std::size_t member, const std::string& sample) {
     const std::string text = members[member]->server->metrics();
     const std::size_t at = text.find("\n" + sample + " ");

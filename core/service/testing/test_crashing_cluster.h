@@ -36,7 +36,7 @@ class CrashingCluster : public ScriptCluster {
     wait_until([&] { return crash_counts == counts; });
     sim.run_for(500ms);
   }
-  // Until the members that run have passed their crashes.
+  // Waits until the running members have recovered from their crashes.
   void wait_until_ready() {
     const auto is_ready = [](const auto& member) { return member->server == nullptr || member->is_ready; };
     wait_until([&] { return restarting_ == 0 && std::all_of(members.begin(), members.end(), is_ready); });

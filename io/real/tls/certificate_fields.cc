@@ -44,7 +44,8 @@ bool has_valid_strings(const X509_NAME* name) {
   return true;
 }
 
-// Empty: no defect. An unknown key type is none, since such a certificate may be an unused part of a chain.
+// Returns an empty string if the key has no defect. An unknown key type is not a defect, since such a certificate may be an unused part of
+// a chain.
 std::string_view key_defect(const X509& certificate) {
   ASN1_OBJECT* type = nullptr;
   const unsigned char* bytes = nullptr;
@@ -69,7 +70,7 @@ std::string_view key_defect(const X509& certificate) {
   return {};
 }
 
-// Without user and port; empty if the URI has no authority. Nothing: the URI is malformed.
+// Returns the URI's host without user and port. Returns an empty string if the URI has no authority, and nullopt if it is malformed.
 std::optional<std::string> uri_host(std::string_view uri) {
   if (uri.starts_with(':') || std::any_of(uri.begin(), uri.end(), [](char c) { return c < ' ' || c == '\x7f'; })) return std::nullopt;
   const std::size_t slash = uri.find_first_of("/?#");
@@ -84,7 +85,7 @@ std::optional<std::string> uri_host(std::string_view uri) {
   return std::string(host.substr(0, colon));
 }
 
-// False: the name is malformed.
+// Returns false if the name is malformed.
 bool add_general_name(const GENERAL_NAME& name, GeneralNames& names) {
   switch (name.type) {
     case GEN_DNS: return is_ascii(names.dns.emplace_back(bytes_of(name.d.dNSName)));
@@ -128,14 +129,14 @@ bool read_subtrees(const STACK_OF(GENERAL_SUBTREE) * subtrees, GeneralNames& nam
   return std::all_of(names.ips.begin(), names.ips.end(), &is_ip_range);
 }
 
-// Null: the extension is malformed.
+// Returns null if the extension is malformed.
 template <typename T, void (*kFree)(T*)>
 std::unique_ptr<T, Free<kFree>> decoded(X509_EXTENSION* extension) {
   return std::unique_ptr<T, Free<kFree>>(static_cast<T*>(X509V3_EXT_d2i(extension)));
 }
 void free_policy_mappings(POLICY_MAPPINGS* mappings) { sk_POLICY_MAPPING_pop_free(mappings, &POLICY_MAPPING_free); }
 
-// False: the extension is malformed, or is critical although RFC 5280 forbids that.
+// Returns false if the extension is malformed, or is critical although RFC 5280 forbids that.
 bool read_extension(X509_EXTENSION* extension, CertificateFields& fields) {
   const bool is_critical = X509_EXTENSION_get_critical(extension) != 0;
   const auto note_unhandled = [&] { fields.has_unhandled_critical_extension |= is_critical; };

@@ -168,7 +168,7 @@ class PathBuilder {
     return false;
   }
 
-  // Empty: `issuer` may sign certificates, and has signed `child`.
+  // Returns an empty string if `issuer` may sign certificates, and has signed `child`.
   static std::string signature_defect(const ChainCertificate& child, const ChainCertificate& issuer) {
     const bool is_old_root = issuer.is_trusted && X509_get_version(issuer.x509.get()) != X509_VERSION_3;
     if (!issuer.fields.is_ca && !is_old_root) return "the issuer's basic constraints lack CA:TRUE";

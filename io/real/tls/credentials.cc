@@ -22,12 +22,12 @@ namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 
-// For TLS 1.2. All of them use ECDHE, for forward secrecy.
+// The default cipher suites for TLS 1.2. All of them use ECDHE, for forward secrecy.
 constexpr std::string_view kUsualSuites = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES";
 // verify_chain() judges the keys and signatures of certificates. A higher level would also judge those that no path needs, such as a
 // cross-certificate with SHA-1 in this member's own chain.
 constexpr std::string_view kSecurityLevel = "@SECLEVEL=0";
-// For handshake signatures, as in Go. The security level alone would allow SHA-1.
+// Handshakes may use these signature schemes, as in Go. The security level alone would allow SHA-1.
 constexpr const char* kSignatureSchemes =
     "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:ed25519:rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:RSA+SHA256:RSA+SHA384:RSA+SHA512";
 constexpr long kChainBytesMax = 256L << 10U;  // as in Go

@@ -32,7 +32,7 @@ class Credentials final : public io::tls::Trust {
   // Checks at startup that all files are readable and match each other.
   base::Status check();
 
-  // For one handshake.
+  // These return the context for one handshake.
   base::Result<ContextPtr> for_accepting(Complaints& complaints) { return context(Role::accepting, complaints); }
   base::Result<ContextPtr> for_dialling(Complaints& complaints) { return context(Role::dialling, complaints); }
 

@@ -13,7 +13,7 @@ std::string alert_text(int alert);
 // Describes the last OpenSSL error on this thread. `refusal` is the reason that a certificate was rejected, if one was.
 std::string failure_text(const std::string& refusal);
 
-// For a certificate that has expired (`is_over`), or is not yet valid.
+// Returns the error text for a certificate that has expired (`is_over`), or is not yet valid.
 std::string validity_text(bool is_over, const X509& certificate);
 
 }  // namespace io::real::tls

@@ -31,8 +31,8 @@ Issued issue(const Subject& subject, const Issued* issuer);
 // Writes PEM files that only their owner can read.
 base::Status save(const Issued& issued, const std::string& certificate_file, const std::string& key_file);
 
-// For automatic TLS (TLS reference §2): creates cert.pem and key.pem in `directory`, valid for `hosts` and for `years`. Existing files are
-// kept until the operator deletes them.
+// Creates cert.pem and key.pem in `directory` for automatic TLS (TLS reference §2). They are valid for `hosts` and for `years`. Existing
+// files are kept until the operator deletes them.
 base::Status provide_self_signed(const std::string& directory, const std::vector<std::string>& hosts, int years);
 
 }  // namespace io::real::tls

@@ -20,7 +20,7 @@ namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 
-// From all lines of /etc/hosts with this address.
+// Returns the names from all lines of /etc/hosts with this address.
 std::vector<std::string> names_in_hosts_file(const std::string& ip_address) {
   std::vector<std::string> names;
   std::istringstream lines(read_bytes("/etc/hosts").value_or(""));

@@ -15,9 +15,9 @@ namespace io::real::tls::inline lockstep_internal {
 
 class OpensslSession final : public io::tls::Session {
  public:
-  // For an accepted connection.
+  // Creates the session of an accepted connection.
   OpensslSession(const ContextPtr& context, Admission admission);
-  // For a dialled connection. The server's certificate must be valid for `host`.
+  // Creates the session of a dialled connection. The server's certificate must be valid for `host`.
   OpensslSession(const ContextPtr& context, Admission admission, const std::string& host);
   OpensslSession(const OpensslSession&) = delete;
   OpensslSession& operator=(const OpensslSession&) = delete;

@@ -52,7 +52,7 @@ std::optional<std::string> from_base64(std::string text) {
   return bytes;
 }
 
-// Without invisible characters at either end, such as the byte order mark of a file that was appended to another.
+// Takes the next line, without invisible characters at either end, such as the byte order mark of a file that was appended to another.
 std::string_view take_line(std::string_view& lines) {
   std::string_view line = lines.substr(0, lines.find('\n'));
   lines.remove_prefix(std::min(line.size() + 1, lines.size()));

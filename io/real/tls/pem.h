@@ -18,7 +18,7 @@ struct PemBlock {
   std::optional<std::string> der;  // nullopt: the block is corrupt or truncated
   bool is_encrypted = false;
 };
-// Of text from base::pem_lines(). Text between blocks is ignored.
+// Splits the result of base::pem_lines() into blocks. Text between blocks is ignored.
 std::vector<PemBlock> pem_blocks(std::string_view lines);
 
 // Returns all certificates of the file, at least one, and ignores text between them. An error names the file and what it contains instead.

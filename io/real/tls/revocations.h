@@ -8,7 +8,8 @@
 
 namespace io::real::tls::inline lockstep_internal {
 
-// Of all CRLs in the file, in DER or PEM. Fails unless every one can be read. As in etcd, issuers, signatures and dates are ignored.
+// Returns the revoked serial numbers of all CRLs in the file, which is in DER or PEM. Fails unless every one can be read. As in etcd,
+// issuers, signatures and dates are ignored.
 base::Result<std::set<std::string>> read_revoked(const std::string& file);
 
 }  // namespace io::real::tls

@@ -17,7 +17,7 @@ class TestCertificates {
   std::string path(const std::string& name) const { return directory_.path(name); }
   // Writes `name`.crt and `name`.key, signed by the CA.
   KeyPair make(const std::string& name, const Subject& subject) const { return write(name, issue(subject, &authority_)); }
-  // For a server or client of that name on this machine.
+  // Issues a certificate for a server or client of that name on this machine.
   KeyPair make(const std::string& common_name) const {
     return make(common_name, {.organization = "", .common_name = common_name, .hosts = {"localhost", "127.0.0.1"}, .is_client = true});
   }

@@ -12,7 +12,7 @@ namespace sim::etcd::inline lockstep_internal {
 // `bytes` is the backup without its trailing checksum, and must match the log up to `applied`. Returns what is wrong, or an empty string.
 std::string difference_when_restored(std::string bytes, const KvOracle& answers, base::LogIndex applied, std::uint64_t seed);
 
-// As sim::restore_again().
+// Restores the backup, and checks that cluster with sim::restore_again(). Returns what is wrong, or an empty string.
 std::string fault_in_second_restore(const std::string& bytes, const KvOracle& answers, base::LogIndex applied, Findings& findings);
 
 }  // namespace sim::etcd

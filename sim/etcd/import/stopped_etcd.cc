@@ -80,7 +80,7 @@ class EtcdDraft {
   std::uint64_t below(std::string_view purpose, std::uint64_t identity, std::uint64_t bound) {
     return decisions_.below(purpose, {identity}, bound);
   }
-  // In [first, last].
+  // Draws a number in [first, last].
   std::size_t within(std::string_view purpose, std::uint64_t identity, std::size_t first, std::size_t last) {
     return first + below(purpose, identity, last - first + 1);
   }

@@ -21,7 +21,7 @@ class LeaseClients final : public ClientKind {
   void at_end(base::Duration now) override { oracle_.at_end(now); }
   std::optional<Tenant::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
-  // For other clients that use leases.
+  // Other clients that use leases share this oracle.
   LeaseOracle& oracle() { return oracle_; }
 
  private:

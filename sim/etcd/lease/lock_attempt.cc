@@ -234,7 +234,8 @@ void LockAttempt::on_renewed(base::Duration asked) {
 
 void LockAttempt::hold_on() { world_.clock.arm(*this, std::min(held_until_, *client_.good_until(lease_))); }
 
-// Also called without the lock. A late delete cannot hit another attempt's key, because each attempt has its own lease.
+// This is also called when the attempt does not hold the lock. A late delete cannot hit another attempt's key, because each attempt has its
+// own lease.
 void LockAttempt::leave() {
   if (std::exchange(stage_, Stage::leaving) == Stage::holding) oracle_.on_left(line_.key, lease_);
   if (!has_lease()) return end();  // the key is deleted with the lease

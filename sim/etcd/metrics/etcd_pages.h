@@ -27,7 +27,7 @@ class EtcdPages final : public ApplicationPages {
   const KvOracle& log_;
 };
 
-// As draw_metrics(), with etcd's endpoints too.
+// Calls draw_metrics() with the node's endpoints and etcd's.
 void draw_etcd_metrics(io::sim::Decisions& decisions, Plan& plan);
 
 }  // namespace sim::etcd

@@ -33,7 +33,7 @@ struct ModelUser {
   friend bool operator==(const ModelUser&, const ModelUser&) = default;
 };
 
-// By key and end.
+// Maps a key and a range end to the permission for that range.
 using ModelPermissions = std::map<std::pair<std::string, std::string>, authpb::Permission::Type>;
 
 struct AuthoredCommand {

@@ -35,7 +35,7 @@ void with_last_requests(io::sim::Decisions& decisions, Plan& plan) {
   Draw(decisions, plan.faults_until + kLastRequestsAfter, plan);
 }
 
-// In the order of the other scenarios, because a feature may depend on those before it.
+// The features are drawn in the same order as in the other scenarios, because a feature may depend on those before it.
 constexpr std::array<Feature, 13> kFeatures = {{
     {5, 400, [](io::sim::Decisions&, Plan&) {}},  // keys
     {5, 200, draw_watchers},

@@ -18,7 +18,7 @@ inline DrawWorkload kv_workload(io::sim::Decisions& decisions) {
   };
 }
 
-// The same with small limits or slow reads in some seeds, and with some clients that use JSON or gzip.
+// Extends kv_workload() with small limits or slow reads in some seeds, and with some clients that use JSON or gzip.
 inline DrawWorkload varied_kv_workload(io::sim::Decisions& decisions) {
   return [&decisions](std::uint32_t operations, const WorkloadTimes& times, Plan& plan) {
     draw_etcd_limits(decisions, plan);

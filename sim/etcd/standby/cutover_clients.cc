@@ -160,7 +160,7 @@ class CutoverClient final : public RoamingClient {
     operation_.start_ns = timestamp();
   }
 
-  // No two are equal.
+  // Returns a timestamp that is greater than all earlier ones.
   std::int64_t timestamp() {
     return cutover_.history_clock = std::max(cutover_.history_clock + 1, node_.host().now().since_start().count());
   }

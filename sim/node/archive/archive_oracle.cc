@@ -183,7 +183,7 @@ std::string ArchiveOracle::check_points(archive::ReplayHost& host, const std::ve
   return wrong;
 }
 
-// As `archive restore` does.
+// Restores to the target as `archive restore` does, and checks the result.
 std::string ArchiveOracle::check_restore(archive::ReplayHost& host, const std::vector<archive::History>& histories,
                                          const archive::Target& target) {
   ++counts_[std::string("archive_restores_to_") + (target.index ? "index" : target.revision ? "revision" : target.time ? "time" : "end")];

@@ -15,7 +15,7 @@ namespace sim::inline lockstep_internal {
 
 namespace {
 
-// In the order of ArchiveLine::Kind.
+// The words are in the order of ArchiveLine::Kind.
 constexpr std::array<std::string_view, 9> kArchiveWords = {"archive",       "archive-kill",   "archive-power",
                                                            "archive-pause", "archive-full",   "archive-errors",
                                                            "archive-ahead", "archive-behind", "archive-replace"};

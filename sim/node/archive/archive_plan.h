@@ -28,7 +28,7 @@ struct ArchiveLine {
   archive::ArchiverOptions options = {};  // of `start`, without the members
 };
 
-// nullopt: it is a line of another kind.
+// Returns nullopt for a line of another kind.
 base::Result<std::optional<ArchiveLine>> parse_archive_line(const Operation& line);
 
 // Adds the client. Call it after the members' faults are drawn.

@@ -70,7 +70,7 @@ class RestoredCluster {
   std::vector<io::Address> addresses() const;
   // Runs the world until the first member has responded, or a timeout has passed.
   rpc::Status call(std::string_view path, const std::string& request, std::string& response);
-  // As Machines::crash_handler().
+  // Kills and restarts the member, as Machines::crash_handler() does.
   void crash_handler(const std::string& member);
 
   // What any member has applied since the last restore.

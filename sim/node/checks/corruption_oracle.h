@@ -34,7 +34,7 @@ class CorruptionOracle {
 
  private:
   void on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now);
-  // When a fault first corrupted the machine's disk, if that has happened by now.
+  // Returns when a fault first corrupted the machine's disk, if that has happened by now.
   std::optional<base::Duration> corrupted_at(std::uint32_t machine, base::Duration now) const;
 
   const Plan& plan_;

@@ -17,7 +17,7 @@ inline std::string_view command_of(const base::Entry& entry) {
   return record ? record->bytes : std::string_view();
 }
 
-// nullopt: the entry has no command of this kind.
+// Returns nullopt if the entry has no command of this kind.
 inline std::optional<std::string_view> message_of(const base::Entry& entry, std::uint8_t kind) {
   const std::string_view command = command_of(entry);
   if (command.empty() || static_cast<std::uint8_t>(command.front()) != kind) return std::nullopt;

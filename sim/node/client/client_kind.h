@@ -41,7 +41,7 @@ class ClientKind {
  public:
   virtual ~ClientKind() = default;
 
-  // Before anything starts.
+  // Is called before anything starts.
   virtual void use(Machines& /*machines*/) {}
   // Stores a plan line of this kind. Returns false for a line of another kind, and Code::invalid for a malformed line of this kind.
   virtual base::Result<bool> take(const Operation& line) = 0;

@@ -145,7 +145,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
   Site& site_;
   bool has_begun_ = false;  // with the steps
   std::uint32_t count_ = 0;
-  // Of the request in flight.
+  // These fields describe the request in flight.
   Request request_ = Request::write;
   std::uint32_t machine_ = 0;
   std::shared_ptr<DataDirectory> addressed_;

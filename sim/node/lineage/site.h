@@ -49,7 +49,7 @@ struct Site {
   Machines* machines = nullptr;
   std::vector<std::shared_ptr<DataDirectory>> current = {};  // by machine; null: no member runs there
   std::uint32_t path_count = 0;
-  // For each command, the history in whose log it appeared first. Its request ID makes every command unique.
+  // Maps each command to the history in whose log it appeared first. Its request ID makes every command unique.
   std::map<base::Hash128, std::uint32_t> history_of_command = {};
 };
 

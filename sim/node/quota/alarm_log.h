@@ -39,7 +39,7 @@ class AlarmLog {
   std::map<base::LogIndex, ModelAlarms> states_{{base::LogIndex(), ModelAlarms()}};
 };
 
-// "{NOSPACE of 7}"
+// Returns a text such as "{NOSPACE of 7}".
 std::string alarms_text(const ModelAlarms& alarms);
 
 }  // namespace sim

@@ -44,7 +44,7 @@ void draw_life_repairs(io::sim::Decisions& decisions, Plan& plan) {
   if (life_has(decisions, "second faults", 30)) draw_second_faults(decisions, plan);
 }
 
-// After those of the faults.
+// Returns an action ID above those of the faults.
 std::uint32_t next_rollout_id(const Plan& plan) { return 30'000 + static_cast<std::uint32_t>(plan.actions.size()); }
 
 void draw_life_upgrade(io::sim::Decisions& decisions, std::span<const std::uint32_t> old_levels, Plan& plan) {

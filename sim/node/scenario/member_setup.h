@@ -20,9 +20,9 @@ class MemberSetup {
   virtual std::unique_ptr<node::Application> make_application(const io::World& world) const = 0;
   // The world of the process, which may wrap that of its machine.
   virtual const io::World& world(const io::World& machine) { return machine; }
-  // Empty: clients have no certificates.
+  // The result is empty if clients have no certificates.
   virtual CertificateOf certificates() const { return {}; }
-  // For a recorded process. Null: the recording keeps every byte.
+  // Draws the redaction of a recorded process. Returns null if the recording keeps every byte.
   virtual std::shared_ptr<io::Redaction> draw_redaction(io::Random& /*chance*/) const { return nullptr; }
 
   virtual void on_starting(const node::Server& /*server*/) {}

@@ -73,7 +73,7 @@ class NodeRun : public Tenant, protected CommittedListener {
   // The application's model replays the entry, before any kind of client sees it.
   virtual void replay(const base::Entry& entry) = 0;
 
-  // True time; members and clients have clocks of their own.
+  // Returns the true time; members and clients have clocks of their own.
   base::Duration now() const { return node_->host().now().since_start(); }
 
   const Plan& plan_;

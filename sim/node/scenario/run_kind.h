@@ -20,7 +20,7 @@ std::uint32_t draw_client_count(io::sim::Decisions& decisions, std::uint32_t few
 
 // How many operations the clients of a usual run have together.
 inline constexpr std::uint32_t kOperationsPerRun = 1600;
-// Of members that are slow, since they wait for their stores again and again.
+// A run has this many operations if its members are slow because they often wait for their stores.
 inline constexpr std::uint32_t kOperationsPerSlowRun = 600;
 
 // Each client sends its last requests this long after the faults have ended. They must get a response.

@@ -11,7 +11,7 @@ namespace sim::inline lockstep_internal {
 
 // One member, which crashes while its disk fails and its links break.
 void draw_single(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
-// The same, and many bits flip in the store's -wal. The member may refuse its files.
+// Draws a run like that of draw_single(), in which many bits also flip in the store's -wal. The member may refuse its files.
 void draw_rot(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
 // One to seven members, some of them learners or of an older version. A minority may stay broken after the faults.
 void draw_cluster(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);

@@ -60,7 +60,7 @@ class Upgrades {
   bool is_too_old(std::uint32_t machine, const base::Error& error) const;
   void set_serving(std::uint32_t machine, bool is_serving);
   void on_committed(const base::Entry& entry, base::Duration now);
-  // At the end of the run: a cluster whose members all support the newest level must have reached it.
+  // Call it at the end of the run. A cluster whose members all support the newest level must have reached it.
   void check_finished(const Roster& roster, base::Duration now) const;
 
  private:

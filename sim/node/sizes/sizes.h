@@ -16,7 +16,7 @@ namespace sim::inline lockstep_internal {
 
 inline constexpr std::string_view kQuotaSize = "quota_backend_bytes";  // the application draws it
 
-// Of an upgrade (sim/node/scenario/upgrades.h). The times are in milliseconds.
+// These sizes describe an upgrade (sim/node/scenario/upgrades.h). The times are in milliseconds.
 inline constexpr std::string_view kOldLevelSize = "old_build_level";
 inline constexpr std::string_view kTrialAtSize = "trial_at_ms";
 inline constexpr std::string_view kRollbackAtSize = "rollback_at_ms";
@@ -27,9 +27,9 @@ void draw_node_sizes(io::sim::Decisions& decisions, Plan& plan);
 
 // Adds the sizes of a cluster: the election timeout, the clients' timeout, and how much of the log is kept for members that lag.
 void draw_group_sizes(io::sim::Decisions& decisions, Plan& plan);
-// After that, for a leader-fault run: elections take half a second, and clients change the member within three.
+// Adjusts the drawn sizes for a leader-fault run: elections take half a second, and clients switch members within three seconds.
 void draw_quick_elections(io::sim::Decisions& decisions, Plan& plan);
-// Also for such a run: its few writes fill segments, and a member that misses a round or two needs a snapshot.
+// Shortens the log for a leader-fault run, so that its few writes fill segments, and a member that misses a round or two needs a snapshot.
 void draw_short_log(io::sim::Decisions& decisions, Plan& plan);
 // Replaces the sizes so far with the defaults. WAL segments stay small, because the simulator would fill each with zeros.
 void use_default_sizes(Plan& plan);

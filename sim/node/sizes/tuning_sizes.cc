@@ -52,11 +52,11 @@ constexpr std::array kTuningRanges = {
     TuningRange{"apply_slice_bytes", 16, 4 << 10, set_count<&Tuning::apply_slice_bytes>},
     TuningRange{"write_batch_bytes", 256, 16 << 10, set_count<&Tuning::write_batch_bytes>},
     TuningRange{"store_batch_bytes", 256, 64 << 10, set_count<&Tuning::store_batch_bytes>},
-    // Not below the largest `store_snapshot_wal_bytes` in sizes.cc.
+    // This range is not below the largest `store_snapshot_wal_bytes` in sizes.cc.
     TuningRange{"store_snapshot_wal_bytes_max", 8 << 20, 16 << 20, set_count<&Tuning::store_snapshot_wal_bytes_max>},
     TuningRange{"cold_row_threads", 1, 4, set_count<&Tuning::cold_row_threads>},
     TuningRange{"restart_lag_entries", 2, 64, set_count<&Tuning::restart_lag_entries>},
-    // Not above the 100 ms that docs/fault-model.md states.
+    // This range is not above the 100 ms that docs/fault-model.md states.
     TuningRange{"log_proof_delay_ms", 1, 100, set_delay<&Tuning::log_proof_delay>},
     TuningRange{"log_retry_delay_ms", 20, 500, set_delay<&Tuning::log_retry_delay>},
     TuningRange{"store_retry_delay_ms", 20, 500, set_delay<&Tuning::store_retry_delay>},
