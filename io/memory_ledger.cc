@@ -32,7 +32,7 @@ std::string_view to_text(MemoryUse use) {
 
 void MemoryLedger::set_bound(std::uint64_t bytes) {
   bound_ = bytes;
-  look_for_waiting();
+  schedule_waiters();
 }
 
 std::uint64_t MemoryLedger::held() const { return large() + others(); }
@@ -40,7 +40,7 @@ std::uint64_t MemoryLedger::held() const { return large() + others(); }
 std::uint64_t MemoryLedger::counted() const { return std::min(large(), bound_ / 2) + others(); }
 
 // Other uses reduce the share of large responses, but never to zero.
-bool MemoryLedger::has_room_for_answers() const {
+bool MemoryLedger::has_memory_for_responses() const {
   const std::uint64_t half = bound_ / 2;
   return large() < std::max(half - std::min(half, others()), bound_ / 8);
 }
@@ -59,7 +59,7 @@ void MemoryLedger::take(MemoryUse use, std::size_t bytes) {
 void MemoryLedger::give_back(MemoryUse use, std::size_t bytes) {
   ASSERT(bytes <= held(use));
   of(use) -= bytes;
-  if (has_waiting_answer() || has_waiting_stream()) look_for_waiting();
+  if (has_waiting_answer() || has_waiting_stream()) schedule_waiters();
 }
 
 void MemoryLedger::change(MemoryUse use, std::size_t& held, std::size_t bytes) {
@@ -78,14 +78,14 @@ bool MemoryLedger::may_build(MemoryWaiter& answer, std::size_t bytes) {
   const bool is_called = std::exchange(answer.is_called_, false);
   if (beyond_ == &answer) return true;
   const bool is_next = is_called || !has_waiting_answer();
-  if (has_room_for_answers() && (is_next || has_begun)) return true;
-  if (may_go_beyond() && is_next) {
+  if (has_memory_for_responses() && (is_next || has_begun)) return true;
+  if (may_exceed_limit() && is_next) {
     beyond_ = &answer;
     return true;
   }
   note_given_way();
   waiting_answers_.push_back(answer);
-  look_for_waiting();
+  schedule_waiters();
   return false;
 }
 
@@ -94,7 +94,7 @@ void MemoryLedger::end_building(MemoryWaiter& answer) {
   answer.is_called_ = false;
   if (beyond_ == &answer) beyond_ = nullptr;
   change(MemoryUse::building, answer.built_, 0);
-  look_for_waiting();
+  schedule_waiters();
 }
 
 std::size_t MemoryLedger::stream_bytes_max() const {
@@ -115,8 +115,8 @@ std::size_t MemoryLedger::connection_bytes_max() const {
   return static_cast<std::size_t>(std::max(kConnectionBytesMin, left / kConnectionsMany));
 }
 
-void MemoryLedger::look_for_waiting() {
-  const bool is_answer_due = has_waiting_answer() && (has_room_for_answers() || may_go_beyond());
+void MemoryLedger::schedule_waiters() {
+  const bool is_answer_due = has_waiting_answer() && (has_memory_for_responses() || may_exceed_limit());
   const bool is_stream_due = has_waiting_stream() && stream_bytes_max() > 0;
   if (is_asked_ || (!is_answer_due && !is_stream_due)) return;
   is_asked_ = true;
@@ -125,15 +125,15 @@ void MemoryLedger::look_for_waiting() {
 
 void MemoryLedger::on_end_of_turn() {
   is_asked_ = false;
-  if (has_waiting_answer() && (has_room_for_answers() || may_go_beyond())) {
+  if (has_waiting_answer() && (has_memory_for_responses() || may_exceed_limit())) {
     MemoryWaiter& next = waiting_answers_.pop_front();
-    if (!has_room_for_answers()) beyond_ = &next;
+    if (!has_memory_for_responses()) beyond_ = &next;
     next.is_called_ = true;
     next.on_memory();
   }
   for (int count = 0; count < kStreamsPerTurn && has_waiting_stream() && stream_bytes_max() > 0; ++count)
     waiting_streams_.pop_front().on_memory();
-  look_for_waiting();
+  schedule_waiters();
 }
 
 }  // namespace io

@@ -120,9 +120,9 @@ class MemoryLedger final : private EndOfTurn {
   std::uint64_t others() const { return held(MemoryUse::streams) + held(MemoryUse::output) + held(MemoryUse::requests); }
   std::uint64_t large() const { return held(MemoryUse::building) + held(MemoryUse::answers); }
   std::uint64_t counted() const;
-  bool has_room_for_answers() const;
-  bool may_go_beyond() const { return beyond_ == nullptr && held(MemoryUse::answers) == 0; }
-  void look_for_waiting();
+  bool has_memory_for_responses() const;
+  bool may_exceed_limit() const { return beyond_ == nullptr && held(MemoryUse::answers) == 0; }
+  void schedule_waiters();
 
   Loop& loop_;
   std::uint64_t bound_ = UINT64_MAX;

@@ -125,8 +125,8 @@ void RecoveryWatch::after_turn() {
   if (changed_at_ > base::LogIndex()) read_configuration();
   prolong_slow_faults();
   looked_at_ = now();
-  needless_.look(now());
-  steady_.look(now());
+  needless_.sample_cluster(now());
+  steady_.sample_cluster(now());
   if (now() >= counted_at_ + kCounterInterval) read_counters();
 }
 

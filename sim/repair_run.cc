@@ -16,7 +16,7 @@ constexpr base::Duration kNoticedWithin = std::chrono::seconds(3);
 
 void RepairRun::add(const Action& action) {
   waiting_.push_back(action);
-  if (waiting_.size() == 1) look();
+  if (waiting_.size() == 1) try_next_damage();
 }
 
 void RepairRun::add_second(const Action& action) {
@@ -80,7 +80,7 @@ void RepairRun::strike(const Action& action) {
   course_.aimed.on_event(action.member, "repair_disk_fault");
 }
 
-void RepairRun::look() {
+void RepairRun::try_next_damage() {
   if (course_.is_calm && course_.findings.exempt(Exemption::damage_waits_for_repair)) return;
   const Action next = waiting_.front();
   const auto other = std::find_if(course_.members.begin(), course_.members.end(),
@@ -96,7 +96,7 @@ void RepairRun::look() {
     if (waited_ >= kNoticedWithin && may_damage(**other, kind))
       strike({.id = id, .kind = kind, .at = next.at, .member = (*other)->number(), .part = Part::store});
   }
-  if (!waiting_.empty()) course_.sim.after(kDamageLookInterval, [this] { look(); });
+  if (!waiting_.empty()) course_.sim.after(kDamageLookInterval, [this] { try_next_damage(); });
 }
 
 std::string RepairRun::obstacle() const {

@@ -23,7 +23,7 @@ class RepairRun {
   void add(const Action& action);
   // A full disk also stays full for as long as the member keeps its quarantine. Requires: not an action on links.
   void add_second(const Action& action);
-  // Empty if every member serves as a voter. Otherwise it describes one that does not.
+  // Returns an empty string if every member serves as a voter. Otherwise it describes one that does not.
   std::string obstacle() const;
   // A member has stopped instead of repairing itself.
   bool has_refusal() const;
@@ -31,7 +31,7 @@ class RepairRun {
   std::uint64_t fault_count() const { return struck_.size(); }
 
  private:
-  void look();
+  void try_next_damage();
   bool is_voter(const Member& member) const;
   bool is_sound(const Member& member) const;
   bool may_damage(const Member& member, ActionKind kind) const;

@@ -33,7 +33,7 @@ std::string cluster_text(const node::Config& config) {
   return joined(members);
 }
 
-base::Status look_at_certificates(const TlsOptions& tls) {
+base::Status check_certificates(const TlsOptions& tls) {
   for (const auto* const side : {&tls.clients, &tls.members, &tls.upstream}) {
     // Self-signed certificates are only generated at startup.
     if (!*side || (!(*side)->verifies_dialled && !tls.self_signed.empty())) continue;
@@ -47,7 +47,7 @@ base::Status look_at_certificates(const TlsOptions& tls) {
 base::Status check_restart(const Settings& settings, const Host& host) {
   const Parsed<Member> member = settings.program->make_member(settings, host, false);
   if (!member) return base::fail(base::Code::invalid, member.error().text);
-  if (base::Status looked = look_at_certificates(member->options.tls); !looked) return looked;
+  if (base::Status looked = check_certificates(member->options.tls); !looked) return looked;
   return look_at_log(member->options.log);
 }
 
@@ -56,7 +56,7 @@ Parsed<std::string> check(const Settings& settings, const Member& member, const 
   const bool imports = !import_text.empty();
   base::Result<std::vector<std::string>> directory = imports ? std::vector<std::string>() : look_at_data_directory(settings, member);
   if (!directory) return refuse(ExitCode::failed, directory.error().detail);
-  if (const base::Status looked = look_at_certificates(options.tls); !looked) return refuse(ExitCode::failed, looked.error().detail);
+  if (const base::Status looked = check_certificates(options.tls); !looked) return refuse(ExitCode::failed, looked.error().detail);
   if (const base::Status looked = look_at_log(options.log); !looked) return refuse(ExitCode::failed, looked.error().detail);
 
   const base::Result<LogPlace> place = imports ? LogPlace{options.log_directory, true, false}

@@ -42,7 +42,7 @@ struct Content {
   bool is_empty() const { return !has_log && foreign_name.empty(); }
 };
 
-base::Result<Content> look_into(const Program& program, const fs::path& path) {
+base::Result<Content> inspect_wal_directory(const Program& program, const fs::path& path) {
   Content content;
   std::error_code error;
   const fs::file_status status = fs::status(path, error);
@@ -119,9 +119,9 @@ base::Status make_link(const std::string& data_directory, const LogPlace& place)
 }
 
 // Checks the case in which the WAL stays where `wal` points, which is `current`.
-base::Result<LogPlace> look_in_place(const Program& program, const std::string& data_directory, const fs::path& current) {
+base::Result<LogPlace> check_wal_in_place(const Program& program, const std::string& data_directory, const fs::path& current) {
   const fs::path link = fs::path(data_directory) / kLogName;
-  const base::Result<Content> here = look_into(program, link);
+  const base::Result<Content> here = inspect_wal_directory(program, link);
   if (!here) return base::fail(here.error());
   if (!here->foreign_name.empty())
     return refused((link / here->foreign_name).string() + ": not a WAL file; move it out of the WAL directory");
@@ -179,12 +179,12 @@ base::Result<LogPlace> look_at_log_directory(const Program& program, const std::
   const fs::path current = is_linked ? (fs::path(data_directory) / fs::read_symlink(link, error)).lexically_normal() : link;
   const base::Result<std::string> target = log_link_target(data_directory, log_directory);
   if (!target) return base::fail(target.error());
-  if (target->empty()) return look_in_place(program, data_directory, current);
+  if (target->empty()) return check_wal_in_place(program, data_directory, current);
 
   LogPlace place{*target, false, true};
-  const base::Result<Content> there = look_into(program, place.directory);
+  const base::Result<Content> there = inspect_wal_directory(program, place.directory);
   if (!there) return base::fail(there.error());
-  const base::Result<Content> here = look_into(program, link);
+  const base::Result<Content> here = inspect_wal_directory(program, link);
   if (!here) return base::fail(here.error());
   if (!there->foreign_name.empty()) {
     return refused("--wal-dir: " + place.directory + " contains \"" + there->foreign_name + "\", which is not a " + program.name() +

@@ -25,7 +25,7 @@ constexpr std::uintmax_t kMarkerBytesMax = 1024;  // less than any database of e
 constexpr std::string_view kServiceMarkerText =
     "This is a data directory of a Lockstep service. This file keeps etcd from starting an empty cluster here.\n";
 
-bool is_of_service_name(char c) {
+bool is_service_name_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '.';
 }
 
@@ -38,7 +38,7 @@ std::string service_of(const fs::path& data_directory) {
   std::string name = read_small_file(path).value_or("");
   if (!name.ends_with('\n')) return {};
   name.pop_back();
-  return std::all_of(name.begin(), name.end(), is_of_service_name) ? name : std::string();
+  return std::all_of(name.begin(), name.end(), is_service_name_character) ? name : std::string();
 }
 
 base::Status write_service_file(const io::real::DataDirectory& directory, const std::string& service) {

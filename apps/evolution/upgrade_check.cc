@@ -61,12 +61,12 @@ class UpgradeCheck final : private service::WorkObserver {
     progress_.emplace("copying", "rows");
     base::Status done = scratch_.open(backup, [this](std::uint64_t rows, std::uint64_t all) { progress_->show(rows, all); });
     if (!done) return base::fail(done.error());
-    note("upgrading " + definition_.name + " from version " + std::to_string(machine_.header().version) + " to " +
-         std::to_string(definition_.version));
-    note(machine_.stored_schema() != nullptr ? "this build fits the stored schema"
-                                             : "warning: the backup has no stored schema, so a changed type may go unnoticed");
+    print_note("upgrading " + definition_.name + " from version " + std::to_string(machine_.header().version) + " to " +
+               std::to_string(definition_.version));
+    print_note(machine_.stored_schema() != nullptr ? "this build fits the stored schema"
+                                                   : "warning: the backup has no stored schema, so a changed type may go unnoticed");
     if (const service::StoredSchema* const stored = machine_.stored_schema()) {
-      for (const service::BreakingChange& one : doubtful_changes(*stored, machine_.declared_schema())) note("warning: " + one.change);
+      for (const service::BreakingChange& one : doubtful_changes(*stored, machine_.declared_schema())) print_note("warning: " + one.change);
     }
     const std::map<std::string, std::size_t> before = row_counts();
 
@@ -84,20 +84,20 @@ class UpgradeCheck final : private service::WorkObserver {
   }
 
  private:
-  void note(const std::string& line) {
+  void print_note(const std::string& line) {
     progress_->clear();
     print_line(line);
   }
 
   void add_problem(const std::string& text) {
-    if (++problem_count_ <= kShownProblemsMax) note("problem: " + text);
+    if (++problem_count_ <= kShownProblemsMax) print_note("problem: " + text);
   }
 
   void on_read(std::size_t table, std::string_view key) override { last_reads_.add(table, key); }
 
   void on_work(const service::RunningHandler& handler, const std::string* error) override {
     ++handler_count_;
-    if (seen_handlers_.emplace(handler.name).second) note("running " + std::string(handler.name));
+    if (seen_handlers_.emplace(handler.name).second) print_note("running " + std::string(handler.name));
     if (error != nullptr) {
       const std::string key = handler.key_text != nullptr ? "[" + handler.key_text(handler.key) + "]" : "";
       const std::string text = "the handler of " + std::string(handler.name) + key + " has failed: " + *error + "\n" + last_reads_.text();
@@ -176,7 +176,7 @@ class UpgradeCheck final : private service::WorkObserver {
       });
       if (!checked) return checked;
       if (count > 0)
-        note("warning: duplicates in the unique index \"" + entries.name + "\": " + std::to_string(count) + ", such as " + example);
+        print_note("warning: duplicates in the unique index \"" + entries.name + "\": " + std::to_string(count) + ", such as " + example);
     }
     return {};
   }
@@ -202,8 +202,8 @@ class UpgradeCheck final : private service::WorkObserver {
       table.discards_work = true;
       const std::size_t count = machine_.tables().size(*machine_.tables().find(name));
       if (count > 0)
-        note("warning: a cluster waits with version " + std::to_string(next.version) + " until \"" + name +
-             "\" is empty; its rows: " + std::to_string(count));
+        print_note("warning: a cluster waits with version " + std::to_string(next.version) + " until \"" + name +
+                   "\" is empty; its rows: " + std::to_string(count));
     }
   }
 
@@ -231,7 +231,7 @@ class UpgradeCheck final : private service::WorkObserver {
       if (base::Status held = is_about_to_drop(*command) ? check_invariants() : base::Status(); !held) return held;
       const std::uint64_t version = machine_.header().version;
       if (base::Status applied = scratch_.apply(std::move(*command)); !applied) return applied;
-      if (machine_.header().version > version) note("reached version " + std::to_string(machine_.header().version));
+      if (machine_.header().version > version) print_note("reached version " + std::to_string(machine_.header().version));
       progress_->show(handler_count_, 0);
     }
     for (const std::string& index : service::unstarted_indexes(machine_)) {
@@ -249,7 +249,7 @@ class UpgradeCheck final : private service::WorkObserver {
       const auto* const error = std::get_if<lockstep::Error>(&*outcome);
       const std::string text = "the invariant \"" + invariant.name +
                                (error != nullptr ? "\" fails: " + error->message : "\" does not hold") + "\n" + last_reads_.text();
-      if (holds && outcome->index() == 0) note("the invariant \"" + invariant.name + "\" holds");
+      if (holds && outcome->index() == 0) print_note("the invariant \"" + invariant.name + "\" holds");
       else add_problem(text.substr(0, text.size() - 1));
       last_reads_.clear();
     }

@@ -11,7 +11,8 @@ namespace {
 constexpr std::size_t kCrashesMax = 2;
 constexpr std::int64_t kShortLifeNanoseconds = 60'000'000'000;
 
-// Of three crashes, the oldest is surplus. But if the middle one is short, it is, so that a crash loop does not displace its cause.
+// Returns the recordings to delete. Among three crashes that is the oldest, or the middle one if that is short, so that a crash loop does
+// not displace its cause.
 std::set<std::string> surplus_archives(const std::vector<Recording>& archives, std::size_t renewals_max) {
   std::set<std::string> surplus;
   std::vector<const Recording*> crashes;
@@ -95,11 +96,11 @@ void KeptRecordings::before_growth(std::uint64_t bytes) {
         !archive.is_crash && (this->bytes() > options_.bytes_max / 8 * 7 || free_bytes_at(options_.shelf) < 2 * options_.free_bytes_min);
     if (archive.is_surplus || is_in_the_way || !is_recording(archive.path)) erase(archive);  // an operator may have deleted it
   }
-  make_room();
+  free_disk_space();
 }
 
 // The margin is for the headers, and for what a crashing member writes last.
-void KeptRecordings::make_room() {
+void KeptRecordings::free_disk_space() {
   for (Kept& archive : archives_) {
     const bool is_last_crash = archive.is_crash && &archive == &archives_.back();
     if (!archive.is_deleted && !is_last_crash && (bytes() > options_.bytes_max / 64 * 63 || is_disk_full())) erase(archive);
@@ -112,7 +113,7 @@ void KeptRecordings::before_change(const FileChange& change, io::PageFile& file)
     const std::uint64_t bytes = kept->pages->unsaved_bytes(change);
     if (bytes == 0) continue;
     kept->bytes += bytes;
-    make_room();
+    free_disk_space();
     const base::Status saved =
         is_disk_full() ? base::fail(base::Code::no_space, "its disk is nearly full") : kept->pages->save(change, file);
     if (saved) continue;
@@ -126,7 +127,7 @@ void KeptRecordings::before_removal(const FileStatus& file) {
   for (Kept* const kept : all_) {
     if (kept->pages->shares(file.id)) kept->bytes += file.size;
   }
-  make_room();
+  free_disk_space();
 }
 
 // A recording's links keep the files that the member has removed, such as the whole store that a repair replaces.

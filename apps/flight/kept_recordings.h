@@ -46,7 +46,7 @@ class KeptRecordings {
   // The paths of crash recordings that were deleted since the last call. For one thread only.
   std::vector<std::string> take_deleted_crashes();
 
-  // Before the current recording grows. Deletes archives early, so that the member's jobs seldom have to.
+  // Call it before the current recording grows. Deletes archives early, so that the member's jobs seldom have to.
   void before_growth(std::uint64_t bytes);
   void before_change(const FileChange& change, io::PageFile& file);
   void before_removal(const FileStatus& file);
@@ -68,7 +68,7 @@ class KeptRecordings {
     std::atomic<bool> is_deleted = false;
   };
 
-  void make_room();
+  void free_disk_space();
   void erase(Kept& archive);
   bool is_disk_full() const { return free_bytes_at(options_.shelf) < options_.free_bytes_min / 2; }
 

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kRenewalsKept = 2;
 
 // With renewal, a recording may take half of the limit, so that the one before it fits too. Up to half of that is reserved for its files.
-std::uint64_t tape_limit(const RecorderOptions& options, const Recording& recording) {
+std::uint64_t input_log_limit(const RecorderOptions& options, const Recording& recording) {
   if (!options.renews) return options.bytes_max;
   const std::uint64_t half = options.bytes_max / 64 * 31;
   return half - std::min(half / 2, 2 * recording.files_bytes());
@@ -113,7 +113,7 @@ base::Status Recorder::begin(const MemberFiles& files) {
   if (base::Status opened = kept_.open_current(current, files); !opened) return opened;
   if (base::Status written = write_head(path_, head); !written) return written;
 
-  tape_bytes_max_ = tape_limit(options_, current);
+  tape_bytes_max_ = input_log_limit(options_, current);
   RecordingWriter::Options writing{path_, tape_bytes_max_, [this] { discard(); }};
   writing.before_write = [this](std::uint64_t bytes) { kept_.before_growth(bytes); };
   writer_.emplace(std::move(*tape), std::move(*end), std::move(writing));

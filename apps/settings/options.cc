@@ -19,10 +19,10 @@ constexpr std::uint64_t kMemoryLimitMin = 64U << 20U;  // a lower value was mean
 
 tl::unexpected<Refusal> failed(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
-bool says_urls(const Settings& settings, std::string_view flag) { return settings.is_set(flag) && !settings.get(flag).empty(); }
+bool has_explicit_urls(const Settings& settings, std::string_view flag) { return settings.is_set(flag) && !settings.get(flag).empty(); }
 // A list without any leaves the default in force (behaviour reference §11.1).
 std::vector<base::Url> urls_of(const Settings& settings, std::string_view flag) {
-  const std::string_view text = says_urls(settings, flag) ? settings.get(flag) : settings.program->find_flag(flag)->fallback;
+  const std::string_view text = has_explicit_urls(settings, flag) ? settings.get(flag) : settings.program->find_flag(flag)->fallback;
   base::Result<std::vector<base::Url>> urls = read_urls(text);
   ASSERT(urls.has_value());
   return std::move(*urls);
@@ -42,7 +42,7 @@ bool is_same_place(const io::Address& left, const io::Address& right) {
 
 Parsed<std::vector<io::Address>> addresses_of(const Settings& settings, std::string_view flag, io::Security security) {
   std::vector<io::Address> addresses;
-  if (!says_urls(settings, flag) && settings.program->find_flag(flag)->fallback.empty()) return addresses;
+  if (!has_explicit_urls(settings, flag) && settings.program->find_flag(flag)->fallback.empty()) return addresses;
   for (const base::Url& url : urls_of(settings, flag)) {
     base::Result<io::Address> address = listen_address(url, security);
     if (address && security == io::Security::members && io::is_unix_socket(*address)) {
@@ -104,9 +104,10 @@ std::vector<std::string> listened_urls(const Settings& settings, std::string_vie
 // (behaviour reference §11.5).
 Parsed<std::vector<std::string>> advertised(const Settings& settings, std::string_view advertise_flag, std::string_view listen_flag,
                                             const std::vector<io::Address>& listen, const std::string& default_host) {
-  if (!settings.program->is_etcd() && !says_urls(settings, advertise_flag)) return listened_urls(settings, listen_flag, default_host);
+  if (!settings.program->is_etcd() && !has_explicit_urls(settings, advertise_flag))
+    return listened_urls(settings, listen_flag, default_host);
   const auto everywhere = std::find_if(listen.begin(), listen.end(), [](const io::Address& address) { return address.host == "0.0.0.0"; });
-  if (!says_urls(settings, advertise_flag) && everywhere != listen.end() && !default_host.empty()) {
+  if (!has_explicit_urls(settings, advertise_flag) && everywhere != listen.end() && !default_host.empty()) {
     return std::vector<std::string>{"http://" + default_host + ":" + std::to_string(everywhere->port)};
   }
   const std::vector<base::Url> urls = urls_of(settings, advertise_flag);

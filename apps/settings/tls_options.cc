@@ -27,7 +27,7 @@ struct Names {
 constexpr Names kClients = {"client", "", "client-crl-file", "client-cert-allowed-hostname", "client-cert-allowed-cn"};
 constexpr Names kMembers = {"peer", "peer-", "peer-crl-file", "peer-cert-allowed-hostname", "peer-cert-allowed-cn"};
 
-tl::unexpected<Refusal> wrong(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
+tl::unexpected<Refusal> tls_refusal(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
 bool is_on(const Settings& settings, std::string_view flag) { return parse_boolean(settings.get(flag)).value_or(false); }
 
@@ -58,20 +58,20 @@ Parsed<TlsSettings> read_common(const Settings& settings, bool needs_http2) {
   const std::string_view most = settings.get("tls-max-version").empty() ? k13 : settings.get("tls-max-version");
   for (const std::string_view version : {least, most}) {
     if (version != k12 && version != k13)
-      return wrong("unexpected TLS version \"" + std::string(version) + "\" (must be one of: TLS1.2, TLS1.3)");
+      return tls_refusal("unexpected TLS version \"" + std::string(version) + "\" (must be one of: TLS1.2, TLS1.3)");
   }
-  if (least > most) return wrong("min version (TLS1.3) is greater than max version (TLS1.2)");
+  if (least > most) return tls_refusal("min version (TLS1.3) is greater than max version (TLS1.2)");
   TlsSettings common;
   common.allows_1_2 = least == k12;
   common.allows_1_3 = most == k13;
   const std::string_view suites = settings.get("cipher-suites");
   if (suites.empty()) return common;
-  if (!common.allows_1_2) return wrong("cipher suites cannot be configured when only TLS1.3 is enabled");
+  if (!common.allows_1_2) return tls_refusal("cipher suites cannot be configured when only TLS1.3 is enabled");
   for (const std::string& item : settings.list("cipher-suites")) {
-    if (item.find(',') != std::string::npos) return wrong("--cipher-suites: unexpected TLS cipher suite \"" + item + "\"");
+    if (item.find(',') != std::string::npos) return tls_refusal("--cipher-suites: unexpected TLS cipher suite \"" + item + "\"");
   }
   base::Result<std::string> list = io::real::tls::parse_suites(suites, needs_http2);
-  if (!list) return wrong("--cipher-suites: " + list.error().detail);
+  if (!list) return tls_refusal("--cipher-suites: " + list.error().detail);
   common.allows_1_2 = !list->empty();  // an empty list would allow the usual suites
   common.cipher_suites = std::move(*list);
   return common;
@@ -93,17 +93,18 @@ TlsSettings read_side(const Settings& settings, const Names& names, TlsSettings 
 
 Parsed<bool> check_side(const TlsSettings& side) {
   if (!side.allows_1_2 && !side.allows_1_3)
-    return wrong("--cipher-suites names no suite that TLS1.2 can use, and --tls-max-version is TLS1.2");
+    return tls_refusal("--cipher-suites names no suite that TLS1.2 can use, and --tls-max-version is TLS1.2");
   if (side.own.certificate_file.empty() != side.own.key_file.empty()) {
-    return wrong("KeyFile and CertFile must both be present[key: " + side.own.key_file + ", cert: " + side.own.certificate_file + "]");
+    return tls_refusal("KeyFile and CertFile must both be present[key: " + side.own.key_file + ", cert: " + side.own.certificate_file +
+                       "]");
   }
   if (side.dialling.certificate_file.empty() != side.dialling.key_file.empty()) {
-    return wrong("ClientKeyFile and ClientCertFile must both be present or both absent: key: " + side.dialling.key_file +
-                 ", cert: " + side.dialling.certificate_file + "]");
+    return tls_refusal("ClientKeyFile and ClientCertFile must both be present or both absent: key: " + side.dialling.key_file +
+                       ", cert: " + side.dialling.certificate_file + "]");
   }
   if (!side.admission.common_names.empty() && !side.admission.host_names.empty()) {
-    return wrong("AllowedCNs and AllowedHostnames are mutually exclusive (cns=" + in_brackets(side.admission.common_names) +
-                 ", hostnames=" + in_brackets(side.admission.host_names) + ")");
+    return tls_refusal("AllowedCNs and AllowedHostnames are mutually exclusive (cns=" + in_brackets(side.admission.common_names) +
+                       ", hostnames=" + in_brackets(side.admission.host_names) + ")");
   }
   return true;
 }
@@ -156,7 +157,7 @@ Parsed<SelfSigned> use_self_signed(const Settings& settings, const std::vector<i
   SelfSigned wanted{directory, {}, 0};
   constexpr std::uint64_t kYearsMax = 1000;
   wanted.years = static_cast<int>(std::min(parse_count(settings.get("self-signed-cert-validity")).value_or(0), kYearsMax));
-  if (wanted.years == 0) return wrong("selfSignedCertValidity is invalid,it should be greater than 0");
+  if (wanted.years == 0) return tls_refusal("selfSignedCertValidity is invalid,it should be greater than 0");
   for (const io::Address& address : listen) {
     const std::string host = io::is_unix_socket(address) ? "localhost" : address.host;
     if (std::find(wanted.hosts.begin(), wanted.hosts.end(), host) == wanted.hosts.end()) wanted.hosts.push_back(host);
@@ -205,9 +206,10 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const node::Config& config
     if (const Parsed<bool> checked = check_side(side); is_used && !checked) return tl::unexpected(checked.error());
     for (const io::Address& address : listen) {
       if (is_secure(address) && !side.own.is_given()) {
-        return is_for_clients ? wrong("TLS key/cert (--cert-file, --key-file) must be provided for client url " + io::to_url(address) +
-                                      " with HTTPS scheme")
-                              : wrong("cannot listen on TLS for " + io::to_text(address) + ": KeyFile and CertFile are not presented");
+        return is_for_clients
+                   ? tls_refusal("TLS key/cert (--cert-file, --key-file) must be provided for client url " + io::to_url(address) +
+                                 " with HTTPS scheme")
+                   : tls_refusal("cannot listen on TLS for " + io::to_text(address) + ": KeyFile and CertFile are not presented");
       }
       if (is_secure(address)) continue;
       if (side.own.is_given()) {
@@ -219,7 +221,7 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const node::Config& config
       }
     }
     if (has_secure_metrics && !side.own.is_given()) {
-      return wrong("client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
+      return tls_refusal("client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
     }
     if (!is_used) continue;
     const bool has_names = !side.admission.common_names.empty() || !side.admission.host_names.empty();

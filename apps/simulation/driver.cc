@@ -72,17 +72,17 @@ class DriveClient {
         alarms_(context.world.clock),
         members_(std::move(members)),
         client_(context.world, members_) {
-    go_on_after(context.options.call_interval / context.options.clients * number);
+    run_next_step_after(context.options.call_interval / context.options.clients * number);
   }
 
   bool is_busy() const { return client_.is_busy(); }
 
  private:
-  void go_on_after(base::Duration time) {
-    alarms_.after(std::min(time, History::kDurationMax), [this] { go_on(); });
+  void run_next_step_after(base::Duration time) {
+    alarms_.after(std::min(time, History::kDurationMax), [this] { run_next_step(); });
   }
 
-  void go_on() {
+  void run_next_step() {
     if (context_.is_stopping) return;
     if (!run_) {
       io::sim::Decisions decisions(base::mix64(context_.options.seed, static_cast<std::uint64_t>(context_.elapsed() / kMixDuration)));
@@ -96,10 +96,10 @@ class DriveClient {
       return context_.record(CheckFailed{findings_.verdict().message});
     }
     if (const auto* const call = std::get_if<sim::service::Call>(&step)) return call->method->is_stream ? read(*call) : send(*call);
-    if (const auto* const sleep = std::get_if<base::Duration>(&step)) return go_on_after(*sleep);
+    if (const auto* const sleep = std::get_if<base::Duration>(&step)) return run_next_step_after(*sleep);
     run_.reset();
     streams_.clear();
-    go_on_after({});
+    run_next_step_after({});
   }
 
   // The history has no streams, so only the action's own checks see their messages.
@@ -111,7 +111,7 @@ class DriveClient {
     stream.read({}, std::min(call.timeout, History::kDurationMax), [this](const Event& event) {
       if (event.kind == Event::Kind::end && event.status.code == rpc::StatusCode::ok) run_->on_stream_end();
       else run_->on_result(event.status, event.message, is_from_handler(event.status));
-      go_on_after({});
+      run_next_step_after({});
     });
   }
 
@@ -122,7 +122,7 @@ class DriveClient {
       context_.record(CallEnded{memory_.number, status, response});
       context_.has_response = context_.has_response || is_from_handler(status);
       run_->on_result(status, response, is_from_handler(status));
-      go_on_after(next_call_at - context_.elapsed());
+      run_next_step_after(next_call_at - context_.elapsed());
     };
     context_.record(CallBegan{memory_.number, call});
     client_.call("/" + context_.workload.definition().name + "/" + call.method->name, lockstep::detail::encode(*call.request),

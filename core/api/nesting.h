@@ -58,9 +58,9 @@ class NestingCheck {
         if (!in.Skip(size)) return Nesting::malformed;
         if (is_any && number == 1) any_url = value;
         if (is_any && number == 2) any_value = value;
-        if (field_type != nullptr) nesting = deeper(false).check_bytes(*field_type, value);
+        if (field_type != nullptr) nesting = nested_check(false).check_bytes(*field_type, value);
       } else if (wire_type == Wire::WIRETYPE_START_GROUP && field_type != nullptr) {
-        nesting = deeper(true).check_fields(*field_type, bytes, in);
+        nesting = nested_check(true).check_fields(*field_type, bytes, in);
       } else if (!Wire::SkipField(&in, tag)) {
         nesting = Nesting::malformed;
       }
@@ -77,12 +77,12 @@ class NestingCheck {
     const std::string name(url.substr(url.rfind('/') + 1));
     const google::protobuf::Descriptor* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(name);
     if (type == nullptr) return Nesting::within_limits;
-    NestingCheck content = deeper(false);
+    NestingCheck content = nested_check(false);
     ++content.any_depth_;
     return content.any_depth_ > kAnyDepthMax ? Nesting::too_deep : content.check_bytes(*type, value);
   }
 
-  NestingCheck deeper(bool is_group) const {
+  NestingCheck nested_check(bool is_group) const {
     NestingCheck inner = *this;
     ++inner.depth_;
     inner.is_group_ = is_group;

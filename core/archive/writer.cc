@@ -13,7 +13,7 @@ namespace {
 const std::string kNewBaseName = "new-base.part";
 const std::string kNewLogName = "new-log.part";
 
-// Also true if the clock has gone back that far.
+// Returns whether `time` has passed since `since`, or the clock has gone back by that much.
 bool has_passed(base::Duration time, base::WallTime since, base::WallTime now) {
   return std::chrono::abs(base::Duration(now.nanoseconds - since.nanoseconds)) >= time;
 }
@@ -263,7 +263,7 @@ base::Status Writer::finish_base() {
   const bool is_name_taken = existing ? !upkeep_.is_sound(*existing) || !is_same_source(existing->header.source(), header.source())
                                       : upkeep_.damage().contains(to_text(name));
   if (is_name_taken) {
-    distrust(name, "the file " + to_text(name) + " is damaged, and has the name that a new base needs");
+    mark_damaged(name, "the file " + to_text(name) + " is damaged, and has the name that a new base needs");
     position_.has_ended = true;
     return drop_base();
   }
@@ -280,7 +280,7 @@ base::Status Writer::drop_base() {
 
 // --- upkeep -----------------------------------------------------------------------------------------
 
-void Writer::distrust(const FileName& name, const std::string& why) {
+void Writer::mark_damaged(const FileName& name, const std::string& why) {
   position_.damage = why;
   if (name.history != position_.history) return;
   if (name.kind != FileName::Kind::base) position_.base_needed_from = std::max(position_.base_needed_from, name.last);
@@ -299,7 +299,7 @@ base::Status Writer::check_presence() {
   const FileName name{FileName::Kind::base, position_.history, base::LogIndex(position_.base.index()), {}};
   const base::Result<File> base = read_file(disk_, name);
   if (!base && base.error().code != base::Code::not_found) return base::fail(base.error());
-  if (!base || base->damage) distrust(name, base ? base->damage->detail : "the file " + to_text(name) + " is missing");
+  if (!base || base->damage) mark_damaged(name, base ? base->damage->detail : "the file " + to_text(name) + " is missing");
   return {};
 }
 
@@ -312,7 +312,7 @@ base::Status Writer::begin_upkeep(base::WallTime now) {
     if (history.number != position_.history) continue;
     const Extent extent = history.extent_from(base::LogIndex(position_.base.index()));
     if (position_.has_usable_base() && extent.last < position_.last) {
-      distrust({FileName::Kind::log, history.number, extent.last.next(), position_.last}, extent.reason);
+      mark_damaged({FileName::Kind::log, history.number, extent.last.next(), position_.last}, extent.reason);
     }
     upkeep_.begin(*histories, history, {now, running_time()});
     position_.has_upkeep = !upkeep_.is_idle();
@@ -325,7 +325,7 @@ base::Status Writer::continue_upkeep() {
   if (!position_.has_upkeep) return {};
   const base::Result<std::optional<FileName>> damaged = upkeep_.step();
   if (!damaged) return base::fail(damaged.error());
-  if (*damaged) distrust(**damaged, upkeep_.damage().at(to_text(**damaged)));
+  if (*damaged) mark_damaged(**damaged, upkeep_.damage().at(to_text(**damaged)));
   position_.has_upkeep = !upkeep_.is_idle();
   return {};
 }

@@ -52,7 +52,7 @@ class Writer {
   Writer(io::Disk& disk, const WriterOptions& options) : disk_(disk), options_(options), upkeep_(disk, options.retention) {}
 
   const Position& position() const { return position_; }
-  // For the running time. Call it before each of the others.
+  // Sets the clock that measures the running time. Call it before each of the other functions.
   void set_monotonic_time(base::Instant now) { monotonic_ = now; }
 
   // After an error it first removes what has expired, which may be the only way to get space.
@@ -104,7 +104,7 @@ class Writer {
   base::Status open_log(const Header& header);
   base::Status write(const Batch& batch);
   base::Status end_log();
-  void distrust(const FileName& name, const std::string& why);
+  void mark_damaged(const FileName& name, const std::string& why);
   std::int64_t running_time() const { return *running_offset_ + monotonic_.since_start().count(); }
   Header header_for(base::LogIndex index, base::WallTime now) const;
 

@@ -82,7 +82,7 @@ bool BootstrapCheck::is_asking() const {
                      [this](const Target& target) { return target.question->is_asking() && !confirmed_.contains(target.peer); });
 }
 
-void BootstrapCheck::ask(Target& target) const {
+void BootstrapCheck::send_request(Target& target) const {
   target.is_in_fallback = false;
   const Hello hello{kProtocolVersion, identity_.cluster, identity_.self, target.peer};
   target.question->ask(kBootstrapPath, kBootstrapRequestTimeout, encode_bootstrap_request(hello));
@@ -95,7 +95,7 @@ void BootstrapCheck::on_timer() {
   }
   if (!objections_until_) {
     for (Target& target : targets_) {
-      if (!target.question->is_asking() && !confirmed_.contains(target.peer)) ask(target);
+      if (!target.question->is_asking() && !confirmed_.contains(target.peer)) send_request(target);
     }
     if (has_majority()) objections_until_ = now + kBootstrapObjectionTimeout;
   }
@@ -139,7 +139,7 @@ void BootstrapCheck::on_failure(Target& target) {
   const rpc::Status status = target.question->last_status();
   const bool is_unimplemented = status.code == rpc::StatusCode::unimplemented;
   target.unimplemented_count = is_unimplemented ? target.unimplemented_count + 1 : 0;
-  if (is_unimplemented && target.unimplemented_count < kUnimplementedByEarlierRelease) return ask(target);
+  if (is_unimplemented && target.unimplemented_count < kUnimplementedByEarlierRelease) return send_request(target);
   const bool is_refused = status.code == rpc::StatusCode::failed_precondition;
   if (!is_unimplemented && std::exchange(target.logged_error, status.message) != status.message) {
     const std::string peer = base::to_text(target.peer);

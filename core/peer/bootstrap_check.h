@@ -94,7 +94,7 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
   void on_timer() override;
   void on_peer_answer(PeerQuestion& question, std::optional<std::string> response) override;
   void on_failure(Target& target);
-  void ask(Target& target) const;
+  void send_request(Target& target) const;
   void schedule();
   bool has_majority() const;
   bool is_asking() const;

@@ -15,7 +15,7 @@ std::string urls_of(const std::vector<io::Address>& addresses) {
   return text.empty() ? "(no usable URL)" : text;
 }
 
-std::string remedy(base::MemberId member) {
+std::string firewall_advice(base::MemberId member) {
   return "; open the firewall, or correct the URL with `lockstep member update " + base::to_text(member) + " --peer-urls=URL`";
 }
 
@@ -34,14 +34,14 @@ void Reachability::note(base::MemberId peer, bool is_reached, bool reaches_this,
   known.way = way;
   known.is_reached = is_reached;
   known.addresses = addresses;
-  look();
+  check_peers();
 }
 
 void Reachability::forget(base::MemberId peer) {
-  if (peers_.erase(peer) > 0) look();
+  if (peers_.erase(peer) > 0) check_peers();
 }
 
-void Reachability::look() {
+void Reachability::check_peers() {
   const base::Instant now = world_.clock.now();
   const auto lasts = [&](const Peer& peer, Way way) { return peer.way == way && now - peer.since >= grace_period_; };
   // True if no peer that this member can reach can connect back.
@@ -50,15 +50,15 @@ void Reachability::look() {
   std::vector<std::string> errors;
   if (is_hidden && std::any_of(peers_.begin(), peers_.end(), [&](const auto& one) { return lasts(one.second, Way::only_out); })) {
     errors.push_back("no peer can connect to this member (" + base::to_text(self_) + ") at its peer URL " + urls_of(own_addresses_) +
-                     remedy(self_));
+                     firewall_advice(self_));
   }
   for (const auto& [id, peer] : peers_) {
     if (lasts(peer, Way::only_in)) {
       errors.push_back("member " + base::to_text(id) + " can connect to this member but is unreachable at its peer URL " +
-                       urls_of(peer.addresses) + remedy(id));
+                       urls_of(peer.addresses) + firewall_advice(id));
     } else if (lasts(peer, Way::only_out) && !is_hidden) {
       errors.push_back("member " + base::to_text(id) + " cannot connect to this member (" + base::to_text(self_) + ") at its peer URL " +
-                       urls_of(own_addresses_) + remedy(self_));
+                       urls_of(own_addresses_) + firewall_advice(self_));
     }
   }
   if (errors == errors_) return;

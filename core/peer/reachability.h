@@ -37,7 +37,7 @@ class Reachability final {
     bool is_reached = false;
     std::vector<io::Address> addresses;
   };
-  void look();
+  void check_peers();
 
   const io::World world_;
   const base::Duration grace_period_;

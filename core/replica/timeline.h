@@ -31,7 +31,7 @@ class Timeline {
   void reached(Milestone what, base::LogIndex index, base::Instant now) {
     std::vector<Point>& points = points_[static_cast<std::size_t>(what)];
     if (!points.empty() && points.back().index == index) return;
-    if (points.size() == kPointsMax) thin(points);
+    if (points.size() == kPointsMax) thin_older_half(points);
     points.push_back({index, now});
   }
 
@@ -54,7 +54,7 @@ class Timeline {
     base::Instant at;
   };
 
-  static void thin(std::vector<Point>& points) {
+  static void thin_older_half(std::vector<Point>& points) {
     constexpr std::size_t kThinned = kPointsMax / 2;
     std::size_t kept = 0;
     for (std::size_t i = 1; i < kThinned; i += 2) points[kept++] = points[i];

@@ -24,7 +24,7 @@ void Compression::forget(const CompressionJob& job) {
 
 Gunzip::Outcome Compression::unpack(std::string_view packed, std::size_t size_max, CompressionListener& listener,
                                     std::unique_ptr<CompressionJob>& job) {
-  ask_next_turn();
+  schedule_next_turn();
   bool has_begun = false;
   if (decompressing_.is_empty() && unpack_work_ > 0) {
     unpack_work_ -= std::min(unpack_work_, kMessageWork);
@@ -64,7 +64,7 @@ std::optional<std::string_view> Compression::pack(std::initializer_list<std::str
   std::size_t size = 0;
   for (const std::string_view part : parts) size += part.size();
   if (size == 0 || size + kMessageWork > pack_work_) return std::nullopt;
-  ask_next_turn();
+  schedule_next_turn();
   pack_work_ -= size + kMessageWork;
   gzip_.pack(parts);
   record_length(gzip_.packed());
@@ -75,7 +75,7 @@ std::optional<std::string_view> Compression::pack(std::initializer_list<std::str
 void Compression::record_length(std::string& packed) { packed.resize(replay_hook_.number(packed.size())); }
 
 std::unique_ptr<CompressionJob> Compression::pack_large(std::vector<std::string> parts, CompressionListener& listener) {
-  ask_next_turn();
+  schedule_next_turn();
   auto job = std::make_unique<CompressionJob>(*this, listener, std::move(parts), 0);
   compression_.push_back(*job);
   return job;
@@ -119,11 +119,11 @@ void Compression::on_end_of_turn() {
   unpack_some();
   pack_some();
   if (decompressing_.is_empty()) gunzip_.clear();
-  if (!decompressing_.is_empty() || !compression_.is_empty()) ask_next_turn();
+  if (!decompressing_.is_empty() || !compression_.is_empty()) schedule_next_turn();
 }
 
 // The next turn renews the allowance, whether or not a job is waiting.
-void Compression::ask_next_turn() {
+void Compression::schedule_next_turn() {
   if (std::exchange(is_next_turn_asked_, true)) return;
   loop_.on_next_turn(*this);
 }

@@ -74,13 +74,14 @@ class Compression final : private io::EndOfTurn {
   friend class CompressionJob;
 
   void on_end_of_turn() override;
-  void ask_next_turn();
+  void schedule_next_turn();
   void unpack_some();
   void pack_some();
   void record_length(std::string& packed);
   void forget(const CompressionJob& job);
 
-  // In bytes. On a 2 GHz core they take at most 5 ms in total, or 8 ms if calls arrive before the allowance is renewed.
+  // These allowances are in bytes. On a 2 GHz core they take at most 5 ms in total, or 8 ms if calls arrive before the allowance is
+  // renewed.
   static constexpr std::size_t kUnpackWork = 96U << 10U;
   static constexpr std::size_t kPackWork = 48U << 10U;
   static constexpr std::size_t kPackLargeWork = 48U << 10U;

@@ -45,7 +45,7 @@ void Http2Exchange::on_data(std::string_view bytes) {
   if (stage_ != Stage::body) return;
   request_->on_data(bytes);
   if (request_->refusal()) return answer(*request_->refusal());
-  keep();
+  reserve_request_memory();
 }
 
 void Http2Exchange::on_half_close() {
@@ -57,7 +57,7 @@ void Http2Exchange::on_half_close() {
 }
 
 void Http2Exchange::mind_request() {
-  if (stage_ != Stage::body || !keep()) return;
+  if (stage_ != Stage::body || !reserve_request_memory()) return;
   connection_.core().world.clock.arm(*this, connection_.core().world.clock.now() + connection_.core().options.http.body_timeout);
   if (!request_->take_continue()) return;
   const nghttp2_nv status = header(":status", "100");
@@ -65,7 +65,7 @@ void Http2Exchange::mind_request() {
   ASSERT(rv == 0);
 }
 
-bool Http2Exchange::keep() {
+bool Http2Exchange::reserve_request_memory() {
   UnfinishedRequests& unfinished = connection_.unfinished();
   const std::size_t bytes = kPageBytes + request_->size();
   if (bytes > std::max(kFreeHttpBytes, noted_bytes()) && !memory().has_room_for_request(noted_bytes(), bytes)) {
@@ -79,7 +79,7 @@ bool Http2Exchange::keep() {
 
 void Http2Exchange::serve() {
   connection_.core().world.clock.disarm(*this);
-  if (!keep()) return;
+  if (!reserve_request_memory()) return;
   if (connection_.has_too_much_output()) {
     stage_ = Stage::parked;
     connection_.park(*this);  // or its stream is being reset

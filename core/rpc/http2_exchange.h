@@ -73,7 +73,7 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   bool is_secure() const override;
 
   void serve();
-  bool keep();  // false: the connection's limit is exceeded, and this request was refused
+  bool reserve_request_memory();  // false: the connection's limit is exceeded, and this request was refused
   void answer(HttpResponse response);
   void submit(const HttpResponse& head, bool is_in_parts, bool has_body);
   bool is_held_back() const override;

@@ -38,10 +38,10 @@ struct PageAnswer {
 struct PageClient : RawClient {
   explicit PageClient(Cluster& home, std::uint16_t port = Cluster::kPort) : RawClient(home, port) { hello(); }
   void begin(std::uint32_t stream_id, const HeaderList& headers) { send({kHeaders, kEndHeaders, stream_id, header_block(headers)}); }
-  void ask(std::uint32_t stream_id, const HeaderList& headers) {
+  void send_request(std::uint32_t stream_id, const HeaderList& headers) {
     send({kHeaders, static_cast<std::uint8_t>(kEndHeaders | kEndStream), stream_id, header_block(headers)});
   }
-  void get(std::uint32_t stream_id, std::string_view path) { ask(stream_id, page_headers("GET", path)); }
+  void get(std::uint32_t stream_id, std::string_view path) { send_request(stream_id, page_headers("GET", path)); }
   void put(std::uint32_t stream_id, std::string_view path, std::string_view body) {
     begin(stream_id, page_headers("PUT", path));
     send({kData, kEndStream, stream_id, std::string(body)});
@@ -129,7 +129,7 @@ TEST_CASE("the content type selects gRPC or plain HTTP") {
   std::uint32_t stream_id = 1;
   for (const Case& c : cases) {
     CAPTURE(c.type);
-    client.ask(stream_id, page_headers("GET", "/echo", "content-type", c.type));
+    client.send_request(stream_id, page_headers("GET", "/echo", "content-type", c.type));
     const PageAnswer answer = client.answer(stream_id);
     CHECK_EQ(answer.status, c.status);
     CHECK_EQ(answer.body.empty(), !c.is_page);
@@ -167,7 +167,7 @@ TEST_CASE("a response has the same headers as over HTTP/1") {
     old.peer.send(std::string(asked) + " HTTP/1.1\r\nHost: server:2379\r\nConnection: close\r\n\r\n");
     REQUIRE(cluster.until([&] { return old.is_over(); }));
     PageClient client(cluster);
-    client.ask(1, page_headers(method, path));
+    client.send_request(1, page_headers(method, path));
     const PageAnswer answer = client.answer(1);
     std::string as_http1 = "HTTP/1.1 " + answer.status + ' ' + std::string(http_reason(std::stoi(answer.status))) + "\r\n";
     for (std::size_t i = 1; i < answer.headers.size(); ++i) as_http1 += answer.headers[i].first + ": " + answer.headers[i].second + "\r\n";
@@ -180,7 +180,7 @@ TEST_CASE("a response has the same headers as over HTTP/1") {
 TEST_CASE("a handler sees the same request as over HTTP/1") {
   SecureCluster cluster;
   PageClient client(cluster);
-  client.ask(1, page_headers("GET", "/echo", "accept", "*/*"));
+  client.send_request(1, page_headers("GET", "/echo", "accept", "*/*"));
   client.answer(1);
   REQUIRE_EQ(cluster.echo_page.headers.size(), 2);
   CHECK_EQ(cluster.echo_page.headers[0].name + '=' + cluster.echo_page.headers[0].value, "accept=*/*");
@@ -233,7 +233,7 @@ TEST_CASE("an invalid request gets an error response, and the connection stays o
   int served = 0;
   for (const Case& c : cases) {
     CAPTURE(c.name);
-    client.ask(stream_id, c.headers);
+    client.send_request(stream_id, c.headers);
     const PageAnswer answer = client.answer(stream_id);
     CHECK_EQ(answer.status, c.status);
     CHECK_EQ(answer.body.starts_with(std::string(c.status) + ' '), c.status != "200");
@@ -241,7 +241,7 @@ TEST_CASE("an invalid request gets an error response, and the connection stays o
     CHECK_EQ(cluster.echo_page.count, served);
     stream_id += 2;
   }
-  client.ask(stream_id, page_headers("HEAD", "/%zz"));
+  client.send_request(stream_id, page_headers("HEAD", "/%zz"));
   CHECK_EQ(client.answer(stream_id).status, "400");
   CHECK_EQ(client.answer(stream_id).body, "");
 }

@@ -16,7 +16,7 @@ bool UnfinishedRequests::note(UnfinishedRequest& request, std::size_t bytes) {
   return bytes_ <= bytes_max() || bytes_ == request.bytes_;
 }
 
-void UnfinishedRequests::take_out(UnfinishedRequest& request) {
+void UnfinishedRequests::release_request(UnfinishedRequest& request) {
   ASSERT(request.bytes_ <= bytes_);
   bytes_ -= request.bytes_;
   memory_->give_back(io::MemoryUse::requests, request.bytes_);
@@ -35,7 +35,7 @@ void UnfinishedRequests::on_timer() {
     if (request.is_held_back()) {
       note(request, request.bytes_);  // restart its timeout
     } else {
-      take_out(request);
+      release_request(request);
       if (timeout < timeout_) memory_->note_given_way();
       request.on_overdue(timeout);
     }

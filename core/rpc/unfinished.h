@@ -15,7 +15,7 @@
 
 namespace rpc::inline lockstep_internal {
 
-// Embedded in its call.
+// Each call embeds one of these.
 class UnfinishedRequest : public base::ListNode<UnfinishedRequest> {
  public:
   // No data has arrived for `timeout`. The request has been removed from the list.
@@ -51,7 +51,7 @@ class UnfinishedRequests final : private io::Timer {
   bool note(UnfinishedRequest& request, std::size_t bytes);
   // Call it when the request is complete or its call has ended. It has no effect on a request that is not in the list.
   void remove(UnfinishedRequest& request) {
-    if (request.is_linked()) take_out(request);
+    if (request.is_linked()) release_request(request);
   }
 
   std::size_t bytes() const { return bytes_; }
@@ -63,7 +63,7 @@ class UnfinishedRequests final : private io::Timer {
   }
 
  private:
-  void take_out(UnfinishedRequest& request);
+  void release_request(UnfinishedRequest& request);
   void on_timer() override;
 
   base::Duration timeout() const { return memory_->is_short_for_requests() ? timeout_ / kShortageDivisor : timeout_; }

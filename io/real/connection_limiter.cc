@@ -37,7 +37,7 @@ ConnectionLimiter::ConnectionLimiter(std::uint64_t descriptor_limit)
 
 void ConnectionLimiter::forget(ConnectionSlotListener& listener) { std::erase(waiting_, &listener); }
 
-void ConnectionLimiter::give_back() {
+void ConnectionLimiter::release_slot() {
   ASSERT(taken_ > 0);
   --taken_;
   for (ConnectionSlotListener* const listener : std::exchange(waiting_, {})) listener->on_slot_free();
@@ -55,7 +55,7 @@ ConnectionSlot::ConnectionSlot(ConnectionSlot&& other) noexcept
 ConnectionSlot::~ConnectionSlot() {
   if (limiter_ == nullptr) return;
   --*taken_of_listener_;
-  limiter_->give_back();
+  limiter_->release_slot();
 }
 
 }  // namespace io::real

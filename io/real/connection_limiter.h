@@ -54,7 +54,7 @@ class ConnectionLimiter {
 
  private:
   friend class ConnectionSlot;
-  void give_back();
+  void release_slot();
 
   const std::uint64_t own_;     // slots reserved for each listener
   const std::uint64_t shared_;  // slots that all listeners share

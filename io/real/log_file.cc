@@ -41,7 +41,7 @@ base::Result<std::unique_ptr<LogTextFile>> LogTextFile::open(std::string path, s
   if (!file->open_anew()) {
     return base::fail(sink_error(file->path_, errno));
   }
-  if (rotation) file->tidy();
+  if (rotation) file->start_backup_cleanup();
   return file;
 }
 
@@ -57,10 +57,10 @@ bool LogTextFile::open_anew() {
 }
 
 void LogTextFile::reopen() {
-  if (!open_anew()) complain(errno);
+  if (!open_anew()) report_write_error(errno);
 }
 
-void LogTextFile::look_after_path() {
+void LogTextFile::reopen_if_moved() {
   const std::int64_t now = monotonic_seconds();
   if (now == looked_at_) return;
   looked_at_ = now;
@@ -72,7 +72,7 @@ void LogTextFile::look_after_path() {
 }
 
 bool LogTextFile::write(Level /*level*/, std::string_view line) {
-  look_after_path();
+  reopen_if_moved();
   if (rotation_ && size_ + line.size() > rotation_->bytes_max) rotate();
   if (is_torn_ && !write_whole(file_.get(), "\n")) return false;
   is_torn_ = false;
@@ -87,12 +87,12 @@ bool LogTextFile::write(Level /*level*/, std::string_view line) {
     is_torn_ = static_cast<std::uint64_t>(about.st_size) > size_;
     size_ = static_cast<std::uint64_t>(about.st_size);
   }
-  complain(error);
+  report_write_error(error);
   return false;
 }
 
 // Reports to stderr, which the operator may still read although the log goes to a file.
-void LogTextFile::complain(int error) {
+void LogTextFile::report_write_error(int error) {
   if (std::exchange(is_failing_, true)) return;
   const std::string text = "log file " + path_ + ": " + reason_text(error) + "; log lines are dropped until the file is writable again\n";
   write_to_stderr(text);
@@ -100,12 +100,12 @@ void LogTextFile::complain(int error) {
 
 void LogTextFile::rotate() {
   const std::string aside = backup_name(path_, wall_now(), rotation_->uses_local_time);
-  if (::rename(path_.c_str(), aside.c_str()) != 0 || !open_anew()) return complain(errno);
-  tidy();
+  if (::rename(path_.c_str(), aside.c_str()) != 0 || !open_anew()) return report_write_error(errno);
+  start_backup_cleanup();
 }
 
 // Compression takes seconds, so it must not delay log lines.
-void LogTextFile::tidy() {
+void LogTextFile::start_backup_cleanup() {
   if (is_tidying_->exchange(true)) return;
   std::optional<Thread> thread = try_start_thread("log-backups", [path = path_, rotation = *rotation_, is_tidying = is_tidying_] {
     tidy_backups(path, rotation, wall_now());

@@ -34,10 +34,10 @@ class LogTextFile final : public LogTarget {
 
   // On failure, returns false with errno set, and keeps the previous file open.
   bool open_anew();
-  void look_after_path();
+  void reopen_if_moved();
   void rotate();
-  void tidy();
-  void complain(int error);
+  void start_backup_cleanup();
+  void report_write_error(int error);
 
   const std::string path_;
   const std::optional<LogRotation> rotation_;

@@ -34,7 +34,7 @@ void check_copy(Log& log, const base::Result<T>& result) {
 
 // A call that changes nothing that a later read could see.
 template <typename Ask>
-auto look(Context& context, const Request& question, const Ask& ask) {
+auto record_disk_call(Context& context, const Request& question, const Ask& ask) {
   const OutsideSections outside(context.log);
   return context.log.answer(question, ask);
 }
@@ -57,7 +57,7 @@ base::Status change_name(Context& context, const Request& question, const Change
 }
 
 template <typename File>
-base::Status keep(base::Result<std::unique_ptr<File>> opened, std::unique_ptr<File>& into) {
+base::Status store_opened_file(base::Result<std::unique_ptr<File>> opened, std::unique_ptr<File>& into) {
   if (!opened) return base::fail(opened.error());
   into = std::move(*opened);
   return {};
@@ -74,21 +74,22 @@ class Disk::LogFile final : public io::LogFile, private Completion {
   }
 
   base::Status open(std::string_view path) {
-    return change_name(disk_.context_, {Entry::open_log_file, 0, name_hash(path)},
-                       base::Overloaded{[&](io::Disk& disk) { return keep(disk.open_log_file(path), below_); },
-                                        [&](FileCopies& copies) { return keep(copies.open_page_file(path, Open::existing), copy_); }});
+    return change_name(
+        disk_.context_, {Entry::open_log_file, 0, name_hash(path)},
+        base::Overloaded{[&](io::Disk& disk) { return store_opened_file(disk.open_log_file(path), below_); },
+                         [&](FileCopies& copies) { return store_opened_file(copies.open_page_file(path, Open::existing), copy_); }});
   }
 
   void write(std::uint64_t offset, std::span<const std::byte> data, Completion& done) override {
     constexpr std::size_t kComparedBytes = 16;  // a WAL batch begins with its checksum
-    log_.say(
+    log_.record_call(
         {Entry::log_write, offset, data.size(), base::as_text(data).substr(0, disk_.context_.is_complete ? data.size() : kComparedBytes)});
     await(done);
     if (below_ != nullptr) below_->write(offset, data, *this);
     if (copy_ != nullptr) check_copy(log_, copy_->write(offset, data));
   }
   void sync(Completion& done) override {
-    log_.say({Entry::log_sync});
+    log_.record_call({Entry::log_sync});
     await(done);
     if (below_ != nullptr) below_->sync(*this);
   }
@@ -101,7 +102,7 @@ class Disk::LogFile final : public io::LogFile, private Completion {
   }
 
   // The completion may destroy the file.
-  bool tell(base::Status status) {
+  bool complete_oldest(base::Status status) {
     if (waiting_.empty()) return false;
     Completion& done = *waiting_.front();
     waiting_.pop_front();
@@ -118,7 +119,7 @@ class Disk::LogFile final : public io::LogFile, private Completion {
   }
   void complete(base::Status status) override {
     disk_.loop_.input(Entry::completed, id_, status ? std::string() : to_bytes(status));
-    static_cast<void>(tell(std::move(status)));
+    static_cast<void>(complete_oldest(std::move(status)));
   }
 
   Disk& disk_;
@@ -135,7 +136,7 @@ class Disk::PageFile final : public io::PageFile {
 
   base::Status open(std::string_view path, Open mode) {
     return change_name(context_, {Entry::open_page_file, static_cast<std::uint64_t>(mode), name_hash(path)},
-                       [&](auto& disk) { return keep(disk.open_page_file(path, mode), below_); });
+                       [&](auto& disk) { return store_opened_file(disk.open_page_file(path, mode), below_); });
   }
 
   base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override { return read(offset, into, true); }
@@ -149,10 +150,10 @@ class Disk::PageFile final : public io::PageFile {
     return change(context_, {Entry::page_truncate, 0, size}, [&](auto& /*disk*/) { return below_->truncate(size); });
   }
   base::Status sync() override {
-    return look(context_, {Entry::page_sync}, [&] { return below_->sync(); });
+    return record_disk_call(context_, {Entry::page_sync}, [&] { return below_->sync(); });
   }
   base::Result<std::uint64_t> size() override {
-    return look(context_, {Entry::page_size}, [&] { return below_->size(); });
+    return record_disk_call(context_, {Entry::page_size}, [&] { return below_->size(); });
   }
 
  private:
@@ -204,7 +205,8 @@ base::Result<std::unique_ptr<io::PageFile>> Disk::open_page_file(std::string_vie
 }
 
 base::Status Disk::create_directory(std::string_view path) {
-  return look(context_, {Entry::create_directory, 0, name_hash(path)}, [&] { return context_.inner->disk.create_directory(path); });
+  return record_disk_call(context_, {Entry::create_directory, 0, name_hash(path)},
+                          [&] { return context_.inner->disk.create_directory(path); });
 }
 base::Status Disk::rename(std::string_view from, std::string_view to) {
   return change_name(context_, {Entry::rename, 0, name_hash(from, name_hash(to))}, [&](auto& disk) { return disk.rename(from, to); });
@@ -213,27 +215,29 @@ base::Status Disk::remove(std::string_view path) {
   return change_name(context_, {Entry::remove, 0, name_hash(path)}, [&](auto& disk) { return disk.remove(path); });
 }
 base::Result<bool> Disk::exists(std::string_view path) {
-  return look(context_, {Entry::exists, 0, name_hash(path)}, [&] { return context_.inner->disk.exists(path); });
+  return record_disk_call(context_, {Entry::exists, 0, name_hash(path)}, [&] { return context_.inner->disk.exists(path); });
 }
 base::Result<std::vector<std::string>> Disk::list(std::string_view directory) {
-  return look(context_, {Entry::list, 0, name_hash(directory)}, [&] { return context_.inner->disk.list(directory); });
+  return record_disk_call(context_, {Entry::list, 0, name_hash(directory)}, [&] { return context_.inner->disk.list(directory); });
 }
 base::Status Disk::sync_directory(std::string_view directory) {
-  return look(context_, {Entry::sync_directory, 0, name_hash(directory)}, [&] { return context_.inner->disk.sync_directory(directory); });
+  return record_disk_call(context_, {Entry::sync_directory, 0, name_hash(directory)},
+                          [&] { return context_.inner->disk.sync_directory(directory); });
 }
 base::Result<std::uint64_t> Disk::free_bytes() {
-  return look(context_, {Entry::free_bytes}, [&] { return context_.inner->disk.free_bytes(); });
+  return record_disk_call(context_, {Entry::free_bytes}, [&] { return context_.inner->disk.free_bytes(); });
 }
 void Disk::rest(base::Duration time) {
   const OutsideSections outside(context_.log);
-  context_.log.say({Entry::rest, 0, static_cast<std::uint64_t>(time.count())});
+  context_.log.record_call({Entry::rest, 0, static_cast<std::uint64_t>(time.count())});
   context_.log.hand_over();  // a job may sleep repeatedly, for hours
   if (context_.inner != nullptr) context_.inner->disk.rest(time);
 }
 
 bool Disk::complete(const Record& input) {
   const auto found = log_files_.find(input.object);
-  return found != log_files_.end() && found->second->tell(input.bytes.empty() ? base::Status() : from_bytes<base::Status>(input.bytes));
+  return found != log_files_.end() &&
+         found->second->complete_oldest(input.bytes.empty() ? base::Status() : from_bytes<base::Status>(input.bytes));
 }
 
 }  // namespace io::recording

@@ -24,9 +24,9 @@ std::uint32_t Log::hash_of(std::string_view content) { return static_cast<std::u
 void Log::run_on(Strand& strand, const std::function<void()>& job) {
   ASSERT(job_strand() == nullptr);
   job_strand() = &strand;
-  say({Entry::job});
+  record_call({Entry::job});
   job();
-  say({Entry::job_over});
+  record_call({Entry::job_over});
   hand_over();
   job_strand() = nullptr;
 }
@@ -46,7 +46,7 @@ void Log::step_in() {
   if (own.depth == 0 || own.is_over) return;
   if (!is_playing()) sink_->enter_section();
   own.has_lock = !is_playing();
-  say({Entry::section});
+  record_call({Entry::section});
 }
 
 void Log::step_out() {

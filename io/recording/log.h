@@ -63,7 +63,7 @@ class Log {
     return reply;
   }
   // Variants for no result, a number, and any type of response_codec.h.
-  [[gnu::always_inline]] void say(const Request& question) {
+  [[gnu::always_inline]] void record_call(const Request& question) {
     static_cast<void>(exchange(question, [] { return Response(); }));
   }
   template <typename Ask>
@@ -89,7 +89,7 @@ class Log {
   void step_out();
   void step_in();
 
-  // For recording.
+  // These functions are used only while recording.
   void hand_over();  // gives this thread's records to the sink
   void end();        // on the loop
   // Limits the buffer: one job may read the whole store, and one turn may read megabytes.
@@ -99,7 +99,7 @@ class Log {
   }
   void give_up(std::string_view why);
 
-  // For replay.
+  // During a replay, returns the recorded response to this request.
   std::optional<Response> expect(const Request& question);
   // Returns nullopt if the recording has ended or the member has diverged.
   std::optional<Record> next_input();

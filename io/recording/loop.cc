@@ -123,7 +123,7 @@ void Clock::arm(io::Timer& timer, base::Instant at) {
   Armed& armed = timer.is_armed() ? *armed_.find(order_of(timer)) : armed_.take(*this);
   armed.timer = &timer;
   mark_armed(timer, at, armed.number);
-  context_.log.say({Entry::arm, armed.number, distance(loop_.now(), at)});
+  context_.log.record_call({Entry::arm, armed.number, distance(loop_.now(), at)});
   if (context_.inner != nullptr) context_.inner->clock.arm(armed, at);
 }
 

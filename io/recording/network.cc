@@ -32,20 +32,20 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
   }
   ~Stream() override {
     network_.streams_.erase(id_);
-    log_.say({Entry::close, id_});
+    log_.record_call({Entry::close, id_});
     if (context_.traffic != nullptr) context_.traffic->on_gone(id_);
   }
 
   void accept(std::unique_ptr<io::Stream> below) {
     below_ = std::move(below);
-    ask_whether_secure();
+    record_is_secure();
   }
   void connect(const Address& address, io::StreamHandler& handler) {
     handler_ = &handler;
-    log_.say({Entry::connect, id_, hash_of(address)});
+    log_.record_call({Entry::connect, id_, hash_of(address)});
     io::StreamHandler& self = *this;
     if (context_.inner != nullptr) below_ = context_.inner->network.connect(address, self);
-    ask_whether_secure();
+    record_is_secure();
   }
 
   void set_handler(io::StreamHandler& handler) override {
@@ -55,7 +55,7 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
   }
   ReadResult read(std::span<std::byte> into) override {
     const ReadResult result = below_ != nullptr ? record_read(into) : play_read(into);
-    pay();
+    charge_tls_work();
     return result;
   }
   std::size_t write(std::span<const std::byte> data) override {
@@ -63,15 +63,15 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
     const std::uint64_t left = log_.number({Entry::write, id_, data.size(), bytes}, [&] { return data.size() - below_->write(data); });
     const std::size_t taken = data.size() - std::min<std::uint64_t>(left, data.size());
     if (context_.traffic != nullptr) context_.traffic->on_written(id_, bytes.substr(0, taken));
-    pay();
+    charge_tls_work();
     return taken;
   }
   void finish() override {
-    log_.say({Entry::finish, id_});
+    log_.record_call({Entry::finish, id_});
     if (below_ != nullptr) below_->finish();
   }
   void pause_reading(bool paused) override {
-    if (std::exchange(is_paused_, paused) != paused) log_.say({Entry::pause, id_});
+    if (std::exchange(is_paused_, paused) != paused) log_.record_call({Entry::pause, id_});
     if (below_ != nullptr) below_->pause_reading(paused);
   }
   std::string peer_text() const override {
@@ -85,20 +85,20 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
   bool is_secure() const override { return is_secure_; }
 
   // The handler may destroy the stream.
-  void tell(Entry what) {
+  void deliver_input(Entry what) {
     if (handler_ == nullptr) return;
     if (what == Entry::readable) handler_->on_readable();
     else handler_->on_writable();
   }
-  void tell_closed(const base::Error& why) {
+  void deliver_closed(const base::Error& why) {
     if (handler_ != nullptr) handler_->on_closed(why);
   }
 
  private:
-  void ask_whether_secure() {
+  void record_is_secure() {
     is_secure_ = log_.number({Entry::is_secure, id_}, [&] { return below_->is_secure(); }) != 0;
   }
-  void pay() {
+  void charge_tls_work() {
     if (is_secure_) network_.loop_.pay_up_to(log_.number({Entry::paid}, [&] { return network_.loop_.paid(); }));
   }
 
@@ -132,18 +132,18 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
   // record.
   void on_readable() override {
     const Network& network = network_;  // the handler may destroy the stream
-    hear(Entry::readable);
+    record_and_deliver(Entry::readable);
     if (Redaction* const redaction = network.context_.redaction)
       network.loop_.budget().pay(Work::kilobyte, redaction->take_unpaid_kilobytes());
   }
-  void on_writable() override { hear(Entry::writable); }
+  void on_writable() override { record_and_deliver(Entry::writable); }
   void on_closed(const base::Error& why) override {
     network_.loop_.input(Entry::closed, id_, to_bytes(why));
-    tell_closed(why);
+    deliver_closed(why);
   }
-  void hear(Entry what) {
+  void record_and_deliver(Entry what) {
     network_.loop_.input(what, id_);
-    tell(what);
+    deliver_input(what);
   }
 
   Network& network_;
@@ -218,11 +218,11 @@ bool Network::accept(std::uint64_t listener) {
   return true;
 }
 
-bool Network::tell(const Record& input) {
+bool Network::deliver_input(const Record& input) {
   const auto found = streams_.find(input.object);
   if (found == streams_.end()) return false;
-  if (input.entry == Entry::closed) found->second->tell_closed(from_bytes<base::Error>(input.bytes));
-  else found->second->tell(input.entry);
+  if (input.entry == Entry::closed) found->second->deliver_closed(from_bytes<base::Error>(input.bytes));
+  else found->second->deliver_input(input.entry);
   return true;
 }
 

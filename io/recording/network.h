@@ -17,9 +17,9 @@ class Network final : public io::Network {
   base::Result<std::unique_ptr<io::Listener>> listen(const Address& address, ListenHandler& handler) override;
   std::unique_ptr<io::Stream> connect(const Address& address, StreamHandler& handler) override;
 
-  // For replay. These return false if there is no such stream or listener.
+  // A replay delivers recorded inputs through these functions. These return false if there is no such stream or listener.
   bool accept(std::uint64_t listener);
-  bool tell(const Record& input);
+  bool deliver_input(const Record& input);
 
  private:
   class Listener;

@@ -43,7 +43,7 @@ class Workers::Queue final : public io::WorkQueue {
     strand_.id = id_;
     // Jobs of several threads share SQLite's generator, so the bytes of their files are a matter of timing.
     strand_.keeps_content = context_.is_complete && context_.redaction == nullptr;
-    context_.log.say({Entry::open_queue, id_, base::hash64(owner)});
+    context_.log.record_call({Entry::open_queue, id_, base::hash64(owner)});
     if (context_.inner != nullptr) below_ = context_.inner->workers.open_queue(owner);
     workers_.queues_[id_] = this;
   }
@@ -54,7 +54,7 @@ class Workers::Queue final : public io::WorkQueue {
     if (below_ != nullptr) below_->submit(*unfinished_.back());
   }
 
-  // For replay.
+  // During a replay, runs the oldest job that has not run yet. Returns false if there is none.
   bool run() {
     const auto next = std::find_if(unfinished_.begin(), unfinished_.end(), [](const auto& work) { return !work->has_run; });
     if (next == unfinished_.end()) return false;

@@ -54,7 +54,7 @@ void Observer::follow_level() {
   }));
 }
 
-void Observer::compare(const io::Event& event) { context_.log.say({Entry::event, 0, event.index()}); }
+void Observer::compare(const io::Event& event) { context_.log.record_call({Entry::event, 0, event.index()}); }
 
 void Observer::on_event(const io::Event& event) {
   if (context_.is_complete) compare(event);
@@ -75,7 +75,7 @@ void Observer::log(io::Level level, std::string_view message, std::span<const io
                       field.value);
   }
   if (context_.audience != nullptr) context_.audience->log(level, message, fields);  // first: a line that differs is worth reading
-  context_.log.say({Entry::log_line, static_cast<std::uint64_t>(level), fields.size(), to_bytes(said)});
+  context_.log.record_call({Entry::log_line, static_cast<std::uint64_t>(level), fields.size(), to_bytes(said)});
 }
 
 Recording::Recording(const io::World& inner, Sink& sink, const RecordingOptions& options)
@@ -84,7 +84,7 @@ Recording::Recording(const io::World& inner, Sink& sink, const RecordingOptions&
           .log = log_, .inner = &inner, .audience = &inner.observer, .redaction = options.redaction, .is_complete = options.is_complete} {
   log_.strand().keeps_content = true;
   parts_.loop.begin();
-  log_.say({Entry::settings, 0, context_.is_complete ? 1U : 0U});
+  log_.record_call({Entry::settings, 0, context_.is_complete ? 1U : 0U});
   parts_.observer.follow_level();
 }
 
@@ -105,7 +105,7 @@ Playback::Playback(Source& source, Driver& driver, const PlaybackOptions& option
   log_.start_job = [this](std::uint64_t strand) { return parts_.workers.run(strand); };
   log_.on_over = [this] { driver_.on_over(log_.difference()); };
   if (step() && turn() == 0) log_.differ("the recording does not begin with a turn");
-  log_.say({Entry::settings, 0, context_.is_complete ? 1U : 0U});
+  log_.record_call({Entry::settings, 0, context_.is_complete ? 1U : 0U});
   parts_.observer.follow_level();
 }
 
@@ -139,7 +139,7 @@ bool Playback::perform(const Record& input) {
   else if (what == Entry::completed) return parts_.disk.complete(input);
   else if (what == Entry::accepted) return parts_.network.accept(input.object);
   else if (what == Entry::job_finished) return parts_.workers.finish(input.object, input.bytes);
-  else return parts_.network.tell(input);
+  else return parts_.network.deliver_input(input);
   return true;
 }
 

@@ -176,7 +176,7 @@ class ModelSession final : public tls::Session {
 ModelTrust::ModelTrust(const io::World& world, ModelCertificate own, Admission admission, std::uint32_t exchanged_per_million)
     : world_(world), own_(std::move(own)), admission_(std::move(admission)), exchanged_per_million_(exchanged_per_million) {}
 
-base::Status ModelTrust::work() {
+base::Status ModelTrust::simulate_handshake_work() {
   const std::uint64_t number = handshakes_++;
   const std::uint64_t time = kWorkMin + below(world_.random.draw("tls-work", {number}), kWorkMax - kWorkMin);
   world_.disk.rest(std::chrono::microseconds(time));
@@ -185,12 +185,12 @@ base::Status ModelTrust::work() {
 }
 
 base::Result<std::unique_ptr<tls::Session>> ModelTrust::accept(tls::Complaints& /*complaints*/) {
-  if (base::Status worked = work(); !worked) return base::fail(worked.error());
+  if (base::Status worked = simulate_handshake_work(); !worked) return base::fail(worked.error());
   return std::make_unique<ModelSession>(own_, admission_, "");
 }
 
 base::Result<std::unique_ptr<tls::Session>> ModelTrust::dial(const std::string& host, tls::Complaints& /*complaints*/) {
-  if (base::Status worked = work(); !worked) return base::fail(worked.error());
+  if (base::Status worked = simulate_handshake_work(); !worked) return base::fail(worked.error());
   return std::make_unique<ModelSession>(own_, admission_, host);
 }
 

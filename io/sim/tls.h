@@ -31,7 +31,7 @@ class ModelTrust final : public tls::Trust {
 
  private:
   // Spends the time of a signature, or fails as if the files were being replaced.
-  base::Status work();
+  base::Status simulate_handshake_work();
 
   const io::World& world_;
   const ModelCertificate own_;

@@ -34,7 +34,7 @@ class ReplayedStream final : public Stream, private EndOfTurn {
   void pause_reading(bool paused) override {
     is_paused_ = paused;
     stream_->pause_reading(paused);
-    ask();
+    schedule_next_turn();
   }
   std::string peer_text() const override { return stream_->peer_text(); }
   std::string_view verified_identity() const override { return stream_->verified_identity(); }
@@ -44,10 +44,10 @@ class ReplayedStream final : public Stream, private EndOfTurn {
   void on_end_of_turn() override {
     is_asked_ = false;
     if (beginning_.empty() || is_paused_) return;
-    ask();  // repeat until all is read; call it before the handler, which may destroy this stream
+    schedule_next_turn();  // repeat until all is read; call it before the handler, which may destroy this stream
     handler_->on_readable();
   }
-  void ask() {
+  void schedule_next_turn() {
     if (beginning_.empty() || is_paused_ || std::exchange(is_asked_, true)) return;
     loop_.on_next_turn(*this);
   }

@@ -59,23 +59,23 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
     if (read.count == 0 || is_leaving_) return;
     std::string opening(base::as_text(std::span(buffer).first(read.count)));
     if (!is_http(opening)) return begin(std::move(stream_), std::move(opening));
-    let_in(std::make_unique<ReplayedStream>(owner_.world_.loop, std::move(stream_), std::move(opening)));
+    hand_to_handler(std::make_unique<ReplayedStream>(owner_.world_.loop, std::move(stream_), std::move(opening)));
   }
-  void on_writable() override { say(); }
+  void on_writable() override { write_alert(); }
   void on_closed(const base::Error& /*why*/) override { owner_.forget(number_); }
   void on_timer() override {
-    if (handshake_ != nullptr) complain("the TLS handshake timed out after 10 seconds", Level::debug);
+    if (handshake_ != nullptr) log_rejection("the TLS handshake timed out after 10 seconds", Level::debug);
     owner_.forget(number_);
   }
 
   // --- the handshake ---
   void on_secured() override {
     std::unique_ptr<Stream> wire = handshake_->take_stream();
-    let_in(std::make_unique<SecureStream>(owner_.world_.loop, std::move(wire), handshake_->take_session()));
+    hand_to_handler(std::make_unique<SecureStream>(owner_.world_.loop, std::move(wire), handshake_->take_session()));
   }
   void on_refused(const base::Error& why) override {
     // A probe that only checks whether the port is open deserves no warning.
-    complain(why.detail, why.detail == "EOF" ? Level::debug : Level::warn);
+    log_rejection(why.detail, why.detail == "EOF" ? Level::debug : Level::warn);
     stream_ = handshake_->take_stream();
     const std::unique_ptr<Session> session = handshake_->take_session();
     if (session == nullptr || why.code == base::Code::io) return owner_.forget(number_);
@@ -84,24 +84,24 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
     stream_->set_handler(*this);
     stream_->pause_reading(false);
     owner_.world_.clock.arm(*this, owner_.world_.clock.now() + kLingerTimeout);
-    say();
+    write_alert();
   }
   void on_complaint(std::string_view message, const std::string& error) override {
     owner_.world_.observer.log(Level::warn, message, {{"error", std::string_view(error)}});
   }
 
-  void say() {
+  void write_alert() {
     last_words_.erase(0, stream_->write(base::as_bytes(last_words_)));
     if (last_words_.empty() && !std::exchange(is_finished_, true)) stream_->finish();
   }
 
-  void let_in(std::unique_ptr<Stream> stream) {
+  void hand_to_handler(std::unique_ptr<Stream> stream) {
     ListenHandler& handler = owner_.handler_;
     owner_.forget(number_);
     handler.on_accept(std::move(stream));
   }
 
-  void complain(const std::string& error, Level level) const {
+  void log_rejection(const std::string& error, Level level) const {
     const Session* const session = handshake_->session();
     const std::string server_name = session == nullptr ? "" : session->server_name();
     const std::string addresses = session == nullptr ? "" : joined(session->peer().ip_addresses);

@@ -26,7 +26,7 @@ SecureStream::SecureStream(Loop& loop, std::unique_ptr<Stream> wire, std::unique
   wire_->set_handler(*this);
   session_->attach(*wire_);
   // Application data may have arrived with the end of the handshake.
-  if ((may_read_ = session_->has_input())) ask_next_turn();
+  if ((may_read_ = session_->has_input())) schedule_next_turn();
 }
 
 SecureStream::SecureStream(Loop& loop, Observer& observer, Side& side, Network& network, const Address& address, StreamHandler& handler)
@@ -58,7 +58,7 @@ void SecureStream::on_secured() {
   wire_->set_handler(*this);
   session_->attach(*wire_);
   may_read_ = session_->has_input();
-  ask_next_turn();
+  schedule_next_turn();
   wire_->pause_reading(is_paused_);
   if (is_finished_) {
     is_finished_ = false;
@@ -69,7 +69,7 @@ void SecureStream::on_secured() {
 void SecureStream::on_refused(const base::Error& why) {
   if (failure_) return;
   failure_ = base::Error{why.code, why.detail.starts_with("connect ") ? why.detail : "connect " + peer_ + ": " + why.detail};
-  ask_next_turn();
+  schedule_next_turn();
 }
 
 void SecureStream::on_complaint(std::string_view message, const std::string& error) {
@@ -92,7 +92,7 @@ void SecureStream::serve_reader() {
   if (is_gone) return;
   is_gone_ = nullptr;
   // The wire does not signal data that the session has already buffered.
-  if (is_open() && may_read_ && !is_paused_ && !read_end_) ask_next_turn();
+  if (is_open() && may_read_ && !is_paused_ && !read_end_) schedule_next_turn();
 }
 
 void SecureStream::on_writable() {
@@ -106,7 +106,7 @@ void SecureStream::on_closed(const base::Error& why) {
   handler_->on_closed(why);
 }
 
-void SecureStream::ask_next_turn() {
+void SecureStream::schedule_next_turn() {
   if (std::exchange(is_turn_asked_, true)) return;
   loop_.on_next_turn(*this);
 }
@@ -180,14 +180,14 @@ void SecureStream::pause_reading(bool paused) {
   is_paused_ = paused;
   if (!is_open()) return;
   wire_->pause_reading(paused);
-  if (!paused && may_read_ && !read_end_) ask_next_turn();
+  if (!paused && may_read_ && !read_end_) schedule_next_turn();
 }
 
 void SecureStream::fail() {
   failure_ = base::Error{base::Code::io, peer_ + ": " + session_->failure()};
   std::string& alert = session_->output();
   if (!alert.empty() && !is_finished_) alert.erase(0, wire_->write(base::as_bytes(alert)));
-  ask_next_turn();
+  schedule_next_turn();
 }
 
 }  // namespace io::tls

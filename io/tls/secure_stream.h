@@ -16,7 +16,7 @@ namespace io::tls::inline lockstep_internal {
 
 class SecureStream final : public Stream, private StreamHandler, private HandshakeListener, private EndOfTurn {
  public:
-  // For an accepted connection whose handshake is complete.
+  // Wraps an accepted connection whose handshake is complete.
   SecureStream(Loop& loop, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session);
   // Dials `address` on `network`, and logs problems to `observer`.
   SecureStream(Loop& loop, Observer& observer, Side& side, Network& network, const Address& address, StreamHandler& handler);
@@ -42,7 +42,7 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
 
   bool is_open() const { return session_ != nullptr && !failure_; }
   void serve_reader();
-  void ask_next_turn();
+  void schedule_next_turn();
   bool flush();  // true: all output was written
   void fail();
 

@@ -49,12 +49,12 @@ AuthStep AuthGenerator::next(const AuthKnown& known) {
   else if (what < 10) step = log_in(known);
   else if (what < 20) step = change_users(known), is_for_root = true;
   else if (what < 30) step = change_roles(known), is_for_root = true;
-  else if (what < 38) step = ask_about_users();
+  else if (what < 38) step = draw_auth_query();
   else if (what < 76) step = use_keys(known);
   else if (what < 88) step = use_leases();
   else if (what < 91) step = watch(known);
   else if (what < 94) step = use_locks(known);
-  else step = look_after_cluster(known);
+  else step = draw_cluster_request(known);
   step.number = ++count_;
   step.caller = caller(known, is_for_root);
   return step;
@@ -205,7 +205,7 @@ void AuthGenerator::plan_a_range_granted_twice() {
   planned_.push_back(auth_step("Auth.RoleDelete", erase));
 }
 
-AuthStep AuthGenerator::ask_about_users() {
+AuthStep AuthGenerator::draw_auth_query() {
   const std::uint64_t what = dice_.below(100);
   if (what < 20) return auth_step("Auth.AuthStatus", etcdserverpb::AuthStatusRequest());
   if (what < 30) return auth_step("Auth.UserList", etcdserverpb::AuthUserListRequest());
@@ -372,7 +372,7 @@ AuthStep AuthGenerator::watch(const AuthKnown& known) {
 }
 
 // An authorized user gets the error that explains why the change is invalid.
-AuthStep AuthGenerator::look_after_cluster(const AuthKnown& known) {
+AuthStep AuthGenerator::draw_cluster_request(const AuthKnown& known) {
   const std::uint64_t what = dice_.below(100);
   if (what < 20) {
     etcdserverpb::MemberListRequest request;

@@ -25,12 +25,12 @@ class AuthGenerator {
   AuthStep log_in(const AuthKnown& known);
   AuthStep change_users(const AuthKnown& known);
   AuthStep change_roles(const AuthKnown& known);
-  AuthStep ask_about_users();
+  AuthStep draw_auth_query();
   AuthStep use_keys(const AuthKnown& known);
   AuthStep use_leases();
   AuthStep use_locks(const AuthKnown& known);
   AuthStep watch(const AuthKnown& known);
-  AuthStep look_after_cluster(const AuthKnown& known);
+  AuthStep draw_cluster_request(const AuthKnown& known);
   void plan_a_range_granted_twice();
 
   etcdserverpb::RangeRequest range(const AuthKnown& known);

@@ -49,7 +49,7 @@ std::string in_one_line(const Message& message) {
   return text;
 }
 
-bool is_of_one_server(const FieldDescriptor& field) {
+bool is_server_specific(const FieldDescriptor& field) {
   if (field.cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) return false;
   constexpr std::array<std::string_view, 15> kNames = {"cluster_id", "member_id",  "raft_term",     "memberID",
                                                        "leader",     "raftIndex",  "raftTerm",      "raftAppliedIndex",
@@ -77,7 +77,7 @@ void make_equal(Message& message) {
   std::vector<const FieldDescriptor*> fields;
   reflection.ListFields(message, &fields);
   for (const FieldDescriptor* const field : fields) {
-    if (is_of_one_server(*field)) {
+    if (is_server_specific(*field)) {
       make_equal(message, *field);
     } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
       if (!field->is_repeated()) make_equal(*reflection.MutableMessage(&message, field));
@@ -89,7 +89,7 @@ void make_equal(Message& message) {
 
 // Both have a lease for hours; how many seconds are left is other for each. What a hash is of depends on earlier compactions, which
 // `differential` looks at.
-void forgive(Message& message) {
+void clear_incomparable_fields(Message& message) {
   if (auto* const hash = dynamic_cast<etcdserverpb::HashKVResponse*>(&message)) {
     hash->clear_hash();
     hash->clear_compact_revision();
@@ -193,7 +193,7 @@ AuthAnswer AuthSide::read(const AuthStep& step, const Call& call) {
     if (const auto* const login = dynamic_cast<etcdserverpb::AuthenticateResponse*>(message.get())) tokens_[step.number] = login->token();
     answer.revision = revision_in(*message);
     make_equal(*message);
-    forgive(*message);
+    clear_incomparable_fields(*message);
     answer.messages += "{ " + in_one_line(*message) + "}";
   }
   return answer;

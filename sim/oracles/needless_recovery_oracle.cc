@@ -22,7 +22,7 @@ bool is_recovery_probe(base::Mark probe) {
   return std::ranges::count(kProbes, probe) > 0;
 }
 
-// Likewise, of the counters in MemberStats::trouble.
+// Returns whether this counter of MemberStats::trouble counts a failure that load alone cannot cause.
 bool is_recovery_counter(std::string_view name) {
   constexpr std::string_view kCounters[] = {"etcd_network_disconnected_peers_total", "etcd_network_peer_received_failures_total",
                                             "etcd_network_peer_sent_failures_total", "etcd_server_heartbeat_send_failures_total",
@@ -56,7 +56,7 @@ bool NeedlessRecoveryOracle::is_quiet(base::Duration now) const {
   return std::ranges::all_of(hindrances_.members(), [&](std::uint32_t member) { return is_current(member, *leader, now); });
 }
 
-void NeedlessRecoveryOracle::look(base::Duration now) {
+void NeedlessRecoveryOracle::sample_cluster(base::Duration now) {
   const std::optional<std::uint32_t> leader = view_.leader();
   if (!leader) return;
   for (const std::uint32_t member : hindrances_.members()) {

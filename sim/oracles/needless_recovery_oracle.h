@@ -44,7 +44,7 @@ class NeedlessRecoveryOracle {
   void on_probe(std::uint32_t member, base::Mark probe, base::Duration now);
 
   // Call it between turns, several times per election timeout.
-  void look(base::Duration now);
+  void sample_cluster(base::Duration now);
   // Whether all members are free and up to date, under a stable leader.
   bool is_quiet(base::Duration now) const;
   // Requires: is_quiet(). Compares the counters with those of the previous call, if the cluster has been quiet since.

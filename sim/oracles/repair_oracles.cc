@@ -7,7 +7,7 @@
 
 namespace sim::inline lockstep_internal {
 
-void PromiseOracle::accuse(std::string_view name, const std::string& what) {
+void PromiseOracle::report_violation(std::string_view name, const std::string& what) {
   findings_.safety(kName, "member " + std::string(name) + " " + what);
 }
 
@@ -28,12 +28,13 @@ void PromiseOracle::on_event(std::string_view name, const io::Event& event) {
     if (before < member.acknowledged.index) member.acknowledged = {logs_.term_at(name, before), before};
   } else if (const auto* const replaced = std::get_if<io::LogReplaced>(&event)) {
     if (replaced->last.index < member.acknowledged.index && leads_to(replaced->last, member.acknowledged))
-      accuse(name, "discarded its log for a snapshot, although it had acknowledged the later " + entry_text(member.acknowledged));
+      report_violation(name, "discarded its log for a snapshot, although it had acknowledged the later " + entry_text(member.acknowledged));
     member.acknowledged = {};
   } else if (const auto* const vote = std::get_if<io::WroteVote>(&event)) {
     const bool changes_vote =
         vote->term == member.synced.term && member.synced.voted_for != base::MemberId::none && vote->voted_for != member.synced.voted_for;
-    if (vote->term < member.synced.term || changes_vote) accuse(name, "forgot its vote of term " + base::to_text(member.synced.term));
+    if (vote->term < member.synced.term || changes_vote)
+      report_violation(name, "forgot its vote of term " + base::to_text(member.synced.term));
     member.written = {vote->term, vote->voted_for};
   } else if (std::holds_alternative<io::LogSynced>(event)) {
     member.synced = member.written;
@@ -45,16 +46,17 @@ void PromiseOracle::on_event(std::string_view name, const io::Event& event) {
 void PromiseOracle::on_recovered(std::string_view name, Member& member, const io::Recovered& recovered) {
   member.term = {};
   member.written = member.synced;
-  if (member.is_disk_lost) return accuse(name, "runs under its old ID, although its disk was lost");
+  if (member.is_disk_lost) return report_violation(name, "runs under its old ID, although its disk was lost");
   if (recovered.first_kept.previous() > recovered.store.applied) {
-    return accuse(name, "dropped its log up to index " + base::to_text(recovered.first_kept.previous()) +
-                            ", but its store holds only index " + base::to_text(recovered.store.applied));
+    return report_violation(name, "dropped its log up to index " + base::to_text(recovered.first_kept.previous()) +
+                                      ", but its store holds only index " + base::to_text(recovered.store.applied));
   }
   if (ledger_.has_forgotten(name)) member.acknowledged = {};
-  if (!leads_to(member.acknowledged, recovered.last)) accuse(name, "restarted without the acknowledged " + entry_text(member.acknowledged));
+  if (!leads_to(member.acknowledged, recovered.last))
+    report_violation(name, "restarted without the acknowledged " + entry_text(member.acknowledged));
 }
 
-void FenceOracle::accuse(std::string_view name, const std::string& what) {
+void FenceOracle::report_violation(std::string_view name, const std::string& what) {
   findings_.safety(kName, "member " + std::string(name) + " " + what);
 }
 
@@ -65,7 +67,7 @@ bool FenceOracle::has_given_up(std::string_view name) const {
 
 void FenceOracle::on_store_given_up(std::string_view name) {
   members_[std::string(name)].has_given_up = true;
-  if (!ledger_.was_store_corrupted(name)) accuse(name, "gave up its store, although no fault corrupted it");
+  if (!ledger_.was_store_corrupted(name)) report_violation(name, "gave up its store, although no fault corrupted it");
 }
 
 void FenceOracle::on_store_fenced(std::string_view name) {
@@ -74,20 +76,20 @@ void FenceOracle::on_store_fenced(std::string_view name) {
 }
 
 void FenceOracle::on_ready(std::string_view name) {
-  if (has_given_up(name)) accuse(name, "serves clients from a fenced store");
+  if (has_given_up(name)) report_violation(name, "serves clients from a fenced store");
 }
 
 void FenceOracle::on_event(std::string_view name, const io::Event& event) {
   Member& member = members_[std::string(name)];
   if (const auto* const recovered = std::get_if<io::Recovered>(&event)) {
     member.store = recovered->store.generation;
-    if (member.store == member.fenced && !member.has_given_up) accuse(name, "restarted with a store that it had fenced");
+    if (member.store == member.fenced && !member.has_given_up) report_violation(name, "restarted with a store that it had fenced");
   } else if (const auto* const installed = std::get_if<io::Installed>(&event)) {
     member.store = installed->store.generation;
   } else if (member.has_given_up && std::holds_alternative<io::Applied>(event)) {
-    accuse(name, "applied an entry to a fenced store");
+    report_violation(name, "applied an entry to a fenced store");
   } else if (member.has_given_up && std::holds_alternative<io::SnapshotBegun>(event)) {
-    accuse(name, "sent a snapshot of a fenced store");
+    report_violation(name, "sent a snapshot of a fenced store");
   }
 }
 

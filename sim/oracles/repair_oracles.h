@@ -39,7 +39,7 @@ class PromiseOracle final : public Oracle {
   // Whether the log that ends with `last` has the entry.
   bool leads_to(base::EntryId entry, base::EntryId last) const;
   void on_recovered(std::string_view name, Member& member, const io::Recovered& recovered);
-  void accuse(std::string_view name, const std::string& what);
+  void report_violation(std::string_view name, const std::string& what);
 
   const GroupLog& logs_;
   const Ledger& ledger_;
@@ -69,7 +69,7 @@ class FenceOracle final : public Oracle {
     base::StoreGeneration store;   // the one that it works on
     base::StoreGeneration fenced;  // 0: none
   };
-  void accuse(std::string_view name, const std::string& what);
+  void report_violation(std::string_view name, const std::string& what);
 
   const Ledger& ledger_;
   Findings& findings_;

@@ -15,11 +15,11 @@ namespace {
 // Member m1 has voted in term 2, and has acknowledged the entries 1 to 3 of that term.
 struct RepairedMember final : Truth {
   RepairedMember() {
-    for (const char* name : {"m1", "m2", "m3"}) say(recovered({}, 0), name);
-    say(io::PartTaken{base::Term(2), io::Part::follower, member_id("m1"), member_id("m2")});
+    for (const char* name : {"m1", "m2", "m3"}) emit_event(recovered({}, 0), name);
+    emit_event(io::PartTaken{base::Term(2), io::Part::follower, member_id("m1"), member_id("m2")});
     vote(2, "m2");
-    for (std::uint64_t index = 1; index <= 3; ++index) say(appended(2, index));
-    say(io::AppendAnswered{member_id("m2"), base::Term(2), base::LogIndex(3), true});
+    for (std::uint64_t index = 1; index <= 3; ++index) emit_event(appended(2, index));
+    emit_event(io::AppendAnswered{member_id("m2"), base::Term(2), base::LogIndex(3), true});
   }
   base::Duration now() const override { return {}; }
   std::string durable_bytes(std::string_view /*member*/, std::string_view /*path*/, std::uint64_t /*offset*/,
@@ -28,18 +28,18 @@ struct RepairedMember final : Truth {
   }
   bool is_store_durable(std::string_view /*member*/, base::StoreGeneration /*generation*/) const override { return true; }
 
-  void say(const io::Event& event, std::string_view member = "m1") {
+  void emit_event(const io::Event& event, std::string_view member = "m1") {
     const io::Event told = told_by(member, event, encoded);
     for (Oracle* const oracle : std::vector<Oracle*>{&logs, &configurations, &ledger, &promises, &fence}) oracle->on_event(member, told);
   }
   void vote(std::uint64_t term, std::string_view candidate) {
-    say(io::WroteVote{"wal/1", 0, "vote", base::Term(term), member_id(candidate)});
-    say(io::LogSynced{});
+    emit_event(io::WroteVote{"wal/1", 0, "vote", base::Term(term), member_id(candidate)});
+    emit_event(io::LogSynced{});
   }
   void restart(std::uint64_t first_kept, base::EntryId last, std::uint64_t applied) {
     io::Recovered event = recovered(last, applied);
     event.first_kept = base::LogIndex(first_kept);
-    say(event);
+    emit_event(event);
   }
   void fence_store() {
     ledger.on_store_spoilt("m1");
@@ -88,18 +88,18 @@ TEST_CASE("a member keeps its vote and its acknowledged entries for as long as i
           {"it loses the last entry", [](RepairedMember& m) { m.restart(1, id(2, 2), 0); }, "without the acknowledged"},
           {"a leader replaces entries",
            [](RepairedMember& m) {
-             m.say(appended(3, 2));
+             m.emit_event(appended(3, 2));
              m.restart(1, id(3, 2), 0);
            },
            ""},
           {"a snapshot covers its log",
            [](RepairedMember& m) {
-             m.say(io::LogReplaced{id(2, 3), m.encoded});
+             m.emit_event(io::LogReplaced{id(2, 3), m.encoded});
            },
            ""},
           {"an older snapshot resets its log",
            [](RepairedMember& m) {
-             m.say(io::LogReplaced{id(2, 2), m.encoded});
+             m.emit_event(io::LogReplaced{id(2, 2), m.encoded});
            },
            "discarded its log"},
           {"it votes in a later term", [](RepairedMember& m) { m.vote(3, "m3"); }, ""},
@@ -125,21 +125,21 @@ TEST_CASE("only a corrupted store is fenced, and a fenced store is not used") {
       io::Recovered event = recovered(id(2, 3), 0);
       event.store.generation = base::StoreGeneration(generation);
       m.fence.on_start("m1");
-      m.say(event);
+      m.emit_event(event);
       m.fence.on_ready("m1");
     };
   };
   check_repair_cases(FenceOracle::kName,
                      {
                          {"a sound store is given up", [](RepairedMember& m) { m.fence.on_store_given_up("m1"); }, "no fault corrupted it"},
-                         {"it goes on appending", fenced([](RepairedMember& m) { m.say(appended(2, 4)); }), ""},
+                         {"it goes on appending", fenced([](RepairedMember& m) { m.emit_event(appended(2, 4)); }), ""},
                          {"it serves", fenced([](RepairedMember& m) { m.fence.on_ready("m1"); }), "serves clients"},
                          {"it applies", fenced([](RepairedMember& m) {
-                            m.say(io::Applied{id(2, 1), {}, {}});
+                            m.emit_event(io::Applied{id(2, 1), {}, {}});
                           }),
                           "applied an entry"},
                          {"it sends a snapshot", fenced([](RepairedMember& m) {
-                            m.say(io::SnapshotBegun{member_id("m2"), id(2, 1)});
+                            m.emit_event(io::SnapshotBegun{member_id("m2"), id(2, 1)});
                           }),
                           "sent a snapshot"},
                          {"it restarts with the same store", fenced(restart_with(1)), "that it had fenced"},

@@ -44,20 +44,20 @@ bool is_trouble(base::Mark mark) {
 }
 
 void StabilityOracle::on_start(std::string_view member) {
-  if (at_rest_.count(member) > 0) accuse(member, "restarted");
+  if (at_rest_.count(member) > 0) report_violation(member, "restarted");
 }
 
 void StabilityOracle::on_event(std::string_view member, const io::Event& event) {
   const auto rest = at_rest_.find(member);
   if (rest == at_rest_.end()) return;
   if (const auto* const taken = std::get_if<io::PartTaken>(&event)) {
-    accuse(member, "changed its role or leader in term " + base::to_text(taken->term));
+    report_violation(member, "changed its role or leader in term " + base::to_text(taken->term));
   } else if (rest->second.is_beside_broken) {
     return;
   } else if (std::holds_alternative<io::SnapshotBegun>(event)) {
-    accuse(member, "sent a snapshot to a member that is up to date");
+    report_violation(member, "sent a snapshot to a member that is up to date");
   } else if (const auto* const answer = std::get_if<io::AppendAnswered>(&event); answer != nullptr && !answer->is_accepted) {
-    accuse(member, "rejected log entries");
+    report_violation(member, "rejected log entries");
   }
 }
 
@@ -83,12 +83,12 @@ void StabilityOracle::end(std::string_view member, const MemberStats& figures, c
     const auto before = rest.figures.trouble.find(name);
     const double old = before == rest.figures.trouble.end() ? 0 : before->second;
     if (value > old)
-      return accuse(member, "counted an error: " + name + " has grown from " + figure_text(old) + " to " + figure_text(value));
+      return report_violation(member, "counted an error: " + name + " has grown from " + figure_text(old) + " to " + figure_text(value));
   }
   for (std::size_t i = 0; i < base::kMarkCount; ++i) {
     const auto mark = static_cast<base::Mark>(i);
     if (is_trouble(mark) && marks[mark] > rest.marks[mark])
-      return accuse(member, "reached a code path that only faults should reach: " + std::string(base::to_text(mark)));
+      return report_violation(member, "reached a code path that only faults should reach: " + std::string(base::to_text(mark)));
   }
 }
 
@@ -108,7 +108,7 @@ void StabilityOracle::on_marks(std::string_view member, const base::MarkCounts& 
                    Subject{{}, std::string(member), {}});
 }
 
-void StabilityOracle::accuse(std::string_view member, const std::string& what) {
+void StabilityOracle::report_violation(std::string_view member, const std::string& what) {
   findings_.safety(kName, "the cluster is idle and has no faults, but member " + std::string(member) + " " + what,
                    Subject{{}, std::string(member), {}});
 }

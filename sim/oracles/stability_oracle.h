@@ -48,7 +48,7 @@ class StabilityOracle final : public Oracle {
     MemberStats figures = {};
     base::MarkCounts marks = {};
   };
-  void accuse(std::string_view member, const std::string& what);
+  void report_violation(std::string_view member, const std::string& what);
 
   Findings& findings_;
   std::map<std::string, Rest, std::less<>> at_rest_;

@@ -23,7 +23,7 @@ constexpr base::Duration kSnapshotInstalledWithin = std::chrono::seconds(5);
 
 }  // namespace
 
-void SteadyProgressOracle::look(base::Duration now) {
+void SteadyProgressOracle::sample_cluster(base::Duration now) {
   const std::optional<std::uint32_t> leader = view_.leader();
   if (!leader) return check_election(now);
   leaderless_since_ = now;

@@ -33,7 +33,7 @@ class SteadyProgressOracle {
       : rules_(rules), hindrances_(hindrances), view_(view), findings_(findings) {}
 
   // Call it between turns, many times per kStallMax.
-  void look(base::Duration now);
+  void sample_cluster(base::Duration now);
   void on_waited(const ClientWait& wait, base::Duration now);
   // The member has refused a write because its log is full.
   void on_log_full(std::uint32_t member, base::Duration now);

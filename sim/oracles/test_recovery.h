@@ -57,11 +57,11 @@ struct ScriptedCluster {
   void wait(base::Duration time) {
     for (const base::Duration end = now + time; now < end;) {
       now += std::chrono::milliseconds(50);
-      needless.look(now);
-      steady.look(now);
+      needless.sample_cluster(now);
+      steady.sample_cluster(now);
     }
   }
-  // Whether the finding, if any, is of that oracle and has these words. Empty words stand for no finding.
+  // Returns whether the finding, if any, comes from that oracle and contains these words. Empty words stand for no finding.
   bool has_found(std::string_view oracle, std::string_view words) const {
     if (words.empty()) return findings.is_clean();
     return findings.verdict().oracle == oracle && findings.verdict().message.find(words) != std::string::npos;

@@ -97,7 +97,7 @@ class LeaderFaultDrawer {
   }
 
   // Adds the action, and returns when it has healed.
-  base::Duration keep(const Action& action) {
+  base::Duration add_to_plan(const Action& action) {
     plan_.actions.push_back(action);
     return action.at + action.delay + action.lasting;
   }
@@ -117,7 +117,7 @@ class LeaderFaultDrawer {
     }
     Action action = begin(ActionKind::cut_link, at, lasting);
     action.client = static_cast<std::uint32_t>(below("drill-client", plan_.clients));
-    return keep(action);
+    return add_to_plan(action);
   }
 
   base::Duration add_cut(Shape shape, base::Duration at, base::Duration lasting) {
@@ -126,14 +126,14 @@ class LeaderFaultDrawer {
     if (shape != Shape::halves) action.others = all_others(plan_, action.member);
     if (shape == Shape::outgoing) action.delay = between("drill-hears-late", election_ / 3, election_);
     if (plan_.spares > 0 && below("drill-while-changing", 3) == 0) action.moment = Moment::changing;
-    return keep(action);
+    return add_to_plan(action);
   }
 
   base::Duration add_at_leader(ActionKind kind, base::Duration at, base::Duration lasting) {
     Action action = begin(kind, at, lasting);
     action.hits_leader = is_group();
     action.is_suspension = kind == ActionKind::pause && below("drill-suspended", 2) == 0;
-    return keep(action);
+    return add_to_plan(action);
   }
 
   base::Duration add_crash(base::Duration at, base::Duration lasting) {
@@ -145,20 +145,21 @@ class LeaderFaultDrawer {
     action.hits_leader = is_group() && whom != 1;
     // If the only member or all members are down, no election happens meanwhile, so the outage can be short.
     if (!is_group() || whom == 0) action.lasting = between("drill-down", milliseconds(1), election_);
-    return keep(action);
+    return add_to_plan(action);
   }
 
   base::Duration add_hand_over(base::Duration at, base::Duration lasting) {
     if (is_group() && below("drill-behind-another", 2) == 0) {
-      keep(begin(below("drill-killed", 2) == 0 ? ActionKind::process_kill : ActionKind::process_stop, at, lasting));
+      add_to_plan(begin(below("drill-killed", 2) == 0 ? ActionKind::process_kill : ActionKind::process_stop, at, lasting));
       at += between("drill-apart", milliseconds(1), 3 * election_ / 2);
     }
     return add_at_leader(ActionKind::process_stop, at, lasting);
   }
 
   base::Duration add_starved_start(base::Duration at, base::Duration lasting) {
-    const base::Duration over = keep(begin(below("drill-full", 2) == 0 ? ActionKind::disk_full : ActionKind::no_descriptors, at, lasting));
-    keep(begin(ActionKind::process_kill, at + lasting / 4, milliseconds(1)));
+    const base::Duration over =
+        add_to_plan(begin(below("drill-full", 2) == 0 ? ActionKind::disk_full : ActionKind::no_descriptors, at, lasting));
+    add_to_plan(begin(ActionKind::process_kill, at + lasting / 4, milliseconds(1)));
     return over;
   }
 
@@ -168,7 +169,7 @@ class LeaderFaultDrawer {
     const base::Duration lasting = between("drill-away", 4 * election_, 14 * election_);
     const base::Duration rest = between("drill-back", 4 * election_, 14 * election_);
     straggles_until_ =
-        keep(begin(below("drill-straggler-down", 2) == 0 ? ActionKind::power_loss : ActionKind::partition, at, lasting)) + rest;
+        add_to_plan(begin(below("drill-straggler-down", 2) == 0 ? ActionKind::power_loss : ActionKind::partition, at, lasting)) + rest;
   }
 
   io::sim::Decisions& decisions_;

@@ -76,7 +76,7 @@ Action draw_aimed(io::sim::Decisions& decisions, const AimedKind& kind, Aim aim,
 }  // namespace
 
 void Sweep::begin_round(std::uint64_t first, std::uint64_t count) {
-  for (const auto& [seed, counts] : std::exchange(counts_, {})) learn(seed, counts);
+  for (const auto& [seed, counts] : std::exchange(counts_, {})) record_event_counts(seed, counts);
   aimed_.clear();
   for (std::uint64_t i = 0; i < count && !events_.empty(); ++i) {
     if (i % kFreshPlanEvery == 0) continue;
@@ -103,7 +103,7 @@ void Sweep::on_outcome(std::uint64_t seed, const Outcome& outcome) {
   if (!outcome.verdict.is_failure()) counts_[seed] = outcome.events;
 }
 
-void Sweep::learn(std::uint64_t seed, const EventCounts& counts) {
+void Sweep::record_event_counts(std::uint64_t seed, const EventCounts& counts) {
   const auto plan = std::make_shared<const Plan>(draw_plan(seed));
   if (aim_count(*plan) >= kAimedFaultsMax) return;
   const bool is_cluster = machines_of(*plan) > 1;

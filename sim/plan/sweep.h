@@ -30,7 +30,7 @@ class Sweep final : public Scenario {
   // The number of aimed runs of each event.
   using Tries = std::map<std::string, std::uint64_t>;
 
-  // `scenario` outlives it. The aimed faults are of no kind in `without`.
+  // `scenario` outlives the sweep, which aims no fault of the kinds in `without`.
   Sweep(const Scenario& scenario, std::vector<io::sim::FaultKind> without) : scenario_(scenario), without_(std::move(without)) {}
   // Tries only the pairs of shard `shard` of `shards`, and continues after the `tries` of an earlier process. Requires: shard < shards.
   Sweep(const Scenario& scenario, std::uint64_t shard, std::uint64_t shards, Tries tries)
@@ -60,7 +60,7 @@ class Sweep final : public Scenario {
     std::uint32_t occurrences = 0;     // in that plan
   };
 
-  void learn(std::uint64_t seed, const EventCounts& counts);
+  void record_event_counts(std::uint64_t seed, const EventCounts& counts);
   // This shard's faults for the event, as positions in the list of all.
   std::vector<std::size_t> faults_for(const std::string& event) const;
   std::uint64_t tries_of(const std::string& event) const;

@@ -68,7 +68,7 @@ void ClientProgram::begin_line() {
   Line line = **parse_line(context_.workload, machines_of(context_.plan), line_.what);
   if (!line.is_noop()) {
     run_.emplace(context_.workload, std::move(line), line_.number, state_.memory, context_.findings, context_.oracle.counts());
-    return go_on();
+    return run_next_step();
   }
   run_.reset();
   call_ = line.call;
@@ -77,11 +77,11 @@ void ClientProgram::begin_line() {
   send(std::string(::service::kCloseSessionPath), request.SerializeAsString(), "a write that changes nothing");
 }
 
-void ClientProgram::go_on() {
+void ClientProgram::run_next_step() {
   const ActionRun::Step step = run_->next();
   const base::Duration time_left = context_.plan.faults_until + kWaitsUntil - now();
   if (const auto* const sleep = std::get_if<base::Duration>(&step); sleep != nullptr && *sleep < time_left) {
-    return alarms_.after(*sleep, [this] { go_on(); });
+    return alarms_.after(*sleep, [this] { run_next_step(); });
   }
   const Call* const call = std::get_if<Call>(&step);
   if (call == nullptr || time_left <= base::Duration()) return wait_for_line();
@@ -91,7 +91,7 @@ void ClientProgram::go_on() {
     draw_key();
   } else if (!may_send_key()) {
     run_->on_result({rpc::StatusCode::unimplemented, "lockstep: not every member has idempotency keys yet"}, {}, false);
-    return alarms_.after(kRepeatDelay, [this] { go_on(); });
+    return alarms_.after(kRepeatDelay, [this] { run_next_step(); });
   }
   if (run_->subject) state_.current->number = new_number();
   run_->subject = state_.current;
@@ -135,7 +135,7 @@ void ClientProgram::read_stream(const std::string& text) {
     }
     if (is_ok && !is_message) run_->on_stream_end();
     else run_->on_result(event.status, event.message, is_known);
-    alarms_.after({}, [this] { go_on(); });
+    alarms_.after({}, [this] { run_next_step(); });
   });
 }
 
@@ -177,7 +177,7 @@ void ClientProgram::end_call(const rpc::Status& status, const std::string& respo
   }
   if (!run_) return wait_for_line();
   run_->on_result(status, response, is_known);
-  alarms_.after({}, [this] { go_on(); });
+  alarms_.after({}, [this] { run_next_step(); });
 }
 
 }  // namespace sim::service

@@ -60,7 +60,7 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   base::Duration now() const { return node_.host().now().since_start(); }
   void wait_for_line();
   void begin_line();
-  void go_on();
+  void run_next_step();
   void send(const std::string& path, const std::string& request, const std::string& text);
   bool may_send_key();
   void draw_key();

@@ -22,7 +22,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// In the order of BugKind.
+// The lines are in the order of BugKind.
 constexpr std::array<std::string_view, 12> kCrashLines = {"crash entry",       "crash timer", "crash handler", "crash members",
                                                           "crash replay",      "crash read",  "crash tick",    "crash memory",
                                                           "crash read-memory", "crash kills", "crash hook",    "crash fill"};
@@ -58,11 +58,11 @@ class MemberOperator {
     if (!context_.bugs.may_be_blocked(member_) && !context_.oracle.replay().needs_operator()) return poll_later();
     caller_.ask("/lockstep.Crashes/List", {}, [this](const rpc::Status& status, std::string_view bytes) {
       lockstep::ListCrashesResponse list;
-      status.code == rpc::StatusCode::ok&& node::parse(list, bytes) ? consider(list) : poll_later();
+      status.code == rpc::StatusCode::ok&& node::parse(list, bytes) ? act_on_crash_list(list) : poll_later();
     });
   }
 
-  void consider(const lockstep::ListCrashesResponse& list) {
+  void act_on_crash_list(const lockstep::ListCrashesResponse& list) {
     const std::optional<Remedy> remedy = remedy_for(list, remedy_count_);
     if (!list.has_blocked() && !remedy) {
       acts_at_.reset();

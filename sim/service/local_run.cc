@@ -17,7 +17,7 @@ namespace {
 constexpr base::Duration kStepTimeMax = std::chrono::hours(24);  // of a sleep or a timeout
 // Timers that set themselves again could take any number of steps.
 constexpr int kTimersPerAdvanceMax = 1000;
-// Of a task's step, and of a delivery. Clients may act in between.
+// A task's step or a delivery takes this long. Clients may act in between.
 constexpr base::Duration kBackgroundStepTime = std::chrono::milliseconds(7);
 constexpr std::size_t kFollowedCursorsMax = 8;
 constexpr int kFollowedMessagesMax = 1000;  // a cursor may be endless
@@ -43,7 +43,7 @@ void LocalRun::reach_version(std::uint32_t version) {
     for (const lockstep::detail::Hook* const hook : hooks_in_order(definition)) {
       if (hook->version != stop) continue;
       ++reference_.moment.index;
-      note(hook->name + " runs");
+      add_to_history(hook->name + " runs");
       reference_.run_hook(hook->name);
     }
   }
@@ -57,7 +57,7 @@ void LocalRun::start(std::uint32_t number, Line line) {
   client.memory.number = number;
   client.memory.caller = "c" + std::to_string(number);
   client.run = std::make_unique<ActionRun>(workload_, std::move(line), run_count_++, client.memory, findings_, counts_);
-  go_on(client);
+  continue_action(client);
   run_notified();
 }
 
@@ -75,7 +75,7 @@ void LocalRun::finish() {
   reference_.finish();
 }
 
-void LocalRun::go_on(Client& client) {
+void LocalRun::continue_action(Client& client) {
   while (findings_.is_clean()) {
     const ActionRun::Step step = client.run->next();
     if (std::holds_alternative<std::monostate>(step)) return end_action(client);
@@ -98,7 +98,7 @@ bool LocalRun::attempt(Client& client, const Call& call) {
   const std::string who = "client " + std::to_string(client.memory.number) + ": ";
   reference_.end_waiting(client.memory.number);
   if (call.rejection) {
-    note(who + call_text(call) + " -> rejected by the authenticator");
+    add_to_history(who + call_text(call) + " -> rejected by the authenticator");
     client.run->on_result({static_cast<rpc::StatusCode>(*call.rejection), "rejected"}, {}, true);
     return true;
   }
@@ -107,7 +107,7 @@ bool LocalRun::attempt(Client& client, const Call& call) {
   if (call.method->is_write) ++reference_.moment.index;
   const Execution execution = call.method->is_stream ? read(client.streams.try_emplace(call.stream, reference_, call).first->second)
                                                      : reference_.perform_once(call);
-  note(who + call_text(call) + " -> " + result_text(call, execution));
+  add_to_history(who + call_text(call) + " -> " + result_text(call, execution));
   notify(execution);
   if (execution.waits_for) {
     client.waiting = call;
@@ -169,7 +169,7 @@ void LocalRun::run_notified() {
     const auto is_notified = [](const auto& one) { return one.second.waiting && one.second.is_notified; };
     const auto found = std::find_if(clients_.begin(), clients_.end(), is_notified);
     if (found == clients_.end()) return;
-    if (attempt(found->second, *std::exchange(found->second.waiting, std::nullopt))) go_on(found->second);
+    if (attempt(found->second, *std::exchange(found->second.waiting, std::nullopt))) continue_action(found->second);
   }
 }
 
@@ -187,10 +187,10 @@ void LocalRun::run_until(lockstep::Time end, bool are_timers_late) {
     set_time(first->wakes_at);
     if (const std::optional<Call> call = std::exchange(first->waiting, std::nullopt)) {
       reference_.end_waiting(first->memory.number);
-      note("client " + std::to_string(first->memory.number) + ": " + call_text(*call) + " -> DEADLINE_EXCEEDED");
+      add_to_history("client " + std::to_string(first->memory.number) + ": " + call_text(*call) + " -> DEADLINE_EXCEEDED");
       first->run->on_result({rpc::StatusCode::deadline_exceeded, "lockstep: the deadline passed"}, {}, false);
     }
-    go_on(*first);
+    continue_action(*first);
   }
 }
 
@@ -211,7 +211,7 @@ bool LocalRun::run_background(lockstep::Time until) {
   ++reference_.moment.index;
   const std::string name = row_name(workload_.definition(), timer->table, timer->key);
   const std::string late = timer->deadline < reference_.moment.now ? ", late for " + lockstep::detail::value_text(timer->deadline) : "";
-  note(is_task ? "the task " + name + " takes a step" : "the timer " + name + " fires" + late);
+  add_to_history(is_task ? "the task " + name + " takes a step" : "the timer " + name + " fires" + late);
   notify(reference_.fire(timer->table, timer->key));
   return true;
 }
@@ -220,11 +220,11 @@ void LocalRun::deliver(const Reference::Request& request) {
   const Definition& definition = workload_.definition();
   const std::string name = "the outbox delivers " + row_name(definition, request.outbox, request.row);
   const bool is_first = reference_.fakes().call_count(request.value.key) == 0;
-  note(name);
+  add_to_history(name);
   const lockstep::Result<std::string> response = reference_.deliver(request);
-  if (!response) return note("the delivery fails: " + lockstep::detail::string_text(response.error().message));
-  if (is_first && base::hash64(request.value.key, seed_) % 2 == 0) return note("the response is lost");
-  note("the response is " + find_outbox(definition, request.outbox)->response_text(*response));
+  if (!response) return add_to_history("the delivery fails: " + lockstep::detail::string_text(response.error().message));
+  if (is_first && base::hash64(request.value.key, seed_) % 2 == 0) return add_to_history("the response is lost");
+  add_to_history("the response is " + find_outbox(definition, request.outbox)->response_text(*response));
   ++reference_.moment.index;
   notify(reference_.take_result(request.outbox, request.row, *response));
 }
@@ -234,7 +234,7 @@ void LocalRun::set_time(lockstep::Time now) {
   reference_.moment.wall_time = kFirstDate + reference_.moment.now.time_since_epoch();
 }
 
-void LocalRun::note(const std::string& text) {
+void LocalRun::add_to_history(const std::string& text) {
   history_ += "  at " + lockstep::detail::value_text(reference_.moment.now) + ", " + text + "\n";
 }
 

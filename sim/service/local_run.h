@@ -51,7 +51,7 @@ class LocalRun {
     lockstep::Time wakes_at;
   };
 
-  void go_on(Client& client);
+  void continue_action(Client& client);
   void end_action(Client& client);
   bool attempt(Client& client, const Call& call);
   Execution read(StreamCheck& stream);
@@ -63,7 +63,7 @@ class LocalRun {
   bool run_background(lockstep::Time until);
   void deliver(const Reference::Request& request);
   void set_time(lockstep::Time now);
-  void note(const std::string& text);
+  void add_to_history(const std::string& text);
 
   const Workload& workload_;
   const std::uint64_t seed_;

@@ -73,17 +73,17 @@ class Reference {
 
   // What the call would do now. It changes nothing.
   Execution trial(const Call& call) { return execute(*service_, tables_, moment, call); }
-  // Likewise for a timer.
+  // Returns what a timer's handler would do now, and changes nothing.
   Execution trial(const std::string& table, const std::string& key) {
     return *run(*service_, tables_, Step{Step::Kind::timer, nullptr, table, key});
   }
-  // Likewise for an outbox's result.
+  // Returns what an outbox's result handler would do now, and changes nothing.
   Execution trial(const std::string& outbox, const std::string& row, const std::string& response) {
     return *run(*service_, tables_, Step{Step::Kind::result, nullptr, outbox, row, response});
   }
   // Runs a write or a read, with all checks.
   Execution perform(const Call& call) { return perform(Step{Step::Kind::call, &call}); }
-  // Likewise, but it also follows the call's idempotency key. That is for runs without a log.
+  // Runs a call as perform() does, but also honours its idempotency key. That is for runs without a log.
   Execution perform_once(const Call& call);
   // Runs a function that may read the tables.
   Execution inspect(const std::function<void(const lockstep::Service&)>& reader);
@@ -155,13 +155,13 @@ class Reference {
   void compare_with_previous(const Step& step, const Execution& own);
   void compare_with_model(const Step& step, const Execution& own);
   void check_state(const Step& step, const Execution& own);
-  bool go_on();
+  bool run_next_background_step();
   void check_tasks_end();
   void check_conditions();
   void check_outboxes_deliver();
   bool holds(const lockstep::detail::Check& check);
 
-  // In reference_text.cc.
+  // These functions are defined in reference_text.cc.
   std::string begin_step(const Step& step);
   void describe_step(const std::string& place, const Step& step, const Execution& own);
   void describe(std::string what, const Changes& changes = {});

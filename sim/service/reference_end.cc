@@ -35,7 +35,7 @@ void Reference::finish_work_before(std::uint32_t version) {
     const lockstep::detail::TableDefinition* const table = find_table(workload_.definition(), drop.name);
     if (drop.since != version || table == nullptr) continue;
     const bool waits = !drop.discards_work && (table->on_timer || find_outbox(workload_.definition(), drop.name) != nullptr);
-    for (int steps = 0; waits && steps < kLastStepsMax && !tables_[drop.name].empty() && go_on();) ++steps;
+    for (int steps = 0; waits && steps < kLastStepsMax && !tables_[drop.name].empty() && run_next_background_step();) ++steps;
     check_tasks_end();
   }
 }
@@ -51,7 +51,7 @@ void Reference::fill_indexes() {
 }
 
 // Delivers one outbox request or fires one timer, whichever is due first. Returns false if there is neither.
-bool Reference::go_on() {
+bool Reference::run_next_background_step() {
   const std::optional<Timer> timer = first_timer();
   const std::optional<Request> request = timer && timer->deadline <= moment.now ? std::nullopt : next_request();
   if (!timer && !request) return false;
@@ -77,7 +77,7 @@ void Reference::check_tasks_end() {
                                           row_name(workload_.definition(), running->first, running->second.begin()->first) +
                                           " still runs after " + std::to_string(kLastStepsMax) + " more steps)");
     }
-    go_on();
+    run_next_background_step();
   }
 }
 
@@ -106,7 +106,7 @@ void Reference::check_conditions() {
   for (int steps = 0; findings_.is_clean(); ++steps) {
     std::erase_if(open, [this](const lockstep::detail::Check* check) { return holds(*check); });
     if (open.empty()) return;
-    if (steps == kLastStepsMax || !go_on()) break;
+    if (steps == kLastStepsMax || !run_next_background_step()) break;
   }
   if (!findings_.is_clean()) return;
   Changes rows;

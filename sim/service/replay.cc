@@ -139,7 +139,7 @@ bool Replay::is_skipped(std::uint64_t step, Role role, std::uint64_t request, st
 
 void Replay::change_without_handler(const Changes& changes) {
   reference_.change(changes);
-  note(changes);
+  record_effects(changes);
 }
 
 void Replay::apply_for_node(std::string_view command) {
@@ -262,7 +262,7 @@ void Replay::take_result(const ::service::Command& command) {
     const std::int64_t own_bytes = std::ssize(result->row) + std::ssize(*find_row(reference_.tables(), outbox, result->row));
     if (reference_.trial(outbox, result->row, effect_.result->response).added_bytes > own_bytes) return;
   }
-  note(reference_.take_result(outbox, result->row, effect_.result->response));
+  record_effects(reference_.take_result(outbox, result->row, effect_.result->response));
 }
 
 Replay::Fate Replay::call(const ::service::Command& command) {
@@ -295,7 +295,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
       own = {own.owner, own.timeout, entry_.index, now(), waits ? own.sequence : command.number};
     }
   }
-  note(execution);
+  record_effects(execution);
   if (command.key && !waits) store_key(*command.key, execution);
   effect_.answer = execution.answer;
   return waits ? Fate::waited : Fate::executed;
@@ -332,10 +332,10 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
 
   const Execution execution = reference_.fire(timer.table, timer.key);
   if (execution.waits_for && keeps_work()) return park(timer, *execution.waits_for);
-  note(execution);
+  record_effects(execution);
 }
 
-void Replay::note(const Changes& changes) {
+void Replay::record_effects(const Changes& changes) {
   for (const Change& change : changes) {
     lockstep::Time deadline;
     if (!find_table(definition_, change.table)->on_timer) effect_.changes.push_back(change);

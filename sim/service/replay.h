@@ -121,7 +121,7 @@ class Replay {
     std::set<std::string> rows = {};  // their keys
   };
 
-  // As core/service/state/work_tables.h.
+  // These types mirror those of core/service/state/work_tables.h.
   enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
   enum class Cause : std::uint8_t { error = 1, crash = 2, wait = 3 };
   struct Failed {
@@ -133,20 +133,20 @@ class Replay {
     std::string response = {};
   };
 
-  // In replay_schema.cc.
+  // These functions are defined in replay_schema.cc.
   bool does_drop_wait(std::uint64_t version) const;
   bool store_schema(const ::service::Command& command);
   void drop_tables();
   void erase_dropped(const std::string& table, std::uint64_t count);
   void edit(const ::service::Command& command, std::string_view caller);
 
-  // In replay_keys.cc.
+  // These functions are defined in replay_keys.cc.
   std::optional<Fate> check_key(const ::service::CallKey& key);
   void store_key(const ::service::CallKey& key, const Execution& execution);
   bool erase_expired_key();
   void on_key_timer();
 
-  // In replay_work.cc.
+  // These functions are defined in replay_work.cc.
   void set_failed(std::uint64_t id, std::optional<Failed> work);
   std::optional<std::uint64_t> first_pending_hook() const;
   void retry_work(const ::service::Command& command);
@@ -173,8 +173,8 @@ class Replay {
   void count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request);
   void change_without_handler(const Changes& changes);
   void fire(const Timer& timer, std::uint64_t step, bool may_grow);
-  void note(const Changes& changes);
-  void note(const Execution& execution);
+  void record_effects(const Changes& changes);
+  void record_effects(const Execution& execution);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
   void close_session(const std::string& key);

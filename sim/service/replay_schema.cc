@@ -73,7 +73,7 @@ void Replay::erase_dropped(const std::string& table, std::uint64_t count) {
   effect_.what = "erase rows of a dropped table";
   if (!dropped_.contains(table)) effect_.problem = "erases rows of a table that is not dropped";
   for (Table& rows = dropped_[table]; count > 0 && !rows.empty(); --count)
-    note(Changes{{table, rows.extract(rows.begin()).key(), std::nullopt}});
+    record_effects(Changes{{table, rows.extract(rows.begin()).key(), std::nullopt}});
 }
 
 void Replay::edit(const ::service::Command& command, std::string_view caller) {
@@ -97,7 +97,7 @@ void Replay::edit(const ::service::Command& command, std::string_view caller) {
   }
   const Execution execution = reference_.edit(rows);
   effect_.is_edited = !execution.changes.empty();
-  note(execution);
+  record_effects(execution);
 }
 
 }  // namespace sim::service

@@ -42,7 +42,7 @@ void Replay::park(Timer timer, std::string reason) {
   timers_[{row.table, row.key}] = std::move(timer);
 }
 
-// nullopt erases it.
+// Stores the failed work under `id`, or erases it if `work` is nullopt.
 void Replay::set_failed(std::uint64_t id, std::optional<Failed> work) {
   if (!keeps_work()) return;
   const auto key_of = [id](const Failed& one) { return encode(std::tuple(id, one.kind, one.handler, one.cause, one.key.substr(0, 256))); };
@@ -59,7 +59,7 @@ void Replay::set_failed(std::uint64_t id, std::optional<Failed> work) {
   failed_[id] = std::move(*work);
 }
 
-void Replay::note(const Execution& execution) {
+void Replay::record_effects(const Execution& execution) {
   for (const auto& timer : execution.timers) {
     const auto is_it = [&timer](const auto& one) { return std::pair(one.second.handler, one.second.key) == timer; };
     const auto replaced = std::find_if(failed_.begin(), failed_.end(), is_it);
@@ -67,7 +67,7 @@ void Replay::note(const Execution& execution) {
     effect_.work.push_back({WorkEvent::Kind::discarded, timer.first});
     set_failed(replaced->first, std::nullopt);
   }
-  note(execution.changes);
+  record_effects(execution.changes);
 }
 
 // A hook that throws is a finding of the reference, so every hook in the list is pending.
@@ -82,7 +82,7 @@ void Replay::run_hook(const std::string& name, std::uint64_t step, std::uint64_t
   if (!execution && failed_.contains(id)) return;
   if (!execution || execution->waits_for) return set_failed(id, Failed{WorkKind::hook, name, Cause::wait});
 
-  note(*execution);
+  record_effects(*execution);
   set_failed(id, std::nullopt);
   effect_.work.push_back({WorkEvent::Kind::done, name});
 }
@@ -105,7 +105,7 @@ void Replay::retry_work(const ::service::Command& command) {
   if (execution.waits_for) return reference_.change({removal});
 
   set_failed(id, std::nullopt);
-  note(execution);
+  record_effects(execution);
   effect_.work.push_back({WorkEvent::Kind::retried, work.handler});
 }
 

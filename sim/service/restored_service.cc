@@ -69,7 +69,7 @@ class RestoredService final : public Restoration {
     std::string wrong = cluster_.restore();
     if (wrong.empty() && is_life && !handlers_.has_bug) cluster_.interrupt_start();
     if (wrong.empty() && handlers_.has_bug && draws(4)) cluster_.delay_last_member();
-    if (wrong.empty()) wrong = operate();
+    if (wrong.empty()) wrong = follow_crash_advice();
     if (wrong.empty() && is_held_) wrong = release();
     if (wrong.empty()) wrong = cluster_.stop();
     if (wrong.empty()) wrong = replay_log();
@@ -78,7 +78,7 @@ class RestoredService final : public Restoration {
 
   std::string run_twice() {
     std::string wrong = cluster_.restore();
-    if (wrong.empty()) wrong = operate();
+    if (wrong.empty()) wrong = follow_crash_advice();
     if (!wrong.empty()) return wrong;
 
     const Definition& definition = backup_.workload.definition();
@@ -144,7 +144,7 @@ class RestoredService final : public Restoration {
   std::unique_ptr<RestoredRows> make_rows() const override { return std::make_unique<Rows>(*this); }
 
   // The operator follows the members' advice until the cluster serves and has nothing left to do.
-  std::string operate() {
+  std::string follow_crash_advice() {
     constexpr std::uint64_t kRoundsMax = 200;
     std::string response;
     std::uint64_t quiet_rounds = 0;
@@ -189,7 +189,7 @@ class RestoredService final : public Restoration {
     if (handlers_.delivery_count > 0) return "a held copy delivers the requests of an outbox";
     std::string response;
     const rpc::Status status = cluster_.call("/lockstep.Crashes/Release", {}, response);
-    return status.code == rpc::StatusCode::ok ? operate() : "a held copy cannot be released (" + rpc::to_text(status) + ")";
+    return status.code == rpc::StatusCode::ok ? follow_crash_advice() : "a held copy cannot be released (" + rpc::to_text(status) + ")";
   }
 
   std::string replay_log() {

@@ -22,7 +22,7 @@ class AuthenticatorMemory {
  public:
   explicit AuthenticatorMemory(lockstep::ServiceFactory make_service) : make_service_(std::move(make_service)) {}
 
-  lockstep::Result<std::string> decide(const lockstep::Metadata& metadata) {
+  lockstep::Result<std::string> authenticate_or_recall(const lockstep::Metadata& metadata) {
     Values values = {std::string(metadata.certificate_name)};
     while (next_headers_.contains(values)) values.emplace_back(metadata.get(next_headers_.at(values)));
     if (const auto known = results_.find(values); known != results_.end()) return known->second;
@@ -53,7 +53,7 @@ class AuthenticatorMemory {
 }  // namespace
 
 lockstep::Authenticator steady_authenticator(lockstep::ServiceFactory make_service) {
-  return std::bind_front(&AuthenticatorMemory::decide, std::make_shared<AuthenticatorMemory>(std::move(make_service)));
+  return std::bind_front(&AuthenticatorMemory::authenticate_or_recall, std::make_shared<AuthenticatorMemory>(std::move(make_service)));
 }
 
 }  // namespace sim::service

@@ -42,7 +42,7 @@ class ColdRows::Reading final : private io::Job {
   void finished() override {
     Store& store = *std::exchange(store_, nullptr);
     --rows_.working_count_;
-    if (!rows_.is_over_) rows_.go_on(store);
+    if (!rows_.is_over_) rows_.start_waiting_reads(store);
     if (!wait_.is_empty()) wait_.pop_front().on_row_there();
     if (rows_.is_over_ && !rows_.is_working()) rows_.listener_.on_cold_rows_over();  // may destroy this object
   }
@@ -65,10 +65,10 @@ void ColdRows::bring(Store& store, std::uint64_t id, RowWait& wait) {
   ASSERT(!is_over_);
   wait.id_ = id;
   waiting_.push_back(wait);
-  go_on(store);
+  start_waiting_reads(store);
 }
 
-void ColdRows::go_on(Store& store) {
+void ColdRows::start_waiting_reads(Store& store) {
   while (!waiting_.is_empty()) {
     auto idle = std::find_if(readings_.begin(), readings_.end(), [](const auto& one) { return !one->is_under_way(); });
     if (idle == readings_.end()) {

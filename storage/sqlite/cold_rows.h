@@ -37,7 +37,7 @@ class ColdRows {
 
  private:
   class Reading;
-  void go_on(Store& store);
+  void start_waiting_reads(Store& store);
 
   io::Workers& workers_;
   const std::uint64_t threads_max_;

@@ -25,17 +25,17 @@ class SpaceGuard {
 
   void measure(const Space& space) { space_ = space; }
   // `row_bytes` counts the rows that are applied but not written yet, and those about to be added.
-  bool has_room_for(std::uint64_t row_bytes, const Sizes& sizes) const { return space_.free_bytes >= needed(row_bytes, sizes); }
+  bool has_room_for(std::uint64_t row_bytes, const Sizes& sizes) const { return space_.free_bytes >= free_bytes_needed(row_bytes, sizes); }
   // Whether the disk is nearly full, so that optional uses of space should shrink.
   bool is_tight(std::uint64_t row_bytes, const Sizes& sizes) const {
-    return space_.free_bytes < needed(row_bytes, sizes) + 2 * options_.free_bytes_min;
+    return space_.free_bytes < free_bytes_needed(row_bytes, sizes) + 2 * options_.free_bytes_min;
   }
   std::uint64_t free_bytes() const { return space_.free_bytes; }
   // The size of `-wal` that triggers a checkpoint on a nearly full disk.
   std::uint64_t tight_wal_bytes() const;
 
  private:
-  std::uint64_t needed(std::uint64_t row_bytes, const Sizes& sizes) const;
+  std::uint64_t free_bytes_needed(std::uint64_t row_bytes, const Sizes& sizes) const;
 
   const BackendOptions& options_;
   Space space_{UINT64_MAX, 0, 0};  // not measured yet

@@ -33,12 +33,12 @@ void Archive::take(const std::vector<ClosedSegment>& segments) {
   }
   housekeeping_.retire(superfluous);
   housekeeping_.set_aside(needed);
-  let_go();
+  retire_unneeded_segments();
 }
 
 void Archive::keep_behind(std::optional<base::LogIndex> index) {
   behind_ = index;
-  let_go();
+  retire_unneeded_segments();
 }
 
 void Archive::lose_through(base::LogIndex index) {
@@ -48,10 +48,10 @@ void Archive::lose_through(base::LogIndex index) {
 
 void Archive::on_free_bytes() {
   bytes_max_ = std::min(options_.kept_bytes_max, bytes_ / 2 + housekeeping_.free_bytes() / 2);
-  let_go();
+  retire_unneeded_segments();
 }
 
-void Archive::let_go() {
+void Archive::retire_unneeded_segments() {
   std::vector<ClosedSegment> gone;
   while (!kept_.empty() && (!behind_ || kept_.front().last <= *behind_ || bytes_ > bytes_max_)) {
     bytes_ -= kept_.front().bytes;

@@ -25,7 +25,7 @@ class Archive {
 
   // Takes over segments that the WAL no longer needs, in order.
   void take(const std::vector<ClosedSegment>& segments);
-  // As Wal::keep_behind().
+  // Implements Wal::keep_behind().
   void keep_behind(std::optional<base::LogIndex> index);
   // A snapshot replaces all entries up to `index`. Some of them may have conflicted with it, or were never stored here.
   void lose_through(base::LogIndex index);
@@ -36,7 +36,7 @@ class Archive {
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t bytes_max() const { return bytes_max_; }
 
-  // As Wal::read(). `segments` are the WAL's live segments.
+  // Implements Wal::read(). `segments` are the WAL's live segments.
   void read(base::LogIndex first, std::uint64_t bytes_max, const Segments& segments, EntryReader& reader);
   bool is_reading() const { return reading_.reader != nullptr; }
 
@@ -57,7 +57,7 @@ class Archive {
   };
 
   // Drops the oldest segments while they are not needed or do not fit.
-  void let_go();
+  void retire_unneeded_segments();
 
   io::Observer& observer_;
   io::RetryingDisk disk_;  // for the job

@@ -65,7 +65,7 @@ class TimelineWriter {
   sim::Story write() {
     for (const IncidentLog& one : incident_logs_) {
       open_.clear();
-      for (const Note& note : one.notes) tell(lane_of(one.self), note);
+      for (const Note& note : one.notes) add_to_timeline(lane_of(one.self), note);
     }
     story_.end = moment(0, end_, incident_logs_.front().played.turn);
     story_.detail_from = base::Duration(std::max(detail_from_, origin_) - origin_);
@@ -103,7 +103,7 @@ class TimelineWriter {
     for (sim::StoryOperation& operation : story_.operations) settle(operation.asked, operation.ended, operation.spoken_to.front().since);
   }
 
-  void tell(std::uint32_t lane, const Note& note) {
+  void add_to_timeline(std::uint32_t lane, const Note& note) {
     if (note.kind == Note::Kind::event) {
       const bool has_other = note.other != 0 && lane_of(note.other) < members_.size();
       story_.events.push_back({moment(lane, note),
@@ -116,12 +116,12 @@ class TimelineWriter {
       const base::Duration end(note.at - origin_);
       story_.faults.push_back({end - base::Duration(note.index), end, {lane}, "pause", story_.lanes[lane].name + " runs no turns"});
     } else if (note.at >= detail_from_ && note.kind != Note::Kind::peer_lost) {
-      if (note.kind == Note::Kind::sent || note.kind == Note::Kind::read) tell_raft(lane, note);
-      else tell_call(lane, note);
+      if (note.kind == Note::Kind::sent || note.kind == Note::Kind::read) add_raft_message(lane, note);
+      else add_client_message(lane, note);
     }
   }
 
-  void tell_raft(std::uint32_t lane, const Note& note) {
+  void add_raft_message(std::uint32_t lane, const Note& note) {
     if (was_sent_.contains(&note)) return;
     const std::uint32_t other = lane_of(note.other);
     sim::StoryMessage message = one_sided(lane, other, note, note.kind == Note::Kind::sent, static_cast<sim::MessageKind>(note.code));
@@ -144,7 +144,7 @@ class TimelineWriter {
   }
 
   // Connections are assigned to the client lanes round-robin.
-  void tell_call(std::uint32_t lane, const Note& note) {
+  void add_client_message(std::uint32_t lane, const Note& note) {
     const auto client =
         static_cast<std::uint32_t>(clients_.emplace(std::pair(lane, note.other), clients_.size() % kClientLanesMax).first->second);
     const auto client_lane = static_cast<std::uint32_t>(members_.size() + client);

@@ -33,10 +33,10 @@ class ReplayObserver::Connection final : private rpc::OverheardListener {
     std::uint64_t number(std::uint64_t /*is_wrong*/) override { return 0; }
   };
 
-  bool is_of_client(const rpc::OverheardCall& call) const { return !is_dialled_ && !call.path.starts_with("/lockstep."); }
+  bool is_client_call(const rpc::OverheardCall& call) const { return !is_dialled_ && !call.path.starts_with("/lockstep."); }
 
   void on_message(rpc::Side from, const rpc::OverheardCall& call, std::string_view message) override {
-    if (!is_of_client(call)) {
+    if (!is_client_call(call)) {
       const bool is_lane = call.path == path_of(peer::Lane::control) || call.path == path_of(peer::Lane::appends);
       if (from == rpc::Side::caller && is_lane) on_packet(call, message);
     } else if (from == rpc::Side::caller) {
@@ -46,7 +46,7 @@ class ReplayObserver::Connection final : private rpc::OverheardListener {
     }
   }
   void on_status(const rpc::OverheardCall& call, const rpc::Status& status) override {
-    if (is_of_client(call)) owner_.on_status({number_, call.stream, call.path}, status);
+    if (is_client_call(call)) owner_.on_status({number_, call.stream, call.path}, status);
   }
   void on_reset(rpc::Side /*from*/, const rpc::OverheardCall& call) override {
     on_status(call, {rpc::StatusCode::cancelled, "the call was cancelled"});

@@ -15,20 +15,20 @@ void JobThreads::start(std::uint64_t strand, std::function<void()> job) {
   }
   idle->strand = strand;
   idle->job = std::move(job);
-  pass_baton(loop_, *idle);
+  switch_runner(loop_, *idle);
 }
 
 bool JobThreads::resume(std::uint64_t strand) {
   const auto found = std::find_if(threads_.begin(), threads_.end(), [strand](const Runner& one) { return one.strand == strand; });
   if (found == threads_.end()) return false;
-  pass_baton(loop_, *found);
+  switch_runner(loop_, *found);
   return true;
 }
 
-void JobThreads::suspend() { pass_baton(*running_, loop_); }
+void JobThreads::suspend() { switch_runner(*running_, loop_); }
 
 // Lets `to` run, and returns when `from` may run again.
-void JobThreads::pass_baton(Runner& from, Runner& to) {
+void JobThreads::switch_runner(Runner& from, Runner& to) {
   std::unique_lock lock(mutex_);
   running_ = &to;
   to.has_baton.notify_one();

@@ -25,7 +25,7 @@ class JobThreads final : public io::recording::JobStacks {
     std::function<void()> job;
     std::condition_variable has_baton;
   };
-  void pass_baton(Runner& from, Runner& to);
+  void switch_runner(Runner& from, Runner& to);
   [[noreturn]] void serve(Runner& runner);
 
   std::mutex mutex_;

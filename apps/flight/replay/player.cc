@@ -70,7 +70,7 @@ class Player final : public flight::CrashListener,
 
   void on_crash(std::string_view text, bool /*is_from_outside*/) override {
     const std::string crash(text);
-    tell(Step::crashed, "crashes: " + crash);
+    report_step(Step::crashed, "crashes: " + crash);
     if (recording_.end.kind == flight::EndKind::crashed && recording_.end.text == crash) {
       finish(Played::End::recorded,
              std::string(crash.starts_with("SIG") ? "the same signal" : "the same assertion") + ", " + turn_text() + ": " + crash);
@@ -82,7 +82,7 @@ class Player final : public flight::CrashListener,
   using Step = ReplayListener::Step;
 
   std::string turn_text() const { return "turn " + std::to_string(turn_); }
-  void tell(Step what, std::string_view text = {}) {
+  void report_step(Step what, std::string_view text = {}) {
     if (options_.replay_observer != nullptr) options_.replay_observer->on_step(what, text);
   }
 
@@ -119,13 +119,13 @@ class Player final : public flight::CrashListener,
       finish(Played::End::missed, "the recording ends in " + turn_text() + " without the recorded crash (" + recording_.end.text +
                                       "): either this build does not have the bug, or its cause was not recorded");
     }
-    if (kind == EndKind::none || kind == EndKind::aborted || has_last_record) tell(Step::crashed, to_words(recording_.end));
+    if (kind == EndKind::none || kind == EndKind::aborted || has_last_record) report_step(Step::crashed, to_words(recording_.end));
     finish(Played::End::recorded, "replayed to the recorded end, " + turn_text() + ": " + to_words(recording_.end));
   }
 
   void on_mark(std::uint64_t number, std::string_view bytes) override {
     switch (const auto mark = static_cast<flight::Mark>(number)) {
-      case flight::Mark::start: tell(Step::started, "1"); return server_->start();
+      case flight::Mark::start: report_step(Step::started, "1"); return server_->start();
       case flight::Mark::stop: return server_->stop(*this);
       case flight::Mark::renewal: return server_->plan_restart();
       case flight::Mark::log_level: return playback_->observer().follow_level();
@@ -134,7 +134,7 @@ class Player final : public flight::CrashListener,
     }
   }
 
-  void on_ready() override { tell(Step::ready); }
+  void on_ready() override { report_step(Step::ready); }
   void on_failed(const base::Error& /*error*/) override {}
   void on_removed(const base::Error& /*why*/) override { server_->stop(*this); }
   void complete(base::Status /*status*/) override {}
@@ -143,13 +143,13 @@ class Player final : public flight::CrashListener,
     state_.on_event(event);
     if (options_.replay_observer != nullptr) options_.replay_observer->on_event(event);
   }
-  void reached(base::Mark mark) override { tell(Step::probe_reached, to_text(mark)); }
+  void reached(base::Mark mark) override { report_step(Step::probe_reached, to_text(mark)); }
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
     std::string line;
     append_line(line, io::real::LogFormat::console,
                 {level, {recording_.head.began.nanoseconds + now_.count()}, program_.name(), message, fields});
     const std::size_t begin = std::min(line.find(message), line.size() - 1);
-    tell(Step::logged, std::string_view(line).substr(begin, line.size() - 1 - begin));
+    report_step(Step::logged, std::string_view(line).substr(begin, line.size() - 1 - begin));
     last_lines_.push_back(turn_text() + "\t" + line);
     if (options_.prints_log) std::fputs(last_lines_.back().c_str(), stdout);
     if (last_lines_.size() > kLastLinesMax) last_lines_.pop_front();

@@ -16,7 +16,7 @@ namespace {
 
 using runs::usage_error;
 
-// [least, most]
+// Parses an integer in [least, most].
 std::optional<std::uint64_t> whole_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
@@ -82,14 +82,14 @@ std::string take_text(Text& field, std::string_view value) {
   return value.empty() ? "a value" : "";
 }
 
-std::string take_on(bool& field) {
+std::string enable_option(bool& field) {
   field = true;
   return {};
 }
 
 template <auto Member>
 std::string take_switch(OptionsReading& reading, std::string_view) {
-  return take_on(reading.out.load.*Member);
+  return enable_option(reading.out.load.*Member);
 }
 
 std::string take_program(OptionsReading& reading, std::string_view value) {
@@ -124,7 +124,7 @@ constexpr Option kOptions[] = {
     {kUserFlag, [](OptionsReading& r, std::string_view v) { return take_text(r.user, v); }},
     {kPasswordFlag, [](OptionsReading& r, std::string_view v) { return take_text(r.password, v); }},
     {{"tls", "", "enable TLS on the servers that --spawn and --against start"},
-     [](OptionsReading& r, std::string_view) { return take_on(r.out.is_secure); }},
+     [](OptionsReading& r, std::string_view) { return enable_option(r.out.is_secure); }},
     {{"pairs", "N", "number of runs per server; two servers alternate (default: 5 for two servers, otherwise 1)"},
      [](OptionsReading& r, std::string_view v) { return take_whole(r.out.pairs, v, 1, 1000); }},
     {{"clients", "N", "number of operations in flight (default: 1; 100 for lease)"}, take_number<&LoadOptions::clients, 1, 100000>},
@@ -175,8 +175,8 @@ constexpr Option kOptions[] = {
      "lease"},
     {{"seed", "N", "seed of the random keys and values", "1"}, take_number<&LoadOptions::seed, 0, UINT64_MAX>},
     {{"fill", "", "write every key before the first run; automatic if the load reads from a server that --spawn starts"},
-     [](OptionsReading& r, std::string_view) { return take_on(r.out.fill); }},
-    {{"json", "", "print the result as JSON"}, [](OptionsReading& r, std::string_view) { return take_on(r.out.json); }},
+     [](OptionsReading& r, std::string_view) { return enable_option(r.out.fill); }},
+    {{"json", "", "print the result as JSON"}, [](OptionsReading& r, std::string_view) { return enable_option(r.out.json); }},
 };
 
 constexpr LoadKind kKinds[] = {LoadKind::put,   LoadKind::range, LoadKind::txn,      LoadKind::mixed,

@@ -47,7 +47,7 @@ std::vector<std::string> visit_crashes(AdminClient& client, const std::function<
 
 // --- list ---------------------------------------------------------------------------------------------
 
-// Those of the member that has applied most come first.
+// Lists each member's crashes, beginning with the member that has applied the most entries.
 base::Result<std::vector<MemberCrashes>> list_crashes(AdminClient& client) {
   std::vector<MemberCrashes> all;
   const std::vector<std::string> failures = visit_crashes(client, [&all](const MemberCrashes& own) {
@@ -135,7 +135,7 @@ base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequ
   bool is_refused = false;
   std::optional<base::Result<std::string>> outcome;
   std::vector<std::string> failures;
-  const auto ask = [&](const MemberCrashes& own) -> rpc::Status {
+  const auto request_skip = [&](const MemberCrashes& own) -> rpc::Status {
     const auto is_it = [&request](const auto& skipped) { return skipped.entry() == request.entry(); };
     if (std::any_of(own.list.skipped().begin(), own.list.skipped().end(), is_it)) {
       outcome = "The cluster has skipped " + entry + ".";
@@ -154,7 +154,7 @@ base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequ
     return status;
   };
   do {
-    failures = visit_crashes(client, ask);
+    failures = visit_crashes(client, request_skip);
   } while (!outcome && client.pause_before_retry());
   if (outcome) return *outcome;
   if (!is_accepted) return base::fail(base::Code::unavailable, "nothing was skipped: " + joined(failures, "; "));

@@ -25,7 +25,7 @@ class Gathering {
     if (!login_.has_user() && !options.token.empty()) login_.take_token(options.token);
     has_plain_ = std::any_of(options.endpoints.begin(), options.endpoints.end(),
                              [](const io::Address& address) { return address.security == io::Security::none; });
-    for (const io::Address& address : options.endpoints) ask(address, true);
+    for (const io::Address& address : options.endpoints) add_probe(address, true);
   }
 
   base::Status perform() {
@@ -33,7 +33,7 @@ class Gathering {
       world_.real().run_turn(kLook);
       if (world_.is_interrupted()) return base::fail(base::Code::unavailable, "interrupted");
       for (const auto& probe : probes_) probe->advance();
-      ask_the_others();
+      probe_listed_members();
     }
     return {};
   }
@@ -45,7 +45,7 @@ class Gathering {
   }
 
  private:
-  void ask(const io::Address& address, bool is_given) {
+  void add_probe(const io::Address& address, bool is_given) {
     const bool is_known =
         std::any_of(probes_.begin(), probes_.end(), [&address](const auto& probe) { return probe->address() == address; });
     if (is_known || probes_.size() >= kAddressesMax) return;
@@ -54,7 +54,7 @@ class Gathering {
     probes_.push_back(std::make_unique<Probe>(world_, pages_, login_, address, is_given, may_have_token, options_.timeouts));
   }
 
-  void ask_the_others() {
+  void probe_listed_members() {
     std::vector<io::Address> listed;
     for (const auto& probe : probes_) {
       for (const ListedMember& member : probe->members()) {
@@ -63,7 +63,7 @@ class Gathering {
         }
       }
     }
-    for (const io::Address& address : listed) ask(address, false);
+    for (const io::Address& address : listed) add_probe(address, false);
   }
 
   BenchWorld& world_;
@@ -74,7 +74,7 @@ class Gathering {
   std::vector<std::unique_ptr<Probe>> probes_;
 };
 
-bool is_of_closed_standby(const ProbeResult& answer) {
+bool is_from_closed_standby(const ProbeResult& answer) {
   const std::vector<Metrics::Sample>& info = answer.metrics.all("lockstep_standby_info");
   return !info.empty() && info.front().label("client_port") == "closed";
 }
@@ -132,7 +132,7 @@ base::Result<ClusterFacts> gather(const GatherOptions& options) {
     if (const base::Status done = gathering.perform(); !done) return base::fail(done.error());
     facts.answers = gathering.take_answers();
     // The URLs that such a standby advertises are closed, or still lead to its source.
-    facts.is_closed_standby = std::any_of(facts.answers.begin(), facts.answers.end(), is_of_closed_standby);
+    facts.is_closed_standby = std::any_of(facts.answers.begin(), facts.answers.end(), is_from_closed_standby);
     if (facts.is_closed_standby) std::erase_if(facts.answers, [](const ProbeResult& answer) { return !answer.is_given; });
     facts.members = facts.is_closed_standby ? std::vector<MemberFacts>() : members_of(facts.answers);
     facts.has_list = !facts.members.empty();

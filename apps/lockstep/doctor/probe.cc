@@ -29,7 +29,7 @@ bool is_refused(const rpc::Status& status) {
 
 std::uint64_t natural(std::int64_t bytes) { return bytes < 0 ? 0 : static_cast<std::uint64_t>(bytes); }
 
-// `cmdline` of /debug/vars.
+// Returns the field `cmdline` of a response from /debug/vars.
 std::vector<std::string> words_in(const std::string& page) {
   const nlohmann::json json = nlohmann::json::parse(page, nullptr, false);
   std::vector<std::string> words;
@@ -55,7 +55,7 @@ Probe::Probe(BenchWorld& world, io::tls::Side& pages, Login& login, const io::Ad
   answer_.url = io::to_url(address);
   answer_.is_given = is_given;
   fetch_pages();
-  ask();
+  request_status_and_members();
 }
 
 void Probe::fetch_pages() {
@@ -64,7 +64,7 @@ void Probe::fetch_pages() {
   profiles_.emplace(world_.real().world(), pages_, address_, "/debug/pprof/");
 }
 
-void Probe::ask() {
+void Probe::request_status_and_members() {
   has_token_ = may_have_token_ && !login_.options().metadata.empty();
   const rpc::CallOptions options{deadline_, has_token_ ? login_.options().metadata : decltype(rpc::CallOptions::metadata)()};
   status_.status.reset();
@@ -83,7 +83,7 @@ void Probe::advance() {
 void Probe::take_step() {
   switch (stage_) {
     case Stage::asking:
-      if (status_.status && members_.status) on_asked();
+      if (status_.status && members_.status) on_status_and_members();
       return;
     case Stage::logging_in:
       if (!logged_in_.status) return;
@@ -93,7 +93,7 @@ void Probe::take_step() {
         stage_ = Stage::pages;
         return;
       }
-      ask();
+      request_status_and_members();
       stage_ = Stage::asking;
       return;
     case Stage::users:
@@ -115,13 +115,13 @@ void Probe::take_step() {
   }
 }
 
-void Probe::on_asked() {
+void Probe::on_status_and_members() {
   if (status_.is_answered()) {
     take_status();
     take_members();
     stage_ = Stage::pages;
-    if (answer_.status.leader != 0 && answer_.is_given && !answer_.service) ask_for_users();
-    if (answer_.service) ask_for_work();
+    if (answer_.status.leader != 0 && answer_.is_given && !answer_.service) request_auth_status();
+    if (answer_.service) request_crash_list();
     return;
   }
   if (!is_refused(*status_.status)) {
@@ -173,7 +173,7 @@ void Probe::take_members() {
 }
 
 // A leader that has lost quorum but has not noticed yet cannot respond to this request, so use the shorter timeout.
-void Probe::ask_for_users() {
+void Probe::request_auth_status() {
   stage_ = Stage::users;
   const base::Instant soon = std::min(deadline_, world_.world().clock.now() + timeouts_.dial);
   channel_.unary("/etcdserverpb.Auth/AuthStatus", etcdserverpb::AuthStatusRequest().SerializeAsString(),
@@ -189,7 +189,7 @@ void Probe::take_users() {
   }
 }
 
-void Probe::ask_for_work() {
+void Probe::request_crash_list() {
   stage_ = Stage::work;
   channel_.unary("/lockstep.Crashes/List", ListCrashesRequest().SerializeAsString(),
                  {deadline_, has_token_ ? login_.options().metadata : decltype(rpc::CallOptions::metadata)()}, work_);

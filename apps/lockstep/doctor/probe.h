@@ -56,15 +56,15 @@ class Probe final : private rpc::ChannelListener {
 
   void on_connected() override { is_connected_ = true; }
   void on_disconnected(const base::Error& why) override { disconnected_ = why.detail; }
-  void ask();
+  void request_status_and_members();
   void fetch_pages();
   void take_step();
-  void on_asked();
+  void on_status_and_members();
   void take_status();
   void take_members();
-  void ask_for_users();
+  void request_auth_status();
   void take_users();
-  void ask_for_work();
+  void request_crash_list();
   void take_work();
   void take_pages();
   void finish();

@@ -46,7 +46,7 @@ class Results {
     searches_.push_back(search);
     std::ofstream(file_, std::ios::app) << to_line(search) << "\n";
   }
-  // Of these bugs as they are now.
+  // Returns the latest result of each wanted search, if it was made with the bug's current patch.
   std::vector<Search> of(const std::vector<Search>& wanted) const {
     std::vector<Search> out;
     for (const Search& one : wanted) {
@@ -65,7 +65,7 @@ class Results {
   std::vector<Search> searches_;
 };
 
-void tell(const Search& search) {
+void print_search_result(const Search& search) {
   std::printf("%-36s base %llu: ", search.bug.c_str(), static_cast<unsigned long long>(search.base));
   const std::optional<Sighting>& sighting = search.found ? search.found : search.first;
   if (!sighting) std::printf("not found in %.1f CPU-s, %llu runs\n", search.cpu_seconds, static_cast<unsigned long long>(search.runs));
@@ -147,7 +147,7 @@ base::Status search_one_by_one(const std::vector<Bug>& bugs, std::uint64_t base,
     SwitchSearch search(copy.build(), fs::absolute(arguments.work), options);
     const base::Status searched = search.run(suspects, [&](const Suspect& suspect) {
       results.add(suspect.search);
-      if (!arguments.json) tell(suspect.search);
+      if (!arguments.json) print_search_result(suspect.search);
     });
     if (!searched) return base::fail(searched.error());
     std::fputs(search.survey_text().c_str(), stderr);
@@ -199,7 +199,7 @@ Searched search_jointly(const std::vector<Bug>& bugs, const JointSearch::Rivals&
     for (const Bug& bug : bugs) searches.push_back(search_for(bug, base));
     JointSearch search(copy.build(), fs::absolute(arguments.work), options, searches, rivals);
     const base::Status status = search.run([&arguments](const Search& found) {
-      if (!arguments.json) tell(found);
+      if (!arguments.json) print_search_result(found);
     });
     if (!status) searched.status = status;
     searched.searches.insert(searched.searches.end(), search.searches().begin(), search.searches().end());

@@ -111,7 +111,7 @@ class Line {
 
   bool has(const std::regex& pattern) const { return std::regex_search(code_.begin(), code_.end(), pattern); }
   template <typename Visit>
-  void each(const std::regex& pattern, const Visit& visit) const {
+  void for_each_match(const std::regex& pattern, const Visit& visit) const {
     const std::regex_iterator<std::string_view::const_iterator> end;
     for (std::regex_iterator<std::string_view::const_iterator> it(code_.begin(), code_.end(), pattern); it != end; ++it) visit(*it);
   }
@@ -139,7 +139,7 @@ class Line {
         Exchange{"!=", "==", "Order::other, mutant::Order::same", "== ", " =="},
     };
     static const std::regex kOperator(" (<|<=|>|>=|==|!=) ");
-    each(kOperator, [this](const Match& match) {
+    for_each_match(kOperator, [this](const Match& match) {
       const std::string written = match.str(1);
       const auto* const other =
           std::find_if(kExchanges.begin(), kExchanges.end(), [&](const Exchange& one) { return one.written == written; });
@@ -150,13 +150,14 @@ class Line {
   }
   void count() {
     static const std::regex kOne(R"( [+-] (1)(?![\w.']))");
-    each(kOne,
-         [this](const Match& match) { add("`" + match.str().substr(1) + "` is missing", {edit(at(match, 1), 1, "mutant::one<{N}>()")}); });
+    for_each_match(kOne, [this](const Match& match) {
+      add("`" + match.str().substr(1) + "` is missing", {edit(at(match, 1), 1, "mutant::one<{N}>()")});
+    });
   }
   void forget_condition() {
     static const std::regex kIf(R"(\bif \()");
     static const std::regex kDeclares(R"([\w>&*] [&*]?\w+ = |;)");
-    each(kIf, [this](const Match& match) {
+    for_each_match(kIf, [this](const Match& match) {
       const std::size_t first = at(match, 0) + 4;
       const std::optional<std::size_t> last = end_of_operand(code_, first, {});
       if (!last || code_[*last] != ')') return;
@@ -185,7 +186,7 @@ class Line {
   }
   void answer() {
     static const std::regex kReturn(R"(\breturn (true|false);)");
-    each(kReturn, [this](const Match& match) {
+    for_each_match(kReturn, [this](const Match& match) {
       const bool is_true = match.str(1) == "true";
       add(is_true ? "`true` is `false`" : "`false` is `true`",
           {edit(at(match, 1), match.str(1).size(), (is_true ? "!" : "") + std::string(kOn))});
@@ -193,7 +194,7 @@ class Line {
   }
   void exchange() {
     static const std::regex kTwo(R"([\w>]\(([a-z]\w*(?:\.\w+)*), ([a-z]\w*(?:\.\w+)*)\))");
-    each(kTwo, [this](const Match& match) {
+    for_each_match(kTwo, [this](const Match& match) {
       const std::string a = match.str(1);
       const std::string b = match.str(2);
       const std::string_view before = code_.substr(0, at(match, 0) + 1);

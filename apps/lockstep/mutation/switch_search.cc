@@ -63,7 +63,7 @@ base::Status SwitchSearch::run(std::vector<Suspect> suspects, const Done& done) 
       needed.push_back(&strategy);
       weights += strategy.weight;
     }
-    survey(needed, std::min(seconds, (survey_max - survey_cpu_seconds_) / weights));
+    collect_candidates(needed, std::min(seconds, (survey_max - survey_cpu_seconds_) / weights));
     if (std::none_of(candidates_.begin(), candidates_.end(), [](const Candidate& one) { return !one.digest.empty(); }))
       break;  // no seed is left
     for (Suspect& suspect : suspects) try_next(suspect, 0, done);
@@ -88,7 +88,7 @@ fs::path SwitchSearch::file_of(const Strategy& strategy, std::string_view suffix
   return scratch_ / (std::to_string(&strategy - kStrategies.data()) + std::string(suffix));
 }
 
-void SwitchSearch::survey(const std::vector<const Strategy*>& strategies, double seconds_per_weight) {
+void SwitchSearch::collect_candidates(const std::vector<const Strategy*>& strategies, double seconds_per_weight) {
   candidates_.clear();
   for (const Strategy* const strategy : strategies) {
     const auto seconds = static_cast<std::uint64_t>(std::ceil(seconds_per_weight * strategy->weight));
@@ -170,12 +170,13 @@ void SwitchSearch::try_next(Suspect& suspect, std::size_t first, const Done& don
   pool_.add("ulimit -t " + std::to_string(static_cast<std::uint64_t>(limit)) + "; export LOCKSTEP_MUTANT=" +
                 std::to_string(suspect.number) + "; " + next->command + " >" + word_of(output) + " 2>/dev/null",
             [this, &suspect, &done, next, output](const ProcessPool::Result& result) {
-              judge(suspect, *next, result, read_file(output));
+              record_run_result(suspect, *next, result, read_file(output));
               try_next(suspect, static_cast<std::size_t>(next - candidates_.begin()) + 1, done);
             });
 }
 
-void SwitchSearch::judge(Suspect& suspect, const Candidate& candidate, const ProcessPool::Result& result, const std::string& output) const {
+void SwitchSearch::record_run_result(Suspect& suspect, const Candidate& candidate, const ProcessPool::Result& result,
+                                     const std::string& output) const {
   Search& search = suspect.search;
   auto report = nlohmann::json::parse(output, nullptr, false);
   if (!report.is_object()) report = nlohmann::json::object();  // a test program, or a crash before the run

@@ -47,7 +47,7 @@ class SwitchSearch {
 
   // Calls `done` once for each suspect. Afterwards fails if a run has failed with all switches off.
   base::Status run(std::vector<Suspect> suspects, const Done& done);
-  // For commands that `done` adds; run() waits for them.
+  // `done` may add commands to this pool, and run() waits for them.
   ProcessPool& pool() { return pool_; }
   // The runs and the CPU time of the surveys, as a line.
   std::string survey_text() const;
@@ -63,12 +63,12 @@ class SwitchSearch {
     std::string trace = {};
   };
 
-  void survey(const std::vector<const Strategy*>& strategies, double seconds_per_weight);
+  void collect_candidates(const std::vector<const Strategy*>& strategies, double seconds_per_weight);
   void survey_simulator(const Strategy& strategy, std::uint64_t seconds);
   void survey_program(const Strategy& strategy, std::uint64_t seconds);
   void on_survey_failed(const std::filesystem::path& log);
   void try_next(Suspect& suspect, std::size_t first, const Done& done);
-  void judge(Suspect& suspect, const Candidate& candidate, const ProcessPool::Result& result, const std::string& output) const;
+  void record_run_result(Suspect& suspect, const Candidate& candidate, const ProcessPool::Result& result, const std::string& output) const;
   bool is_over(const Suspect& suspect) const;
   std::filesystem::path file_of(const Strategy& strategy, std::string_view suffix) const;
 

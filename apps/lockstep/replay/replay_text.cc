@@ -10,7 +10,7 @@
 namespace lockstep {
 namespace {
 
-// `1 key`, `2 keys`
+// Returns a text such as `1 key` or `2 keys`.
 std::string counted(std::uint64_t count, std::string_view word) {
   return std::to_string(count).append(" ").append(word).append(count == 1 ? "" : "s");
 }
@@ -36,8 +36,8 @@ std::string line(std::string_view title, const std::string& text) {
   return out + printable(text) + "\n";
 }
 
-// `m1 (8e9e05c52164694d)`
-std::string who(const ReplayFacts& facts, const std::string& id) {
+// Returns a text such as `m1 (8e9e05c52164694d)`.
+std::string member_label(const ReplayFacts& facts, const std::string& id) {
   if (id.empty()) return "no candidate";
   const auto name = facts.state.names.find(id);
   return name == facts.state.names.end() ? id : name->second + " (" + id + ")";
@@ -58,7 +58,7 @@ std::string group_lines(const ReplayFacts& facts) {
   std::string out = line("cluster", facts.log.cluster + ", " + counted(facts.log.group.size(), "member") +
                                         (facts.log.is_changing ? "; a membership change is in progress" : ""));
   for (const GroupFact& one : facts.log.group) {
-    out += line("", who(facts, one.id) + " " + joined(one.peer_urls) + (one.is_learner ? ", a learner" : "") +
+    out += line("", member_label(facts, one.id) + " " + joined(one.peer_urls) + (one.is_learner ? ", a learner" : "") +
                         (one.id == facts.log.member ? ", this member" : ""));
   }
   return out;
@@ -66,7 +66,7 @@ std::string group_lines(const ReplayFacts& facts) {
 
 std::string log_lines(const ReplayFacts& facts) {
   const LogFacts& log = facts.log;
-  std::string out = line("vote", "term " + std::to_string(log.term) + ", voted for " + who(facts, log.voted_for));
+  std::string out = line("vote", "term " + std::to_string(log.term) + ", voted for " + member_label(facts, log.voted_for));
   const std::string entries = log.first > log.last ? "no entries after index " + std::to_string(log.last)
                                                    : "entries " + std::to_string(log.first) + " to " + std::to_string(log.last) +
                                                          ", the last of term " + std::to_string(log.last_term);
@@ -124,7 +124,7 @@ std::string text_of(const Replay& replay) {
   out += line("directory",
               replay.directory + ", " + counted(replay.copy.file_count, "file") + ", " + as_size(replay.copy.bytes) + "; not modified");
   if (!facts.log.failure.empty()) return out + line("WAL", "cannot be read, so no further details are available");
-  out += line("member", who(facts, facts.log.member) + (facts.state.is_removed ? ", removed from its cluster" : ""));
+  out += line("member", member_label(facts, facts.log.member) + (facts.state.is_removed ? ", removed from its cluster" : ""));
   out += group_lines(facts) + log_lines(facts);
   if (!facts.state.failure.empty())
     return out + line("state", facts.state.failure == replay.start.why ? "cannot be read, for the reason above"

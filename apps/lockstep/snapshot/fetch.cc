@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::minutes kSnapshotSilence(10);
 constexpr unsigned kSnapshotTriesMax = 4;  // while the server rejects the token
 
-// As Go prints bytes: [1 2 3].
+// Formats the bytes as Go prints a byte slice: `[1 2 3]`.
 std::string as_numbers(std::string_view bytes) {
   std::string out = "[";
   for (const char byte : bytes) out.append(out.size() == 1 ? "" : " ").append(std::to_string(static_cast<unsigned char>(byte)));
@@ -72,7 +72,7 @@ base::Status SnapshotFetch::perform() {
   return done;
 }
 
-void SnapshotFetch::ask() {
+void SnapshotFetch::request_snapshot() {
   if (++tries_ == 1) set_timeout(client_.command_timeout);
   channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", session_.call_options(), *this);
   channel_.send(*this, etcdserverpb::SnapshotRequest().SerializeAsString());

@@ -39,13 +39,13 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall, pr
   const std::string& version() const { return version_; }
 
  private:
-  void on_all_connected() override { ask(); }
-  void on_new_token() override { ask(); }
+  void on_all_connected() override { request_snapshot(); }
+  void on_new_token() override { request_snapshot(); }
   void on_stall() override;
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void on_timer() override;
-  void ask();
+  void request_snapshot();
   void set_timeout(std::optional<base::Duration> timeout);
 
   io::Clock& clock_;

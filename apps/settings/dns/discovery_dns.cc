@@ -61,7 +61,7 @@ class Search {
     }
     return std::move(findings_);
   }
-  void note(std::string text) { findings_.notes.push_back(std::move(text)); }
+  void add_note(std::string text) { findings_.notes.push_back(std::move(text)); }
 
  private:
   const std::vector<std::string>& addresses_of(const std::string& host) {
@@ -105,15 +105,15 @@ DnsFindings find_in_dns(const DnsDiscovery& where, const std::string& name, cons
   Search search(where.product, name, peer_urls, lookups);
   const std::string suffix = where.service.empty() ? "" : "-" + where.service;
   std::string failures;
-  const auto ask = [&](const std::string& service) {
+  const auto look_up_records = [&](const std::string& service) {
     base::Result<std::vector<ServiceRecord>> records = lookups.services(service_name(service + suffix, where.domain));
     if (records) return std::move(*records);
-    search.note(records.error().detail);
+    search.add_note(records.error().detail);
     failures += (failures.empty() ? "" : "; ") + records.error().detail;
     return std::vector<ServiceRecord>();
   };
-  std::vector<ServiceRecord> secure = ask(where.product + "-server-ssl");
-  std::vector<ServiceRecord> plain = ask(where.product + "-server");
+  std::vector<ServiceRecord> secure = look_up_records(where.product + "-server-ssl");
+  std::vector<ServiceRecord> plain = look_up_records(where.product + "-server");
   // A member that is listed for both services is assumed to use this member's scheme.
   const bool is_secure =
       std::any_of(peer_urls.begin(), peer_urls.end(), [](const std::string& url) { return url.starts_with("https://"); });

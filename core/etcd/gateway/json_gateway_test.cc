@@ -164,7 +164,7 @@ struct Socket : WebCall {
             "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n" +
                 std::string(more),
             "GET") {}
-  void say(std::string_view message, int kind = 0x81) {
+  void send_frame(std::string_view message, int kind = 0x81) {
     std::string frame = rpc::web_socket_frame_head(rpc::WebSocketFrame::text, message.size()) + "\1\2\3\4";
     frame[0] = static_cast<char>(kind);
     frame[1] = static_cast<char>(frame[1] | 0x80);
@@ -185,15 +185,15 @@ TEST_CASE("a WebSocket client can send requests while it receives events") {
   REQUIRE(watch.comes("\r\n\r\n"));
   CHECK(watch.peer.received.starts_with("HTTP/1.1 101 Switching Protocols\r\n"));
   CHECK_NE(watch.peer.received.find("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"), std::string::npos);  // RFC 6455 §1.3
-  watch.say(R"({"create_request":{"key":"Zm9v"}})");
+  watch.send_frame(R"({"create_request":{"key":"Zm9v"}})");
   REQUIRE(watch.comes("\"created\":true}}"));
   REQUIRE(server.put("foo", "bar").ok());
   REQUIRE(watch.comes(R"("value":"YmFy")"));
-  watch.say(R"({"create_request":{"key":"YQ==","watch_id":"7"}})");
+  watch.send_frame(R"({"create_request":{"key":"YQ==","watch_id":"7"}})");
   REQUIRE(watch.comes("\"watch_id\":\"7\",\"created\":true}}"));
-  watch.say("hello", 0x89);
+  watch.send_frame("hello", 0x89);
   REQUIRE(watch.comes("\x8A\x05hello"));
-  watch.say("", 0x88);
+  watch.send_frame("", 0x88);
   CHECK(watch.is_over());
   CHECK(watch.peer.received.ends_with(std::string_view("\x88\x02\x03\xE8", 4)));
   CHECK(server.put("foo", "not watched").ok());
@@ -203,16 +203,16 @@ TEST_CASE("a question by WebSocket is its first message, and has one answer") {
   TestServer server;
   server.start();
   Socket put(server, "kv/put");
-  put.say(R"({"key":"YQ==","value":"YQ=="})");
+  put.send_frame(R"({"key":"YQ==","value":"YQ=="})");
   REQUIRE(put.comes("\"revision\":\"2\""));
   CHECK(put.is_over());
   CHECK(put.peer.received.ends_with(std::string_view("\x88\x02\x03\xE8", 4)));  // or a browser calls it a failure
   Socket unknown(server, "kv/nothing");
-  unknown.say("{}");
+  unknown.send_frame("{}");
   REQUIRE(unknown.comes(R"({"code":5,"message":"Not Found"})"));
   Socket nonsense(server, "watch");
-  nonsense.say("value=");
-  nonsense.say("x", 0x83);
+  nonsense.send_frame("value=");
+  nonsense.send_frame("x", 0x83);
   CHECK(nonsense.is_over());
   Socket gone(server, "kv/range");
   server.sim.run_for(1s);
@@ -227,14 +227,14 @@ TEST_CASE("the token of a page comes as a sub-protocol or as a cookie") {
   auth.server.start();
   const std::string root = auth.enable();
   Socket nobody(auth.server, "kv/put");
-  nobody.say(R"({"key":"YQ=="})");
+  nobody.send_frame(R"({"key":"YQ=="})");
   REQUIRE(nobody.comes("user name is empty"));
   Socket by_protocol(auth.server, "kv/put", "Sec-WebSocket-Protocol: Bearer, " + root + "\r\n");
-  by_protocol.say(R"({"key":"YQ=="})");
+  by_protocol.send_frame(R"({"key":"YQ=="})");
   REQUIRE(by_protocol.comes("\"revision\":"));
   CHECK_NE(by_protocol.peer.received.find("Sec-WebSocket-Protocol: Bearer\r\n"), std::string::npos);
   Socket by_cookie(auth.server, "kv/put", "Cookie: a=b; token=" + root + "\r\n");
-  by_cookie.say(R"({"key":"YQ=="})");
+  by_cookie.send_frame(R"({"key":"YQ=="})");
   CHECK(by_cookie.comes("\"revision\":"));
 }
 
@@ -258,14 +258,14 @@ TEST_CASE("streams and WebSockets take large requests, and a large response is o
   WebCall lines(server, "watch", blanks + create + R"({"create_request":{"key":"YQ==","watch_id":7}})" + blanks);
   REQUIRE(lines.comes(R"("watch_id":"7","created":true}})"));
   Socket frames(server, "watch");
-  frames.say(create);
+  frames.send_frame(create);
   REQUIRE(frames.comes(R"("created":true}})"));
   lines.peer.received.clear();
   frames.peer.received.clear();
   Socket put(server, "kv/put");
-  put.say(R"({"key":"Zm9v","value":")" + std::string(600'000, 'A') + "\"}");
+  put.send_frame(R"({"key":"Zm9v","value":")" + std::string(600'000, 'A') + "\"}");
   REQUIRE(frames.comes("AAAA"));
-  frames.say("meanwhile", 0x89);
+  frames.send_frame("meanwhile", 0x89);
   REQUIRE(frames.comes("}]}}\x8A\x09meanwhile"));
   const std::string json = frames.peer.received.substr(10, frames.peer.received.size() - 10 - 11);
   CHECK(frames.peer.received.starts_with(rpc::web_socket_frame(rpc::WebSocketFrame::text, json)));
@@ -353,7 +353,7 @@ TEST_CASE("unfinished WebSocket messages are limited together, and end") {
   TestServer server;
   start_tight(server);
   std::deque<Socket> sockets;
-  for (int i = 0; i < 12; ++i) sockets.emplace_back(server, "watch").say(std::string(100'000, ' '), 0x01);
+  for (int i = 0; i < 12; ++i) sockets.emplace_back(server, "watch").send_frame(std::string(100'000, ' '), 0x01);
   server.sim.run_for(1s);
   CHECK_LT(held_bytes(server), 750'000);
   CHECK_EQ(post(server, "kv/put", R"({"key":"YQ=="})").substr(0, 4), "200 ");

@@ -118,7 +118,7 @@ bool KvService::Txn::take_large(rpc::UnaryCall& call, std::string_view bytes) {
 // The order of errors is the same as for small requests: parse errors, then the member's state, then validation.
 void KvService::Txn::on_checked(rpc::UnaryCall& call, CheckedTxn& txn) {
   if (txn.refused == ErrorId::unmarshal_failed) return call.fail(to_status(*txn.refused));
-  if (!let_in(call, txn.request)) return;
+  if (!admit_call(call, txn.request)) return;
   if (txn.refused) return call.fail(to_status(*txn.refused));
   if (txn.command.empty()) return read(call, txn.request);
   writes_.take(context_, writes_).start(call, txn.command, txn.quota_cost);

@@ -74,7 +74,7 @@ void RangeReading::run_slice() {
   if (is_large_ && !call_->may_build(parts_bytes_ + last_.size(), *this)) return;
   if (!read()) return finish();
   if (scan_.is_waiting()) return;  // on_row_there() resumes it
-  if (!scan_.is_done()) return go_on();
+  if (!scan_.is_done()) return queue_next_slice();
   if (!is_large_ && parts_bytes_ + last_.size() > rpc::kLargeAnswerBytes && !may_begin_large()) return;  // a few large values
   if (const Refusal refused = context_.callers.access_of(asker_).is_still_valid()) {
     refuse(*refused);
@@ -91,7 +91,7 @@ void RangeReading::run_slice() {
   finish();
 }
 
-void RangeReading::go_on() {
+void RangeReading::queue_next_slice() {
   if (is_large_ || may_begin_large()) queue_.add(*this);
 }
 
@@ -115,7 +115,7 @@ bool RangeReading::read() {
     context_.world.observer.reached(base::Mark::unary_range_lost_store);
     return refuse(kStoreReplaced);
   }
-  make_room();
+  start_part_if_full();
   const base::Result<Refusal> refused =
       scan_.run(context_.machine.store(), request_, slice_budget(context_.config.tuning, begun_count_), last_, this);
   if (!refused) {
@@ -139,7 +139,7 @@ bool RangeReading::read() {
 }
 
 // Begins another part when the last one is large enough.
-void RangeReading::make_room() {
+void RangeReading::start_part_if_full() {
   const std::uint64_t part_bytes = context_.config.tuning.range_part_bytes;
   if (last_.size() < part_bytes) return;
   parts_bytes_ += last_.size();

@@ -41,9 +41,9 @@ class RangeReading final : private node::Sliced, private io::MemoryWaiter, priva
   void on_cancelled() override;
 
   Refusal begin();
-  void go_on();
+  void queue_next_slice();
   bool may_begin_large();
-  void make_room();
+  void start_part_if_full();
   bool read();  // false: the call has been refused
   bool refuse(ErrorId why);
   void finish();

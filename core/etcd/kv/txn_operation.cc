@@ -38,7 +38,7 @@ void TxnRead::begin() {
                ResponseLimit{read_response_bytes_max(context_.config), true});
 }
 
-Refusal TxnRead::recognise() {
+Refusal TxnRead::identify_caller() {
   tl::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
   if (!asker) return asker.error();
   asker_ = std::move(*asker);
@@ -47,7 +47,7 @@ Refusal TxnRead::recognise() {
 }
 
 bool TxnRead::is_allowed(const io::Slice& slice) {
-  Refusal refused = asker_ ? Refusal() : recognise();
+  Refusal refused = asker_ ? Refusal() : identify_caller();
   if (!refused) {
     const Access access = context_.callers.access_of(*asker_);
     refused = access.is_still_valid();
@@ -58,8 +58,8 @@ bool TxnRead::is_allowed(const io::Slice& slice) {
   return !refused;
 }
 
-// False: the call has been answered.
-bool TxnRead::go_on(const io::Slice& slice) {
+// Returns false once the call has received its response.
+bool TxnRead::execute_slice(const io::Slice& slice) {
   if (generation_ != context_.machine.generation()) {
     context_.world.observer.reached(base::Mark::txn_lost_store);
     call_->fail(to_status(kStoreReplaced));
@@ -104,7 +104,7 @@ void TxnRead::run_slice() {
   if (!is_allowed(slice)) return finish();
   if (check_) return queue_.add(*this);
   if (begun_count_ == 0) begin();
-  if (!go_on(slice)) return finish();
+  if (!execute_slice(slice)) return finish();
   // Reserve this slice's memory before other reads run. If the reservation fails, on_memory() resumes the read.
   if (run_ && (!is_large_ || call_->may_build(response_.size(), *this))) queue_.add(*this);
 }

@@ -27,9 +27,9 @@ class TxnRead final : private node::Sliced, private io::MemoryWaiter, private rp
 
  private:
   void begin();
-  Refusal recognise();
+  Refusal identify_caller();
   bool is_allowed(const io::Slice& slice);  // false: the call has been refused
-  bool go_on(const io::Slice& slice);
+  bool execute_slice(const io::Slice& slice);
   bool has_first_memory();  // false: on_memory() follows
   void run_slice() override;
   void on_memory() override { queue_.add(*this); }
@@ -61,7 +61,7 @@ class TxnReader {
  public:
   TxnReader(ServiceContext& context, node::SliceQueue& queue) : context_(context), queue_(queue) {}
 
-  // As TxnRead::start().
+  // Serves a read-only transaction; see TxnRead::start().
   void answer(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request) { reads_.take(context_, queue_, reads_).start(call, request); }
 
  private:

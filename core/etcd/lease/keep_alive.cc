@@ -104,7 +104,7 @@ void KeepAliveOperation::on_half_close() {
 // A result may arrive while this loop starts another renewal. The running loop then handles it, which avoids recursion.
 void KeepAliveOperation::run() {
   if (std::exchange(is_running_, true)) return;
-  while (call_ != nullptr && (answer_first() || ask_next())) {
+  while (call_ != nullptr && (answer_first() || start_next_renewal())) {
   }
   is_running_ = false;
   if (call_ == nullptr || !asked_.empty()) return;
@@ -125,7 +125,7 @@ bool KeepAliveOperation::answer_first() {
   return true;
 }
 
-bool KeepAliveOperation::ask_next() {
+bool KeepAliveOperation::start_next_renewal() {
   if (waiting_.empty()) return false;
   if (asked_.size() >= limits().renewals_asked_max) {
     reached(base::Mark::renewals_put_off);

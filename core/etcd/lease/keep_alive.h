@@ -66,8 +66,8 @@ class KeepAliveOperation final : public rpc::StreamReceiver, private node::LedSt
   const Limits& limits() const { return context_.context.config.tuning.limits; }
   void reached(base::Mark mark) { context_.context.world.observer.reached(mark); }
   void run();
-  bool answer_first();  // false: there is none, or it is not known yet
-  bool ask_next();      // false: there is none, or too many are pending
+  bool answer_first();        // false: there is none, or it is not known yet
+  bool start_next_renewal();  // false: there is none, or too many are pending
   void finish(const rpc::Status& status);
   rpc::StreamCall& end();  // returns to the pool; the caller must end the call
 

@@ -40,7 +40,7 @@ Refusal LeaseCall::may_see_keys(std::int64_t lease) {
 }
 
 // The leader's response may have keys that this member has not applied yet. There may be a million of them.
-void LeaseCall::look_at_keys() {
+void LeaseCall::check_key_permissions() {
   Refusal refused = may_see_keys(answer_.id());
   const tl::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
   const bool sees_all = !shows_keys_ || (access && !access->as_admin());
@@ -68,7 +68,7 @@ void LeaseCall::on_lease_answer(const etcdserverpb::LeaseTimeToLiveResponse& ans
   answer_ = answer;
   keys_ = std::move(keys);
   part_ = at_ = 0;
-  shows_keys_ && !keys_.empty() ? slices_.begin(look_) : look_at_keys();
+  shows_keys_ && !keys_.empty() ? slices_.begin(look_) : check_key_permissions();
 }
 
 void LeaseCall::respond() {

@@ -27,7 +27,7 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
   bool may_build(std::size_t bytes, io::MemoryWaiter& builder) override { return call_->may_build(bytes, builder); }
   void on_cancelled() override;
   Refusal may_see_keys(std::int64_t lease);
-  void look_at_keys();
+  void check_key_permissions();
   void respond();
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
@@ -35,7 +35,7 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
   class Look final : public node::Sliced {
    public:
     explicit Look(LeaseCall& owner) : owner_(owner) {}
-    void run_slice() override { owner_.look_at_keys(); }
+    void run_slice() override { owner_.check_key_permissions(); }
     std::uint64_t connection() const override { return owner_.call_->connection(); }
 
    private:

@@ -19,14 +19,14 @@ constexpr std::uint32_t kListedLeaseId = 1;  // etcdserverpb.LeaseStatus
 void LeaseList::start(rpc::UnaryCall& call) {
   ASSERT(call_ == nullptr);
   call_ = &call;
-  if (const Refusal refused = recognise()) return finish().fail(to_status(*refused));
+  if (const Refusal refused = identify_caller()) return finish().fail(to_status(*refused));
   call.on_cancel(*this);
   context_.lessor.follow(*this);
   begin();
   slices_.begin(*this);
 }
 
-Refusal LeaseList::recognise() {
+Refusal LeaseList::identify_caller() {
   tl::expected<node::Credential, ErrorId> asker = context_.context.callers.identify(*call_);
   if (!asker) return asker.error();
   if (context_.context.callers.access_of(*asker).as_admin()) asker_ = std::move(*asker);

@@ -42,7 +42,7 @@ class LeaseList final : private LeaseFollower, private node::Sliced, private rpc
   void begin();
   void collect(Due due);
   void collect_some(io::Slice& slice);
-  Refusal recognise();
+  Refusal identify_caller();
   void encode_some(io::Slice& slice);
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 

@@ -41,7 +41,7 @@ AutoCompactor::~AutoCompactor() { stop(); }
 void AutoCompactor::start() {
   if (settings_.mode == Mode::off) return;
   last_success_ = context_.world.clock.now();
-  look();
+  sample_revision();
 }
 
 void AutoCompactor::on_leader(base::MemberId leader) { is_leading_ = leader == context_.replica.identity().member; }
@@ -51,7 +51,7 @@ void AutoCompactor::stop() {
   reconciler_.cancel();
 }
 
-void AutoCompactor::look() {
+void AutoCompactor::sample_revision() {
   samples_.push_back(to_signed(context_.machine.store().current()));
   if (samples_.size() > samples_max_) samples_.pop_front();
   context_.world.clock.arm(*this, context_.world.clock.now() + interval_);
@@ -61,7 +61,7 @@ void AutoCompactor::on_timer() {
   if (is_leading_ && proposed_ == 0 && !context_.is_standby()) {
     if (const std::optional<std::int64_t> revision = due()) compact(*revision);
   }
-  look();
+  sample_revision();
 }
 
 std::optional<std::int64_t> AutoCompactor::due() const {

@@ -35,7 +35,7 @@ class AutoCompactor final : public node::BackgroundTask, private io::Timer {
   void on_timer() override;
   void on_ended(const node::Reconciler::Result& result);
 
-  void look();
+  void sample_revision();
   // The revision to compact to, if a compaction is due.
   std::optional<std::int64_t> due() const;
   void compact(std::int64_t revision);

@@ -20,10 +20,10 @@ void CompactionCheck::begin_check() {
   to_check_ = context_.machine.compaction_hashes();
   while (!to_check_.empty() && to_check_.front().revision <= checked_) to_check_.pop_front();
   asked_count_ = 0;
-  ask_next();
+  request_next_hash();
 }
 
-void CompactionCheck::ask_next() {
+void CompactionCheck::request_next_hash() {
   if (to_check_.empty() || group_size() == 1) {
     context_.world.observer.log(io::Level::info, "finished compaction hash check", {{"number-of-hashes-checked", asked_count_}});
     return over();
@@ -31,7 +31,7 @@ void CompactionCheck::ask_next() {
   ++asked_count_;
   etcdserverpb::HashKVRequest request;
   request.set_revision(to_check_.back().revision);
-  ask(kPeerHashPath, request.SerializeAsString());
+  send_to_members(kPeerHashPath, request.SerializeAsString());
 }
 
 void CompactionCheck::on_answers(const std::vector<node::PeerResponse>& answers) {
@@ -48,7 +48,7 @@ void CompactionCheck::on_answers(const std::vector<node::PeerResponse>& answers)
     checked_ = std::max(checked_, own.revision);
     to_check_.clear();
   }
-  ask_next();
+  request_next_hash();
 }
 
 }  // namespace etcd

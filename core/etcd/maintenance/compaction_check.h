@@ -24,7 +24,7 @@ class CompactionCheck final : public node::LeaderCheck {
   void begin_check() override;
   void on_answers(const std::vector<node::PeerResponse>& answers) override;
   void break_off() override { to_check_.clear(); }
-  void ask_next();
+  void request_next_hash();
 
   std::deque<mvcc::KvHash> to_check_;  // the newest last
   std::int64_t checked_ = -1;          // the newest revision at which all members were compared

@@ -33,7 +33,7 @@ void HashCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
     before_ = *hash;
     etcdserverpb::HashKVRequest request;
     request.set_revision(hash->revision);
-    return ask(kPeerHashPath, request.SerializeAsString());
+    return send_to_members(kPeerHashPath, request.SerializeAsString());
   }
   over();
   const std::int64_t revision = to_signed(context_.machine.store().current());

@@ -78,12 +78,12 @@ void FieldRedactor::begin(Schema schema) {
 void FieldRedactor::enter(Schema schema, std::uint64_t end) {
   frames_.push_back({schema, end});
   stage_ = Stage::tag;
-  if (frames_.size() > kFramesMax) pass_rest(Fill::plain);
-  else if (schema == Schema::command) pass(kBytesBeforeUser, Fill::none, Stage::user_length);
-  else if (schema == Schema::none || (has_values_only(schema) && !placeholder_.redacts_values())) pass_rest(Fill::none);
+  if (frames_.size() > kFramesMax) consume_rest(Fill::plain);
+  else if (schema == Schema::command) consume_bytes(kBytesBeforeUser, Fill::none, Stage::user_length);
+  else if (schema == Schema::none || (has_values_only(schema) && !placeholder_.redacts_values())) consume_rest(Fill::none);
 }
 
-void FieldRedactor::pass(std::uint64_t count, Fill fill, Stage next) {
+void FieldRedactor::consume_bytes(std::uint64_t count, Fill fill, Stage next) {
   left_ = std::min(count, frames_.back().end - position_);
   fill_ = fill;
   next_ = next;
@@ -110,7 +110,7 @@ void FieldRedactor::feed(std::span<char> bytes) {
 
 void FieldRedactor::on_byte(std::uint8_t byte) {
   if (stage_ == Stage::command_kind) return enter(schema_of_command(static_cast<CommandKind>(byte)), frames_.back().end);
-  if (shift_ >= 64) return pass_rest(Fill::plain);
+  if (shift_ >= 64) return consume_rest(Fill::plain);
   const bool is_fixed = stage_ == Stage::user_length;
   number_ |= std::uint64_t{is_fixed ? byte : byte & 0x7fU} << shift_;
   shift_ += is_fixed ? 8 : 7;
@@ -119,7 +119,7 @@ void FieldRedactor::on_byte(std::uint8_t byte) {
   const std::uint64_t number = std::exchange(number_, 0);
   if (stage_ == Stage::tag) return on_tag(number);
   if (stage_ == Stage::length) return on_length(number);
-  if (is_fixed) return pass(number, Fill::none, Stage::command_kind);
+  if (is_fixed) return consume_bytes(number, Fill::none, Stage::command_kind);
   // An entry says its kind in the field before its data.
   Frame& frame = frames_.back();
   if (rule_of(frame.schema, field_ + 1).inner == Schema::command) {
@@ -132,20 +132,20 @@ void FieldRedactor::on_tag(std::uint64_t tag) {
   field_ = static_cast<std::uint32_t>(tag) >> 3U;
   switch (tag & 7U) {
     case 0: stage_ = Stage::number; return;
-    case 1: return pass(8, Fill::none);
+    case 1: return consume_bytes(8, Fill::none);
     case 2: stage_ = Stage::length; return;
     case 3:  // a group: its fields count as those of the message
     case 4: return;
-    case 5: return pass(4, Fill::none);
-    default: return pass_rest(Fill::plain);
+    case 5: return consume_bytes(4, Fill::none);
+    default: return consume_rest(Fill::plain);
   }
 }
 
 void FieldRedactor::on_length(std::uint64_t length) {
   const Frame& frame = frames_.back();
-  if (length > frame.end - position_) return pass_rest(Fill::plain);
+  if (length > frame.end - position_) return consume_rest(Fill::plain);
   const FieldRule rule = rule_of(frame.schema, field_);
-  if (rule.inner == Schema::none || (rule.inner == Schema::command && !frame.holds_command)) return pass(length, rule.fill);
+  if (rule.inner == Schema::none || (rule.inner == Schema::command && !frame.holds_command)) return consume_bytes(length, rule.fill);
   enter(rule.inner, position_ + length);
 }
 

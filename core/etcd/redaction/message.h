@@ -44,7 +44,7 @@ enum class Schema : std::uint8_t {
   command,  // no protobuf: the record of docs/formats/command.md
 };
 
-// Of the rows of a bucket of the store, by its number.
+// Returns the schema of the rows in the store's bucket with this number.
 Schema schema_of_bucket(unsigned bucket);
 
 // If a message turns out to be malformed, the rest of it is redacted.
@@ -64,8 +64,8 @@ class FieldRedactor final : public MessagesRedactor {
   };
 
   void enter(Schema schema, std::uint64_t end);
-  void pass(std::uint64_t count, Fill fill, Stage next = Stage::tag);
-  void pass_rest(Fill fill) { pass(frames_.back().end - position_, fill); }
+  void consume_bytes(std::uint64_t count, Fill fill, Stage next = Stage::tag);
+  void consume_rest(Fill fill) { consume_bytes(frames_.back().end - position_, fill); }
   void on_byte(std::uint8_t byte);
   void on_tag(std::uint64_t tag);
   void on_length(std::uint64_t length);

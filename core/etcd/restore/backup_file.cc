@@ -33,7 +33,7 @@ constexpr std::array kOtherKinds = {
 constexpr std::size_t kTarMagicOffset = 257;
 constexpr std::string_view kTarMagic = "ustar";
 
-std::string what_it_is(bbolt::Source& source) {
+std::string describe_file_type(bbolt::Source& source) {
   std::string head(512, '\0');
   const base::Result<std::size_t> count = source.read(0, base::as_writable_bytes(head));
   if (!count) return "it cannot be read: " + count.error().detail;
@@ -52,7 +52,7 @@ std::string what_it_is(bbolt::Source& source) {
 base::Result<BackupFile> BackupFile::open(bbolt::Source& source) {
   const base::Result<bbolt::Reader> pages = bbolt::Reader::open(source);
   if (!pages && pages.error().code == base::Code::invalid) {
-    return base::fail(base::Code::invalid, "the file is not an etcd snapshot: " + what_it_is(source));
+    return base::fail(base::Code::invalid, "the file is not an etcd snapshot: " + describe_file_type(source));
   }
   if (!pages) return base::fail(pages.error());
   const base::Result<std::optional<bbolt::Cursor>> keys = pages->find("key");

@@ -17,7 +17,7 @@ tl::unexpected<base::Error> damaged_record(const RevisionKey& at, const std::str
   return base::fail(base::Code::damaged, "the record of revision " + std::to_string(at.main) + "/" + std::to_string(at.sub) + " " + what);
 }
 
-bool is_of(const mvcc::Record& record, const RevisionKey& at) {
+bool matches_revision_key(const mvcc::Record& record, const RevisionKey& at) {
   return at.is_deletion == (record.version == 0) && record.version <= kCounterMax && mvcc::is_record_of(record, at.main);
 }
 
@@ -33,7 +33,7 @@ base::Status KeyRows::add(std::string_view key, std::string_view value) {
   // `etcdutl snapshot restore --bump-revision` leaves one: it says how far the revisions have come, and changes nothing.
   if (value.empty()) return {};
   const base::Result<mvcc::Record> record = mvcc::decode(value);
-  if (!record || !is_of(*record, *at)) return damaged_record(*at, "cannot be read by this version");
+  if (!record || !matches_revision_key(*record, *at)) return damaged_record(*at, "cannot be read by this version");
   if (record->key.find_first_not_of('\0') == std::string_view::npos) zero_key_bytes_ = std::max(zero_key_bytes_, record->key.size());
   if (record->lease != 0 && leases_.count(record->lease) == 0) {
     without_lease_[std::string(record->key)] = record->lease;

@@ -14,8 +14,9 @@ namespace etcd::inline lockstep_internal {
 void PeerMethods::add_to(node::PeerService& peers, node::Level understood) {
   peers.add_constant(kPeerVersionPath, node::kEtcdVersion);
   if (understood >= node::Level::downgrades) peers.add(kPeerHashPath, std::bind_front(&PeerMethods::hash_keys, this));
-  peers.add(kPeerRenewPath, std::bind_front(&PeerMethods::ask_lease, this, LeaseCall::Kind::renew, kPeerRenewPath));
-  peers.add(kPeerTimeToLivePath, std::bind_front(&PeerMethods::ask_lease, this, LeaseCall::Kind::time_to_live, kPeerTimeToLivePath));
+  peers.add(kPeerRenewPath, std::bind_front(&PeerMethods::serve_lease_request, this, LeaseCall::Kind::renew, kPeerRenewPath));
+  peers.add(kPeerTimeToLivePath,
+            std::bind_front(&PeerMethods::serve_lease_request, this, LeaseCall::Kind::time_to_live, kPeerTimeToLivePath));
   peers.server().add_http("/version", version_page_);
 }
 
@@ -33,7 +34,7 @@ void PeerMethods::hash_keys(rpc::UnaryCall& call, std::string_view request) {
   hashes_.take(leases_->context, *slices_, hashes_).start(call, question, HashRequester::member);
 }
 
-void PeerMethods::ask_lease(LeaseCall::Kind kind, std::string_view path, rpc::UnaryCall& call, std::string_view request) {
+void PeerMethods::serve_lease_request(LeaseCall::Kind kind, std::string_view path, rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, path);
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   etcdserverpb::LeaseTimeToLiveRequest question;

@@ -26,7 +26,7 @@ class PeerMethods {
 
  private:
   void hash_keys(rpc::UnaryCall& call, std::string_view request);
-  void ask_lease(LeaseCall::Kind kind, std::string_view path, rpc::UnaryCall& call, std::string_view request);
+  void serve_lease_request(LeaseCall::Kind kind, std::string_view path, rpc::UnaryCall& call, std::string_view request);
 
   LeaseContext* leases_ = nullptr;
   node::Pool<LeaseCall> lease_calls_;

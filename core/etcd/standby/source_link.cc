@@ -141,7 +141,7 @@ void SourceLink::confirm_hash(const Then& then) {
   if_comparable([this, on_hash] { read_hash(on_hash); }, then);
 }
 
-void SourceLink::beat() {
+void SourceLink::send_heartbeat() {
   // An etcd member serves no read while it hashes its database, so a read would time out.
   if (awaits_hash_ || !is_confirmed_) {
     return source_.call<etcdserverpb::MemberListResponse>(kSourceMembersPath, etcdserverpb::MemberListRequest(),
@@ -157,7 +157,7 @@ void SourceLink::beat() {
 }
 
 void SourceLink::beat_later() {
-  session_.after(std::chrono::milliseconds(250), [this] { beat(); });
+  session_.after(std::chrono::milliseconds(250), [this] { send_heartbeat(); });
 }
 
 // etcd sends a watcher that lags only 1000 revisions at a time, so under load the watcher may never catch up.
@@ -434,13 +434,13 @@ void SourceLink::follow_users() {
         const Users& users = session_.context.machine.users();
         if (response.enabled() != users.is_enabled() || std::max<std::uint64_t>(response.authrevision(), 1) != users.revision()) {
           if (is_fenced_) return abort_promotion("the source's users or roles have changed; try again when the standby has copied them");
-          return copy(SnapshotCopy::Scope::users, [this] { rest(); });
+          return copy(SnapshotCopy::Scope::users, [this] { wait_for_next_round(); });
         }
-        is_fenced_&& phase_ == standby::FENCING ? leave_phase(standby::FENCED, {}) : rest();
+        is_fenced_&& phase_ == standby::FENCING ? leave_phase(standby::FENCED, {}) : wait_for_next_round();
       });
 }
 
-void SourceLink::rest() {
+void SourceLink::wait_for_next_round() {
   memory_.failures = 0;
   hash_time_ = {};
   if (changes_ && changes_->has_passed_overlap()) memory_.suspects_other_history = is_second_look_ = false;

@@ -64,7 +64,7 @@ class SourceLink {
   void confirm(std::optional<SourceHash> hash, MajorityCheck::OnPassed then);
   void if_comparable(Then compare, Then otherwise);
   void confirm_hash(const Then& then);
-  void beat();
+  void send_heartbeat();
   void beat_later();
   void watch_progress(std::int64_t earlier_source, std::int64_t earlier_lag);
   void restart_with_snapshot();
@@ -90,7 +90,7 @@ class SourceLink {
   void on_different_hash(const SourceHash& wanted, std::uint32_t own);
   void follow_users();
   void read_members();
-  void rest();
+  void wait_for_next_round();
 
   bool is_promoting() const { return is_fencing_phase(phase_); }
   std::int64_t own_compacted() const;
@@ -116,7 +116,7 @@ class SourceLink {
   std::deque<std::pair<base::Instant, std::int64_t>> beats_;  // the source's revisions that the standby has not reached
   bool has_seen_difference_ = false;
 
-  // Of the current round.
+  // These fields describe the current round.
   std::uint64_t round_ = 0;
   bool is_resting_ = false;
   standby::Phase phase_ = standby::NONE;

@@ -100,13 +100,13 @@ Refusal TxnAccess::step(const Access& access) {
     return access.reads(compare.key(), compare.range_end());
   }
   const auto& operations = level.part == Part::success ? level.request->success() : level.request->failure();
-  if (level.next < operations.size()) return look_at(access, operations[level.next++]);
+  if (level.next < operations.size()) return authorize_operation(access, operations[level.next++]);
   if (level.part == Part::success) level = {level.request, Part::failure, 0};
   else levels_.pop_back();
   return {};
 }
 
-Refusal TxnAccess::look_at(const Access& access, const etcdserverpb::RequestOp& operation) {
+Refusal TxnAccess::authorize_operation(const Access& access, const etcdserverpb::RequestOp& operation) {
   switch (operation.request_case()) {
     case etcdserverpb::RequestOp::kRequestRange:
       return access.reads(operation.request_range().key(), operation.request_range().range_end());

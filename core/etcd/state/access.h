@@ -82,7 +82,7 @@ class TxnAccess {
     int next;
   };
   Refusal step(const Access& access);
-  Refusal look_at(const Access& access, const etcdserverpb::RequestOp& operation);
+  Refusal authorize_operation(const Access& access, const etcdserverpb::RequestOp& operation);
 
   std::vector<Level> levels_;
 };

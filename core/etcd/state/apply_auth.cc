@@ -150,7 +150,7 @@ Refusal log_in(const Users& users, const lockstep::records::Login& login, base::
   if (user == nullptr || user->has_no_password) return ErrorId::auth_failed;
   if (login.auth_revision() != users.revision()) return ErrorId::auth_old_revision;
   token = login.token_prefix() + '.' + std::to_string(at.value());
-  users.tell_login(login.user(), token);
+  users.notify_login(login.user(), token);
   return {};
 }
 

@@ -74,7 +74,7 @@ void TxnRun::end_stage() {
     case Stage::done: ASSERT(false && "nothing is left to do"); break;
   }
   if (response_ != nullptr) {
-    header_.revision = seen();
+    header_.revision = visible_revision();
     std::string header;
     append_header(header, header_);
     response_->fill(header_gap_, std::move(header));
@@ -155,7 +155,7 @@ Refusal TxnRun::check_limit() {
 base::Status TxnRun::choose(Level& level, const io::Slice& slice) {
   bool succeeded = true;
   if (level.next < level.request->compare_size()) {
-    const base::Result<std::optional<bool>> one = comparison_.run(store_, level.request->compare(level.next), seen(), slice);
+    const base::Result<std::optional<bool>> one = comparison_.run(store_, level.request->compare(level.next), visible_revision(), slice);
     if (!one) return base::fail(one.error());
     if (!*one) return {};
     succeeded = **one;
@@ -171,7 +171,7 @@ Refusal TxnRun::check(const RequestOp& operation) const {
   switch (operation.request_case()) {
     case RequestOp::kRequestRange:
       if (const Refusal invalid = validate(operation.request_range())) return invalid;
-      return check_range(store_, operation.request_range(), seen());
+      return check_range(store_, operation.request_range(), visible_revision());
     case RequestOp::kRequestPut: return check_put(store_, leases_, operation.request_put());
     case RequestOp::kRequestDeleteRange: return std::nullopt;
     case RequestOp::kRequestTxn:
@@ -221,7 +221,7 @@ base::Result<bool> TxnRun::execute(const etcdserverpb::RangeRequest& request, co
   std::string unsent;
   std::string& out = response_ == nullptr ? unsent : response_->out();
   if (scan_.is_done()) {
-    refused_ = scan_.begin(store_, request, seen());
+    refused_ = scan_.begin(store_, request, visible_revision());
     if (refused_) return false;
     Header header;
     header.revision = scan_.revision();
@@ -239,7 +239,7 @@ base::Result<bool> TxnRun::execute(const etcdserverpb::RangeRequest& request, co
 
 base::Status TxnRun::count_previous(const etcdserverpb::PutRequest& request) {
   if (!limit_.is_enforced || (!request.prev_kv() && !request.ignore_value())) return {};
-  const std::optional<mvcc::KeyVersion> found = store_.find(request.key(), seen());
+  const std::optional<mvcc::KeyVersion> found = store_.find(request.key(), visible_revision());
   if (!found) return {};
   const base::Result<std::string_view> record = store_.read(*found);
   if (!record) return base::fail(record.error());
@@ -248,7 +248,7 @@ base::Status TxnRun::count_previous(const etcdserverpb::PutRequest& request) {
   return {};
 }
 
-// As ResponseOp, whose fields have the numbers of RequestOp's.
+// Reserves space to wrap the result in a ResponseOp, whose fields have the same numbers as those of RequestOp.
 void TxnRun::leave_gap() {
   if (response_ != nullptr) gap_ = response_->leave_gap();
 }

@@ -59,14 +59,14 @@ class TxnRun {
     ResponseParts::Gap gap;              // executing: for the tag and length of its response
   };
 
-  mvcc::Revision seen() const { return pinned_ ? *pinned_ : store_.newest(); }
+  mvcc::Revision visible_revision() const { return pinned_ ? *pinned_ : store_.newest(); }
   void enter(const etcdserverpb::TxnRequest& request);
   void begin(Stage stage);
   void end_stage();
   base::Result<Refusal> step(const io::Slice& slice);
   base::Status choose(Level& level, const io::Slice& slice);
   Refusal check(const etcdserverpb::RequestOp& operation) const;
-  // True: the operation is done.
+  // Returns true once the operation is done.
   base::Result<bool> execute(const etcdserverpb::RequestOp& operation, const io::Slice& slice);
   base::Result<bool> execute(const etcdserverpb::RangeRequest& request, const io::Slice& slice);
   base::Status count_previous(const etcdserverpb::PutRequest& request);

@@ -181,7 +181,7 @@ void Users::void_tokens_of(const std::string& user) {
   if (listener_ != nullptr) listener_->on_tokens_void(user);
 }
 
-void Users::tell_login(const std::string& user, const std::string& token) const {
+void Users::notify_login(const std::string& user, const std::string& token) const {
   if (listener_ != nullptr) listener_->on_login(user, token);
 }
 

@@ -106,15 +106,16 @@ class Users {
   bool erase_some(const io::Slice& slice);  // true: all rows are gone
   void end_erasing();
   void put_permission(std::string_view role, const authpb::Permission& permission);
-  // False: the role has no such permission, and nothing has changed.
+  // Returns false, and changes nothing, if the role has no such permission.
   bool erase_permission(std::string_view role, std::string_view key, std::string_view end);
-  // For replacing everything: the caller erases these rows, writes those of `other`, and then exchanges. That invalidates all tokens.
+  // To replace all users and roles, the caller erases all_rows(), writes the rows of `other`, and then calls exchange_with(). That
+  // invalidates all tokens.
   std::vector<AuthRow> all_rows() const;
   void exchange_with(Users& other);
 
   // Invalidates the user's tokens, so that its clients must log in again.
   void void_tokens_of(const std::string& user);
-  void tell_login(const std::string& user, const std::string& token) const;
+  void notify_login(const std::string& user, const std::string& token) const;
 
  private:
   void load(const lockstep::records::AuthRecord& record, const AuthRow& row);

@@ -32,7 +32,7 @@ std::string key_in(const google::protobuf::RepeatedPtrField<RequestOp>& operatio
   return {};
 }
 
-RequestKey asked_by_txn(std::string_view bytes) {
+RequestKey txn_request_key(std::string_view bytes) {
   etcdserverpb::TxnRequest request;
   node::parse(request, bytes);
   std::string key = request.compare_size() > 0 ? request.compare(0).key() : key_in(request.success());
@@ -50,7 +50,7 @@ std::optional<RequestKey> request_key(std::string_view path, std::string_view by
   if (method == "Put") asked = {first_key<etcdserverpb::PutRequest>(bytes), true};
   if (method == "Range") asked = {first_key<etcdserverpb::RangeRequest>(bytes), false};
   if (method == "DeleteRange") asked = {first_key<etcdserverpb::DeleteRangeRequest>(bytes), true};
-  if (method == "Txn") asked = asked_by_txn(bytes);
+  if (method == "Txn") asked = txn_request_key(bytes);
   return asked.name.empty() ? std::nullopt : std::optional(std::move(asked));
 }
 

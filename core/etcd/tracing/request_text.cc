@@ -42,7 +42,7 @@ class Fields {
   std::string text_;
 };
 
-std::string shown(const PutRequest& request, std::size_t value_size) {
+std::string trace_text_of(const PutRequest& request, std::size_t value_size) {
   std::string text = Fields()
                          .text("key", request.key())
                          .number("value_size", static_cast<std::int64_t>(value_size))
@@ -54,7 +54,7 @@ std::string shown(const PutRequest& request, std::size_t value_size) {
   return text + " ";
 }
 
-std::string shown(const RangeRequest& request) {
+std::string trace_text_of(const RangeRequest& request) {
   Fields fields;
   fields.text("key", request.key())
       .text("range_end", request.range_end())
@@ -68,11 +68,11 @@ std::string shown(const RangeRequest& request) {
       .take();
 }
 
-std::string shown(const DeleteRangeRequest& request) {
+std::string trace_text_of(const DeleteRangeRequest& request) {
   return Fields().text("key", request.key()).text("range_end", request.range_end()).flag("prev_kv", request.prev_kv()).take();
 }
 
-std::string shown(const Compare& compare) {
+std::string trace_text_of(const Compare& compare) {
   Fields fields;
   if (compare.result() != 0) fields.add("result", Compare::CompareResult_Name(compare.result()));
   if (compare.target() != 0) fields.add("target", Compare::CompareTarget_Name(compare.target()));
@@ -89,26 +89,28 @@ std::string shown(const Compare& compare) {
   return fields.text("range_end", compare.range_end()).take();
 }
 
-std::string shown(const TxnRequest& request, int depth);
+std::string trace_text_of(const TxnRequest& request, int depth);
 
-std::string shown(const RequestOp& operation, int depth) {
+std::string trace_text_of(const RequestOp& operation, int depth) {
   switch (operation.request_case()) {
-    case RequestOp::kRequestPut: return "request_put:<" + shown(operation.request_put(), operation.request_put().value().size()) + ">";
-    case RequestOp::kRequestTxn: return "request_txn:<" + (depth < kShownDepthMax ? shown(operation.request_txn(), depth + 1) : "…") + ">";
-    case RequestOp::kRequestRange: return "request_range:{" + shown(operation.request_range()) + "}";
-    case RequestOp::kRequestDeleteRange: return "request_delete_range:{" + shown(operation.request_delete_range()) + "}";
+    case RequestOp::kRequestPut:
+      return "request_put:<" + trace_text_of(operation.request_put(), operation.request_put().value().size()) + ">";
+    case RequestOp::kRequestTxn:
+      return "request_txn:<" + (depth < kShownDepthMax ? trace_text_of(operation.request_txn(), depth + 1) : "…") + ">";
+    case RequestOp::kRequestRange: return "request_range:{" + trace_text_of(operation.request_range()) + "}";
+    case RequestOp::kRequestDeleteRange: return "request_delete_range:{" + trace_text_of(operation.request_delete_range()) + "}";
     case RequestOp::REQUEST_NOT_SET: break;
   }
   return {};
 }
 
-std::string shown(const TxnRequest& request, int depth) {
+std::string trace_text_of(const TxnRequest& request, int depth) {
   std::string compare;
-  for (const Compare& one : request.compare()) compare += (compare.empty() ? "" : " ") + shown(one);
+  for (const Compare& one : request.compare()) compare += (compare.empty() ? "" : " ") + trace_text_of(one);
   std::string success;
-  for (const RequestOp& one : request.success()) success += (success.empty() ? "" : " ") + shown(one, depth);
+  for (const RequestOp& one : request.success()) success += (success.empty() ? "" : " ") + trace_text_of(one, depth);
   std::string failure;
-  for (const RequestOp& one : request.failure()) failure += (failure.empty() ? "" : " ") + shown(one, depth);
+  for (const RequestOp& one : request.failure()) failure += (failure.empty() ? "" : " ") + trace_text_of(one, depth);
   return "compare:<" + compare + "> success:<" + success + "> failure:<" + failure + ">";
 }
 
@@ -123,7 +125,7 @@ std::string shown_begin_of_put(std::string_view bytes) {
       !in.ReadString(request.mutable_key(), static_cast<int>(size)))
     return "…";
   if (in.ReadTag() != kValueTag || !in.ReadVarint32(&size)) size = 0;
-  return shown(request, size) + "…";
+  return trace_text_of(request, size) + "…";
 }
 
 std::int64_t size_of(const google::protobuf::RepeatedPtrField<RequestOp>& operations) {
@@ -138,7 +140,7 @@ void describe_txn(const TxnRequest& request, std::string_view answer, node::Requ
   const auto& operations = has_succeeded ? request.success() : request.failure();
   summary.count = operations.size();
   summary.size = size_of(operations);
-  summary.text = shown(request, 0);
+  summary.text = trace_text_of(request, 0);
   summary.is_read_only = is_read_only(request);
 }
 
@@ -164,16 +166,16 @@ node::RequestSummary describe_request(std::string_view path, std::string_view by
     summary.kind = "put";
     summary.count = 1;
     PutRequest request;
-    summary.text = is_whole && node::parse(request, bytes) ? shown(request, request.value().size()) : shown_begin_of_put(bytes);
+    summary.text = is_whole && node::parse(request, bytes) ? trace_text_of(request, request.value().size()) : shown_begin_of_put(bytes);
   } else if (method == "Range") {
     summary.kind = "range";
     summary.is_read_only = true;
     RangeRequest request;
-    summary.text = is_whole && node::parse(request, bytes) ? shown(request) : "…";
+    summary.text = is_whole && node::parse(request, bytes) ? trace_text_of(request) : "…";
   } else if (method == "DeleteRange") {
     summary.kind = "delete_range";
     DeleteRangeRequest request;
-    summary.text = is_whole && node::parse(request, bytes) ? shown(request) : "…";
+    summary.text = is_whole && node::parse(request, bytes) ? trace_text_of(request) : "…";
     if (etcdserverpb::DeleteRangeResponse response; node::parse(response, answer)) summary.answer_count = response.deleted();
   } else if (method == "Txn") {
     summary.kind = "txn";

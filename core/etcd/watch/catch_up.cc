@@ -71,8 +71,8 @@ bool CatchUp::drop_overtaken(io::Slice& slice) {
 
 void CatchUp::run_slice() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.config.tuning.walk_step_items);
-  if (tell(slice) && let_join(slice) && drop_overtaken(slice) && find_watchers(slice) && !members_.is_empty()) walk(slice);
-  go_on();
+  if (deliver_events(slice) && let_join(slice) && drop_overtaken(slice) && find_watchers(slice) && !members_.is_empty()) walk(slice);
+  requeue_or_finish();
 }
 
 void CatchUp::walk(io::Slice& slice) {
@@ -104,7 +104,7 @@ void CatchUp::walk(io::Slice& slice) {
     if (is_due_ && is_new_revision) {
       position_ = (*row)->main;
       is_telling_ = true;
-      tell(slice);
+      deliver_events(slice);
       return;
     }
     if (is_over) return;  // the next slice reads the rest of the revision
@@ -121,10 +121,10 @@ void CatchUp::walk(io::Slice& slice) {
   }
   position_ = context_.machine.store().current().next();
   is_telling_ = true;
-  if (tell(slice)) let_go(slice);
+  if (deliver_events(slice)) release_watchers(slice);
 }
 
-void CatchUp::go_on() {
+void CatchUp::requeue_or_finish() {
   if (has_failed_) return;
   const bool is_over = joining_.is_empty() && members_.is_empty() && kept_.is_empty();
   is_over ? listener_.on_over(*this) : queue_.add(*this);
@@ -136,7 +136,7 @@ void CatchUp::fail(const base::Error& error) {
 }
 
 // Releases some watchers, which are up to date. The remaining ones first receive the changes of this and later turns.
-void CatchUp::let_go(io::Slice& slice) {
+void CatchUp::release_watchers(io::Slice& slice) {
   while (!members_.is_empty() && slice.take(work::kWatcherSeen)) {
     auto& watcher = static_cast<Watcher&>(members_.front());
     leave(watcher);
@@ -149,7 +149,7 @@ bool CatchUp::find_watchers(io::Slice& slice) {
 }
 
 // The collected revisions below position_ are complete.
-bool CatchUp::tell(io::Slice& slice) {
+bool CatchUp::deliver_events(io::Slice& slice) {
   if (!is_telling_) return true;
   const mvcc::Revision current = context_.machine.store().current();
   while (Watcher* const watcher = news_.next()) {

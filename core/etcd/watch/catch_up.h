@@ -66,10 +66,10 @@ class CatchUp final : private node::Sliced {
   bool let_join(io::Slice& slice);
   bool drop_overtaken(io::Slice& slice);
   bool find_watchers(io::Slice& slice);
-  bool tell(io::Slice& slice);
+  bool deliver_events(io::Slice& slice);
   void walk(io::Slice& slice);
-  void let_go(io::Slice& slice);
-  void go_on();
+  void release_watchers(io::Slice& slice);
+  void requeue_or_finish();
   void fail(const base::Error& error);
 
   ServiceContext& context_;

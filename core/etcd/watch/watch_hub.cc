@@ -105,10 +105,10 @@ void WatchHub::on_changes(mvcc::Revision revision, const std::vector<mvcc::KeyCh
   }
   if (is_new) return;
   entries_bytes_ += entries_.back().news.size();
-  ask();
+  schedule_delivery();
 }
 
-void WatchHub::ask() {
+void WatchHub::schedule_delivery() {
   if (std::exchange(is_asked_, true)) return;
   context_.loop.at_end_of_turn(*this);
 }
@@ -136,7 +136,7 @@ void WatchHub::on_end_of_turn() {
   measures.set(measure::kUntoldEntries, static_cast<std::int64_t>(entries_.size()));
   if (entries_.empty() || is_broken_) return;
   is_within_turn_ = !slice_->is_over();
-  if (is_within_turn_) return ask();
+  if (is_within_turn_) return schedule_delivery();
   is_asked_ = true;
   context_.loop.on_next_turn(*this);
 }
@@ -178,7 +178,7 @@ void WatchHub::deliver_some(io::Slice& slice, std::size_t bytes_max) {
           continue;
         }
       }
-      bytes += tell(entry, *watcher);
+      bytes += deliver_events(entry, *watcher);
       if (is_broken_) return;
     }
     entries_bytes_ -= entry.news.size();
@@ -186,7 +186,7 @@ void WatchHub::deliver_some(io::Slice& slice, std::size_t bytes_max) {
   }
 }
 
-std::size_t WatchHub::tell(Entry& entry, Watcher& watcher) {
+std::size_t WatchHub::deliver_events(Entry& entry, Watcher& watcher) {
   watcher.next = std::max(watcher.next, entry.revision);
   if (!watcher.sink.has_room()) {
     context_.world.observer.reached(base::Mark::watch_without_room);

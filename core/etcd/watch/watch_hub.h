@@ -57,7 +57,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   // Whether the watcher has received everything up to the current revision, which is not below its start revision. Requires: flush()
   // returned true in this turn.
   bool is_up_to_date(const Watcher& watcher) const;
-  // The same for all `count` watchers of a stream, without visiting each. `start` is their highest start revision.
+  // Checks is_up_to_date() for all `count` watchers of a stream, without visiting each. `start` is their highest start revision.
   bool are_up_to_date(const WatchSink& sink, std::size_t count, std::int64_t start) const;
 
   // on_changes() did not get all changes in [first, first_told), but they are in the store. So every synced watcher catches up from the
@@ -105,9 +105,9 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
 
   void on_end_of_turn() override;
   void on_timer() override { catch_up_waiting(); }
-  void ask();
+  void schedule_delivery();
   void deliver_some(io::Slice& slice, std::size_t bytes_max);
-  std::size_t tell(Entry& entry, Watcher& watcher);  // returns the bytes of events sent
+  std::size_t deliver_events(Entry& entry, Watcher& watcher);  // returns the bytes of events sent
   bool is_too_late() const;
   void place(Watcher& watcher);
   void gather_waiting();

@@ -79,7 +79,7 @@ bool WatchStream::serve(std::string_view message) {
   switch (request_.request_union_case()) {
     case etcdserverpb::WatchRequest::kCreateRequest: create(request_.create_request()); break;
     case etcdserverpb::WatchRequest::kCancelRequest: cancel(request_.cancel_request().watch_id()); break;
-    case etcdserverpb::WatchRequest::kProgressRequest: tell_progress(); break;
+    case etcdserverpb::WatchRequest::kProgressRequest: send_progress(); break;
     case etcdserverpb::WatchRequest::REQUEST_UNION_NOT_SET: break;  // perhaps a request type of a later version
   }
   measures.add(measure::kWatchControl, context_.world.clock.moment() - began);
@@ -159,7 +159,7 @@ void WatchStream::remove(std::map<std::int64_t, std::unique_ptr<Watcher>>::itera
 
 // A progress response must follow all events up to its revision, so it waits while events are pending. Progress requests that arrive
 // meanwhile share one response.
-void WatchStream::tell_progress() {
+void WatchStream::send_progress() {
   is_progress_owed_ = false;
   if (watchers_.empty()) return;
   if (!hub_.flush()) {
@@ -217,7 +217,7 @@ void WatchStream::want_slice() {
 void WatchStream::run_slice() {
   if (call_ == nullptr) return remove_some();
   if (notify_from_) notify_some();
-  if (is_progress_owed_) tell_progress();
+  if (is_progress_owed_) send_progress();
   if (!requests_.empty() && !token_wait_.must_wait(*call_)) serve_some();
 }
 

@@ -79,7 +79,7 @@ class WatchStream final : public rpc::StreamReceiver,
   Refusal may_watch(std::string_view key, std::string_view end);
   void refuse(std::string_view reason);
   void cancel(std::int64_t id);
-  void tell_progress();
+  void send_progress();
   void notify_some();  // sends progress notifications to idle watchers that asked for them
   void remove_some();
   void remove(std::map<std::int64_t, std::unique_ptr<Watcher>>::iterator at);

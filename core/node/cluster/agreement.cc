@@ -65,16 +65,16 @@ void Agreement::on_timer() {
   answers_.assign(others_.size() - questions_.size(), std::nullopt);
   open_count_ = questions_.size();
   for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->ask(path_, kAnswerTimeout);
-  if (open_count_ == 0) decide();
+  if (open_count_ == 0) propose_from_poll();
 }
 
 void Agreement::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
   ASSERT(open_count_ > 0);
   answers_.push_back(std::move(answer));
-  if (--open_count_ == 0) decide();
+  if (--open_count_ == 0) propose_from_poll();
 }
 
-void Agreement::decide() {
+void Agreement::propose_from_poll() {
   world_.observer.log(io::Level::debug, "polled the other members", {{"path", std::string_view(path_)}});
   world_.clock.arm(*this, world_.clock.now() + interval_);
   const std::optional<std::string> command = next(answers_);

@@ -44,7 +44,7 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
   void on_timer() override;
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void pause();
-  void decide();
+  void propose_from_poll();
 
   const std::string path_;
   const base::Duration interval_;

@@ -11,7 +11,7 @@ namespace node::inline lockstep_internal {
 
 namespace {
 
-// etcd netutil.go and config.go.
+// These values follow etcd's netutil.go and config.go.
 constexpr base::Duration kLookUpInterval = std::chrono::seconds(1);
 constexpr base::Duration kSearchTimeout = std::chrono::seconds(30);
 
@@ -70,10 +70,10 @@ void AddressSearch::start(const PeerUrls& urls) {
   const base::Instant now = world_.clock.now();
   deadline_ = questions_.empty() ? now : now + kSearchTimeout;
   world_.clock.arm(*this, std::min(now + kLookUpInterval, deadline_));
-  ask_all();
+  start_lookups();
 }
 
-void AddressSearch::ask_all() {
+void AddressSearch::start_lookups() {
   for (const std::unique_ptr<Question>& question : questions_) {
     if (std::exchange(question->is_asked, true)) continue;
     names_.look_up(question->host, *question);
@@ -97,7 +97,7 @@ void AddressSearch::on_timer() {
   const base::Instant now = world_.clock.now();
   if (now < deadline_) {
     world_.clock.arm(*this, std::min(now + kLookUpInterval, deadline_));
-    return ask_all();
+    return start_lookups();
   }
   drop_all();
   listener_.on_addresses_learnt(true);

@@ -68,7 +68,7 @@ class AddressSearch final : private io::Timer {
 
   void on_timer() override;
   void on_answer(Question& question, std::vector<std::string> addresses);
-  void ask_all();
+  void start_lookups();
   void drop_all();
 
   const io::World& world_;

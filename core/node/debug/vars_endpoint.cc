@@ -60,7 +60,7 @@ OrderedJson raft_status(const replica::Replica& replica) {
 }
 
 // The free part of the heap cannot be measured without blocking allocations.
-OrderedJson memory_figures(std::uint64_t heap_bytes, const ProcessStats& process) {
+OrderedJson memory_stats_json(std::uint64_t heap_bytes, const ProcessStats& process) {
   OrderedJson json;
   json["Alloc"] = heap_bytes;
   json["Sys"] = process.resident_bytes;
@@ -79,7 +79,7 @@ void VarsEndpoint::handle(rpc::HttpCall& call) {
   if (const ProcessTools* const tools = context_.config.tools.get(); tools != nullptr) {
     page["cmdline"] = tools->command_line();
     page["loop.turns"] = tools->turn_lengths();
-    page["memstats"] = memory_figures(tools->heap_bytes(), process);
+    page["memstats"] = memory_stats_json(tools->heap_bytes(), process);
   }
   page["file_descriptor_limit"] = process.descriptors_max;
   page["raft.status"] = context_.is_stopped ? OrderedJson() : raft_status(context_.replica);

@@ -20,7 +20,7 @@ constexpr std::size_t kAnswerBytesMax = 4U << 20U;
 constexpr std::int64_t kStrayRecordsMax = 100;  // below the members' key, and no members
 constexpr std::size_t kRestDoublingsMax = 8;
 
-bool is(const rpc::Status& status, ErrorId error) { return status.message == wire_error(error).text; }
+bool matches_error(const rpc::Status& status, ErrorId error) { return status.message == wire_error(error).text; }
 
 std::string end_of_prefix(std::string prefix) {
   ASSERT(!prefix.empty() && prefix.back() != '\xff');
@@ -113,12 +113,12 @@ void RegisterClient::on_timer() {
   etcdserverpb::RangeRequest request;
   request.set_key(own_key_);
   request.set_count_only(true);
-  ask(Stage::waiting, "/etcdserverpb.KV/Range", request.SerializeAsString(), config_.keepalive_timeout);
+  send_request(Stage::waiting, "/etcdserverpb.KV/Range", request.SerializeAsString(), config_.keepalive_timeout);
 }
 
 // --- questions ------------------------------------------------------------------------------------------
 
-void RegisterClient::ask(Stage stage, std::string_view path, std::string_view request, base::Duration timeout) {
+void RegisterClient::send_request(Stage stage, std::string_view path, std::string_view request, base::Duration timeout) {
   stage_ = stage;
   question_.answer.clear();
   rpc::CallOptions options;
@@ -151,17 +151,17 @@ void RegisterClient::log_in() {
   etcdserverpb::AuthenticateRequest request;
   request.set_name(config_.user);
   request.set_password(config_.password);
-  ask(Stage::logging_in, "/etcdserverpb.Auth/Authenticate", request.SerializeAsString(), config_.request_timeout);
+  send_request(Stage::logging_in, "/etcdserverpb.Auth/Authenticate", request.SerializeAsString(), config_.request_timeout);
 }
 
 void RegisterClient::on_logged_in(const rpc::Status& status) {
-  if (is(status, ErrorId::auth_failed)) {
+  if (matches_error(status, ErrorId::auth_failed)) {
     return end(base::fail(base::Code::invalid, status.message + ": --discovery-user or --discovery-password is wrong"));
   }
   etcdserverpb::AuthenticateResponse response;
   if (status.code == rpc::StatusCode::ok && parse(response, question_.answer)) {
     auth_token_ = response.token();
-  } else if (!is(status, ErrorId::auth_not_enabled)) {
+  } else if (!matches_error(status, ErrorId::auth_not_enabled)) {
     return fail_over(rpc::to_text(status));
   }
   read_size();
@@ -170,7 +170,7 @@ void RegisterClient::on_logged_in(const rpc::Status& status) {
 void RegisterClient::read_size() {
   etcdserverpb::RangeRequest request;
   request.set_key(register_size_key(config_.token));
-  ask(Stage::reading_size, "/etcdserverpb.KV/Range", request.SerializeAsString(), config_.request_timeout);
+  send_request(Stage::reading_size, "/etcdserverpb.KV/Range", request.SerializeAsString(), config_.request_timeout);
 }
 
 void RegisterClient::on_size() {
@@ -196,7 +196,7 @@ void RegisterClient::read_members() {
   request.set_sort_target(etcdserverpb::RangeRequest::CREATE);
   request.set_sort_order(etcdserverpb::RangeRequest::ASCEND);
   request.set_limit(static_cast<std::int64_t>(std::min<std::size_t>(size_, INT32_MAX)) + kStrayRecordsMax);
-  ask(Stage::reading_members, "/etcdserverpb.KV/Range", request.SerializeAsString(), config_.request_timeout);
+  send_request(Stage::reading_members, "/etcdserverpb.KV/Range", request.SerializeAsString(), config_.request_timeout);
 }
 
 void RegisterClient::on_members() {
@@ -243,7 +243,7 @@ void RegisterClient::register_self() {
   etcdserverpb::PutRequest request;
   request.set_key(own_key_);
   request.set_value(own_text_);
-  ask(Stage::registering, "/etcdserverpb.KV/Put", request.SerializeAsString(), config_.request_timeout);
+  send_request(Stage::registering, "/etcdserverpb.KV/Put", request.SerializeAsString(), config_.request_timeout);
 }
 
 // --- waiting for others ---------------------------------------------------------------------------------
@@ -265,7 +265,7 @@ void RegisterClient::wait_for_others(std::int64_t revision) {
   world_.clock.arm(*this, world_.clock.now() + config_.keepalive_time);
 }
 
-// Also when the watcher was ended, as by a compaction of what it wants: reading tells more.
+// Reads the registrations again after an event, and also after the watch was cancelled, for example by a compaction.
 void RegisterClient::on_news(std::string_view message) {
   etcdserverpb::WatchResponse response;
   if (!parse(response, message)) return fail_over("the response is malformed");

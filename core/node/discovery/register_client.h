@@ -81,7 +81,7 @@ class RegisterClient final : public ClusterFinder, private io::Timer, private io
   void on_logged_in(const rpc::Status& status);
   void on_size();
   void on_members();
-  void ask(Stage stage, std::string_view path, std::string_view request, base::Duration timeout);
+  void send_request(Stage stage, std::string_view path, std::string_view request, base::Duration timeout);
   void read_again();
   void fail_over(const std::string& why);  // to the next endpoint
   void end(base::Result<FoundCluster> found);

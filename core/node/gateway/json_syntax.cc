@@ -55,18 +55,18 @@ class Checker {
         if (c == '}') return close();
         [[fallthrough]];
       case Wanted::name:
-        if (c != '"') return wrong("looking for beginning of object key string");
+        if (c != '"') return reject_character("looking for beginning of object key string");
         wanted_ = Wanted::colon;
         return string();
       case Wanted::colon:
-        if (c != ':') return wrong("after object key");
-        return go_on(Wanted::value);
+        if (c != ':') return reject_character("after object key");
+        return advance_and_expect(Wanted::value);
       case Wanted::end: break;
     }
     const bool is_object = open_.back() == '{';
     if (c == (is_object ? '}' : ']')) return close();
-    if (c != ',') return wrong(is_object ? "after object key:value pair" : "after array element");
-    return go_on(is_object ? Wanted::name : Wanted::value);
+    if (c != ',') return reject_character(is_object ? "after object key:value pair" : "after array element");
+    return advance_and_expect(is_object ? Wanted::name : Wanted::value);
   }
 
   bool value(char c) {
@@ -76,7 +76,7 @@ class Checker {
         fault_ = "exceeded max depth";
         return false;
       }
-      return go_on(c == '{' ? Wanted::name_or_close : Wanted::value_or_close);
+      return advance_and_expect(c == '{' ? Wanted::name_or_close : Wanted::value_or_close);
     }
     wanted_ = Wanted::end;
     if (c == '"') return string();
@@ -84,17 +84,17 @@ class Checker {
     for (const std::string_view word : {"true", "false", "null"}) {
       if (c == word.front()) return literal(word);
     }
-    return wrong("looking for beginning of value");
+    return reject_character("looking for beginning of value");
   }
 
-  bool go_on(Wanted next) {
+  bool advance_and_expect(Wanted next) {
     ++at_;
     wanted_ = next;
     return true;
   }
   bool close() {
     open_.pop_back();
-    return go_on(Wanted::end);
+    return advance_and_expect(Wanted::end);
   }
 
   bool string() {
@@ -104,7 +104,7 @@ class Checker {
         ++at_;
         return true;
       }
-      if (static_cast<unsigned char>(c) < 0x20) return wrong("in string literal");
+      if (static_cast<unsigned char>(c) < 0x20) return reject_character("in string literal");
       if (c == '\\' && !escape()) return false;
     }
     return cut_off() != 0;
@@ -113,10 +113,10 @@ class Checker {
   bool escape() {
     if (++at_ == text_.size()) return cut_off() != 0;
     if (std::string_view("bfnrt\\/\"").find(text_[at_]) != std::string_view::npos) return true;
-    if (text_[at_] != 'u') return wrong("in string escape code");
+    if (text_[at_] != 'u') return reject_character("in string escape code");
     for (int i = 0; i < 4; ++i) {
       if (++at_ == text_.size()) return cut_off() != 0;
-      if (!is_hex(text_[at_])) return wrong("in \\u hexadecimal character escape");
+      if (!is_hex(text_[at_])) return reject_character("in \\u hexadecimal character escape");
     }
     return true;
   }
@@ -136,10 +136,10 @@ class Checker {
     }
     return true;
   }
-  // One at least.
+  // Consumes one or more digits.
   bool digits(std::string_view where) {
     if (at_ == text_.size()) return cut_off() != 0;
-    if (!is_digit(text_[at_])) return wrong(where);
+    if (!is_digit(text_[at_])) return reject_character(where);
     while (at_ < text_.size() && is_digit(text_[at_])) ++at_;
     return true;
   }
@@ -147,13 +147,13 @@ class Checker {
   bool literal(std::string_view word) {
     for (const char c : word) {
       if (at_ == text_.size()) return cut_off() != 0;
-      if (text_[at_] != c) return wrong("in literal " + std::string(word) + " (expecting " + quoted_byte(c) + ")");
+      if (text_[at_] != c) return reject_character("in literal " + std::string(word) + " (expecting " + quoted_byte(c) + ")");
       ++at_;
     }
     return true;
   }
 
-  bool wrong(std::string_view where) {
+  bool reject_character(std::string_view where) {
     fault_ = "invalid character " + quoted_byte(text_[at_]) + " " + std::string(where);
     return false;
   }

@@ -21,7 +21,7 @@ void append_number(std::string& out, Int number) {
   const std::to_chars_result end = std::to_chars(std::begin(digits), std::end(digits), number);
   out.append(digits, end.ptr);
 }
-// Of 64 bits: other languages' numbers have fewer.
+// Appends a 64-bit integer in quotes, because the numbers of some languages have fewer bits.
 template <typename Int>
 void append_long(std::string& out, Int number) {
   out.push_back('"');
@@ -99,20 +99,20 @@ void JsonWriter::run(std::string& out, std::size_t size, std::size_t* skipped) {
   }
 }
 
-// Of a string or a message only the beginning.
+// Writes the next field. If that is a string or a message, it writes only the beginning.
 void JsonWriter::write_field(std::string& out) {
   const Level& level = levels_.back();
   const std::uint64_t tag = take_varint();
   std::uint64_t value = take_varint();
   const std::size_t left = level.end - std::min(level.end, position_);
   const bool is_sized = tag % 8 == base::wire::kBytes;
-  if (!is_sized && tag % 8 != base::wire::kVarint) return take(left, nullptr);
+  if (!is_sized && tag % 8 != base::wire::kVarint) return consume_bytes(left, nullptr);
   if (is_sized) value = std::min<std::uint64_t>(value, left);
 
   const FieldDescriptor* const field = level.type->FindFieldByNumber(static_cast<int>(tag / 8));
   const bool is_message = field != nullptr && field->type() == FieldDescriptor::TYPE_MESSAGE;
   if (field == nullptr || is_sized != (is_message || field->cpp_type() == FieldDescriptor::CPPTYPE_STRING))
-    return take(is_sized ? value : 0, nullptr);
+    return consume_bytes(is_sized ? value : 0, nullptr);
   if (value == 0 && !field->is_repeated() && !field->has_presence()) return;  // the default
 
   write_name(out, *field);
@@ -139,13 +139,13 @@ void JsonWriter::write_string(std::string& out, std::size_t size, std::size_t* s
   std::string piece;
   if (is_bytes && skipped != nullptr) {
     *skipped += (string_left_ + 2) / 3 * 4;
-    take(std::exchange(string_left_, 0), nullptr);
+    consume_bytes(std::exchange(string_left_, 0), nullptr);
   } else if (is_bytes) {
-    take(std::min(string_left_, (size / 4 + 1) * 3), &piece);
+    consume_bytes(std::min(string_left_, (size / 4 + 1) * 3), &piece);
     out.append(rpc::base64_encode(piece)).append((3 - piece.size() % 3) % 3, '=');
   } else {
-    take(std::min(string_left_, size / 6 + 1), &piece);  // an escape has up to six bytes
-    for (int more = 0; more < 3 && piece.size() < string_left_ && continues_character(front()); ++more) take(1, &piece);
+    consume_bytes(std::min(string_left_, size / 6 + 1), &piece);  // an escape has up to six bytes
+    for (int more = 0; more < 3 && piece.size() < string_left_ && continues_character(front()); ++more) consume_bytes(1, &piece);
     append_json_characters(out, piece);
   }
   string_left_ -= piece.size();
@@ -161,7 +161,7 @@ std::string_view JsonWriter::front() {
 }
 
 // Requires: so many are left.
-void JsonWriter::take(std::size_t size, std::string* into) {
+void JsonWriter::consume_bytes(std::size_t size, std::string* into) {
   position_ += size;
   while (size > 0) {
     const std::string_view bytes = front().substr(0, size);

@@ -46,7 +46,7 @@ class JsonWriter {
   void write_name(std::string& out, const google::protobuf::FieldDescriptor& field);
   void write_string(std::string& out, std::size_t size, std::size_t* skipped);
   std::string_view front();
-  void take(std::size_t size, std::string* into);
+  void consume_bytes(std::size_t size, std::string* into);
   std::uint64_t take_varint();
 
   std::span<const std::string> parts_;

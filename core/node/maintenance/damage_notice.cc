@@ -33,7 +33,7 @@ void DamageNotice::begin(std::vector<io::Address> addresses, std::string_view pa
   until_ = world_.clock.now() + within;
   peer::PeerQuestionListener& listener = *this;
   if (!addresses.empty()) question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), listener);
-  ask();
+  send_notice();
 }
 
 void DamageNotice::stop() {
@@ -41,7 +41,7 @@ void DamageNotice::stop() {
   question_.reset();
 }
 
-void DamageNotice::ask() {
+void DamageNotice::send_notice() {
   world_.clock.arm(*this, until_);
   if (question_ != nullptr) question_->ask(path_, kDamageHeardWithin, message_);
 }
@@ -53,7 +53,7 @@ void DamageNotice::on_peer_answer(peer::PeerQuestion& /*question*/, std::optiona
 
 void DamageNotice::on_timer() {
   if (world_.clock.now() >= until_) return end(false);
-  ask();
+  send_notice();
 }
 
 void DamageNotice::end(bool is_reported) {

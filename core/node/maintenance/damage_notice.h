@@ -41,7 +41,7 @@ class DamageNotice final : private peer::PeerQuestionListener, private io::Timer
  private:
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void on_timer() override;
-  void ask();
+  void send_notice();
   void end(bool is_reported);
 
   const io::World& world_;

@@ -29,12 +29,12 @@ class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io
 
   // Starts a check, which ends by calling over(). Not called again before that.
   virtual void begin_check() = 0;
-  virtual void on_answers(const std::vector<PeerResponse>& answers) = 0;  // to ask()
+  virtual void on_answers(const std::vector<PeerResponse>& answers) = 0;  // to send_to_members()
   // Leadership was lost or the membership changed: silently abandon the current check. May be called when none is running.
   virtual void break_off() = 0;
 
   // Sends the request to all other members, each with the request timeout.
-  void ask(std::string_view path, std::string_view request) { round_.ask(path, request, context_.config.request_timeout()); }
+  void send_to_members(std::string_view path, std::string_view request) { round_.ask(path, request, context_.config.request_timeout()); }
   void over();
   std::size_t group_size() const { return round_.others().size() + 1; }
 

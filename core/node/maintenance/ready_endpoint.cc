@@ -52,16 +52,17 @@ void ReadyEndpoint::Run::start(rpc::HttpCall& call, std::vector<std::string_view
   lines_.clear();
   has_failed_ = false;
   call.on_cancel(*this);
-  go_on();
+  run_remaining_checks();
 }
 
-void ReadyEndpoint::Run::go_on() {
+void ReadyEndpoint::Run::run_remaining_checks() {
   while (next_ < checks_.size()) {
     const std::string_view check = checks_[next_];
     if (check == kAgreedRead) return begin_waiting();
-    if (check == kCorruption) note(context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ? "alarm activated: CORRUPT" : "");
-    else if (check == kNoLearner) note(context_.is_learner ? "not supported for learner" : "");
-    else note(context_.is_stopped ? wire_error(ErrorId::stopped).text : read_something(context_));
+    if (check == kCorruption)
+      record_check_result(context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ? "alarm activated: CORRUPT" : "");
+    else if (check == kNoLearner) record_check_result(context_.is_learner ? "not supported for learner" : "");
+    else record_check_result(context_.is_stopped ? wire_error(ErrorId::stopped).text : read_something(context_));
   }
   // Not a check of its own, since tools compare the list of checks with etcd's.
   if (call_->request().path == "/readyz" && (!context_.is_serving || context_.is_stopping)) {
@@ -80,8 +81,8 @@ void ReadyEndpoint::Run::go_on() {
   std::exchange(call_, nullptr)->respond(std::move(response));
 }
 
-// Empty: the check has succeeded.
-void ReadyEndpoint::Run::note(std::string_view fault) {
+// An empty `fault` means that the check has succeeded.
+void ReadyEndpoint::Run::record_check_result(std::string_view fault) {
   const std::string_view page = call_->request().path.starts_with("/livez") ? "livez" : "readyz";
   io::Measures& measures = context_.world.observer.measures();
   measures.add(io::Tallied::health_checks, {page, checks_[next_], fault.empty() ? "success" : "error"});
@@ -94,13 +95,13 @@ void ReadyEndpoint::Run::note(std::string_view fault) {
 }
 
 void ReadyEndpoint::Run::on_read_allowed() {
-  note(read_something(context_));
-  go_on();
+  record_check_result(read_something(context_));
+  run_remaining_checks();
 }
 
 void ReadyEndpoint::Run::on_read_refused(ErrorId why) {
-  note(wire_error(why).text);
-  go_on();
+  record_check_result(wire_error(why).text);
+  run_remaining_checks();
 }
 
 void ReadyEndpoint::Run::on_cancelled() {

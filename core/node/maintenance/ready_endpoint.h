@@ -35,8 +35,8 @@ class ReadyEndpoint final : public rpc::HttpHandler {
     void start(rpc::HttpCall& call, std::vector<std::string_view> checks);
 
    private:
-    void go_on();
-    void note(std::string_view fault);
+    void run_remaining_checks();
+    void record_check_result(std::string_view fault);
     void on_read_allowed() override;
     void on_read_refused(ErrorId why) override;
     void on_cancelled() override;

@@ -53,7 +53,7 @@ StateCheck::StateCheck(Context& context) : LeaderCheck(context, context.tuning.s
 
 void StateCheck::begin_check() {
   if (group_size() == 1 || fencing_ != base::MemberId::none) return over();
-  ask(kPeerStatePath, {});
+  send_to_members(kPeerStatePath, {});
 }
 
 void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {

@@ -23,8 +23,8 @@ bool are_equal(const StatesAtIndex& states) {
   return std::all_of(states.begin(), states.end(), [&](const auto& one) { return one.second == states.front().second; });
 }
 
-StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::size_t member_count,
-                      const std::set<base::MemberId>& learners) {
+StateDifference find_state_difference(base::LogIndex index, const StatesAtIndex& states, std::size_t member_count,
+                                      const std::set<base::MemberId>& learners) {
   const std::size_t group_size = member_count - learners.size();
   StateDifference found;
   found.index = index;
@@ -53,7 +53,7 @@ bool has_independent_majority(const StateDifference& found, const StatesAtIndex&
   std::erase_if(independent, [&](const auto& one) {
     return one.first != found.member && copies.contains(one.first) && copies.at(one.first) > last_equal;
   });
-  return judge(found.index, independent, group_size, learners).member == found.member;
+  return find_state_difference(found.index, independent, group_size, learners).member == found.member;
 }
 
 }  // namespace
@@ -69,7 +69,7 @@ std::optional<StateDifference> find_difference(const MemberStates& states, std::
   }
   if (best == nullptr) return std::nullopt;
 
-  StateDifference found = judge(best->first, best->second, group_size, learners);
+  StateDifference found = find_state_difference(best->first, best->second, group_size, learners);
   if (found.member != base::MemberId::none && !has_independent_majority(found, best->second, states, copies, group_size, learners)) {
     found.member = base::MemberId::none;
     found.is_certain = best->second.size() == group_size;

@@ -21,10 +21,10 @@ void StoreReading::begin_reading(unsigned times) {
   ++reader_pool_.readers;
   stage_ = Stage::waiting;
   reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes);
-  if (!context_.machine.wait_for_commit(*this)) take();
+  if (!context_.machine.wait_for_commit(*this)) take_row_snapshot();
 }
 
-void StoreReading::take() {
+void StoreReading::take_row_snapshot() {
   ASSERT(stage_ == Stage::waiting);
   if (context_.is_stopped) return on_unreadable(to_status(ErrorId::stopped));
   base::Result<std::unique_ptr<sqlite::RowSnapshot>> rows = context_.machine.take_rows(times_);

@@ -52,10 +52,10 @@ class StoreReading : private CommitWait, private sqlite::RowWork {
  private:
   enum class Stage : std::uint8_t { idle, waiting, resting, working, leaving };
 
-  void on_committed() override { take(); }
+  void on_committed() override { take_row_snapshot(); }
   base::Status run(sqlite::Rows& rows) override { return work(rows); }
   void finished(const base::Status& done) override;
-  void take();
+  void take_row_snapshot();
   void refuse(const base::Error& error);
   void release();
 

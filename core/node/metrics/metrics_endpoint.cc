@@ -37,10 +37,10 @@ void MetricsEndpoint::handle(rpc::HttpCall& call) {
   Reader& reader = readers_.take(readers_);
   reader.wait(call);
   asking_.push_back(reader);
-  if (look_ == nullptr && answering_.is_empty()) look();
+  if (look_ == nullptr && answering_.is_empty()) sample_process();
 }
 
-void MetricsEndpoint::look() {
+void MetricsEndpoint::sample_process() {
   if (context_.config.process == nullptr) return make(nullptr);
   ProcessSampleListener& listener = *this;
   auto look = std::make_unique<ProcessSample>(context_.config.process, listener);
@@ -74,7 +74,7 @@ void MetricsEndpoint::answer_some() {
   } while (!budget.is_spent());
   if (!answering_.is_empty()) return context_.loop.on_next_turn(*this);
   base::release(page_);
-  if (!asking_.is_empty() && look_ == nullptr) look();
+  if (!asking_.is_empty() && look_ == nullptr) sample_process();
 }
 
 void MetricsEndpoint::Reader::wait(rpc::HttpCall& call) {

@@ -40,7 +40,7 @@ class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleList
     rpc::HttpCall* call_ = nullptr;  // null: idle
   };
 
-  void look();
+  void sample_process();
   void on_sampled(const ProcessStats& stats) override;
   void make(const ProcessStats* stats);
   void answer_some();

@@ -122,13 +122,13 @@ void SelfRepair::on_start_failed(const base::Error& error, bool is_booting, base
 
 void SelfRepair::salvage_log(const base::Error& error) {
   const auto saved = std::make_shared<wal::Salvage>();
-  const auto look = [this, saved](io::Disk& disk) -> base::Status {
+  const auto salvage_wal = [this, saved](io::Disk& disk) -> base::Status {
     base::Result<wal::Salvage> found = wal::salvage(disk, log_);
     if (!found) return base::fail(found.error());
     *saved = std::move(*found);
     return {};
   };
-  context_.submit(look, [this, saved, error] {
+  context_.submit(salvage_wal, [this, saved, error] {
     const auto give_up_log = [this, saved, error] {
       replace_id(error, saved->identity, raft::decode_configuration(saved->configuration).value_or(raft::Configuration()));
     };
@@ -190,7 +190,7 @@ void SelfRepair::on_timer() {
 }
 
 void SelfRepair::on_cluster_changed() {
-  if (successors_ != nullptr) successors_->look();
+  if (successors_ != nullptr) successors_->schedule_promotion();
   if (store_repair_ != nullptr) store_repair_->on_configuration();
 }
 

@@ -83,7 +83,7 @@ PeerAddresses Successors::to_promote() const {
   return peers_of(marked, base::MemberId::none);
 }
 
-void Successors::look() {
+void Successors::schedule_promotion() {
   if (is_looking_ || to_promote().empty()) return;
   is_looking_ = true;
   context_.world.clock.arm(*this, context_.world.clock.now() + kPromotionInterval);
@@ -115,7 +115,7 @@ void Successors::on_round_over(std::vector<PeerResponse> responses) {
     context_.world.observer.log(io::Level::info, "promoting a repaired member", {{"member", to_text(response.member)}});
     context_.repairs->on_step(RepairStep::promotion_proposed);
   }
-  look();
+  schedule_promotion();
 }
 
 void Successors::stop() {

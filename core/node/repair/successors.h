@@ -23,7 +23,7 @@ class Successors final : private peer::PeerQuestionListener, private PeerRoundLi
   // process at its peer URLs confirms the new one. So a second process cannot evict a running member.
   void on_request(base::MemberId old_id, base::MemberId new_id);
   // The leader or the configuration has changed. May be called from within a call into the replica.
-  void look();
+  void schedule_promotion();
   void stop();
 
  private:

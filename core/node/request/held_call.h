@@ -16,7 +16,7 @@ namespace node::inline lockstep_internal {
 class HeldCallHandler {
  public:
   // `request` is as in rpc::UnaryHandler::handle().
-  virtual void go_on(rpc::UnaryCall& call, std::string_view request) = 0;
+  virtual void resume_call(rpc::UnaryCall& call, std::string_view request) = 0;
 
  protected:
   ~HeldCallHandler() = default;
@@ -40,7 +40,7 @@ class HeldCall final : private LinearizableRead {
  private:
   void answer(rpc::UnaryCall& call) override {
     const std::string request = finish();
-    handler_.go_on(call, request);
+    handler_.resume_call(call, request);
   }
   void abandoned() override { static_cast<void>(finish()); }
   std::string finish() {

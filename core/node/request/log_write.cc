@@ -14,7 +14,7 @@ namespace node::inline lockstep_internal {
 namespace {
 
 // An error result is a status code followed by the error's text (answer.h).
-bool is_of_earlier_rights(std::string_view answer) {
+bool is_old_auth_revision_error(std::string_view answer) {
   return !answer.empty() && answer.front() != 0 && answer.substr(1) == wire_error(ErrorId::auth_old_revision).text;
 }
 
@@ -61,7 +61,7 @@ void LogWrite::on_applied(std::string response) {
     steps->entry = context_.replica.applied().value();
     steps->applied = context_.world.clock.now();
   }
-  if (is_of_earlier_rights(response)) context_.world.observer.reached(base::Mark::write_of_earlier_rights);
+  if (is_old_auth_revision_error(response)) context_.world.observer.reached(base::Mark::write_of_earlier_rights);
   note_end(true);
   applied(stop_waiting(), std::move(response));
 }

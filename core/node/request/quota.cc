@@ -22,7 +22,7 @@ std::int64_t leeway_of(std::int64_t quota) { return quota / 8; }
 
 }  // namespace
 
-Quota::Quota(Context& context) : context_(context) { decide(); }
+Quota::Quota(Context& context) : context_(context) { choose_quota(); }
 
 Quota::~Quota() {
   context_.loop.forget(*this);
@@ -31,7 +31,7 @@ Quota::~Quota() {
 
 // The default quota is not enforced on a store that already exceeds it after an upgrade or a snapshot, so that writes keep working. A
 // member with an active alarm had a quota before, and keeps it after a restart.
-void Quota::decide() {
+void Quota::choose_quota() {
   const io::World& world = context_.world;
   const std::int64_t used = store_size_in_use(context_.machine.backend());
   generation_ = context_.machine.generation();
@@ -62,7 +62,7 @@ void Quota::decide() {
 }
 
 void Quota::on_group() {
-  if (generation_ != context_.machine.generation()) decide();
+  if (generation_ != context_.machine.generation()) choose_quota();
 }
 
 std::uint64_t Quota::key_memory_max() const {

@@ -50,18 +50,18 @@ class Quota final : private io::EndOfTurn, private io::Timer {
   // Call it after has_room_for() fails. Returns false if there is nothing to wait for: the alarm is active, or cannot be raised now.
   bool raise_alarm(QuotaWait& wait);
 
-  // Likewise, for work that has no client. Returns whether the alarm is in flight.
+  // Raises the alarm as raise_alarm() does, for work that has no client. Returns whether the alarm is in flight.
   bool begin_alarm();
-  // False once the store is an eighth above its limits. Until then a service may use space in order to clean up.
+  // Returns false once the store is an eighth above its limits. Until then a service may use space in order to clean up.
   bool has_reserve() const;
-  // For stores that grow without a request, or by more than its size. Raises the alarm shortly if the store has grown beyond its limits.
-  // May be called from within the state machine.
+  // Call it when the store grows without a request, or by more than the request's size. Raises the alarm shortly if the store has grown
+  // beyond its limits. May be called from within the state machine.
   void check_size_soon();
 
  private:
   void on_end_of_turn() override;
   void on_timer() override;
-  void decide();
+  void choose_quota();
   bool has_key_memory() const { return !limits_keys_ || context_.machine.key_memory_bytes() < key_memory_max(); }
   bool has_key_reserve() const;
   bool is_alarm_active() const;

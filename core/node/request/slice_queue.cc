@@ -34,7 +34,7 @@ void SliceQueue::add(Sliced& operation) {
   } else {
     share.operations.push_back(operation);
   }
-  ask();
+  schedule_next_turn();
 }
 
 void SliceQueue::begin(Sliced& operation) {
@@ -43,7 +43,7 @@ void SliceQueue::begin(Sliced& operation) {
   run(operation, false);
 }
 
-void SliceQueue::ask() {
+void SliceQueue::schedule_next_turn() {
   if (is_asked_) return;
   is_asked_ = true;
   loop_.on_next_turn(*this);
@@ -63,7 +63,7 @@ void SliceQueue::on_end_of_turn() {
     if (share.operations.front().turn_ == turn_) break;  // one slice a turn
     run_first_of(share);
   }
-  if (!rotation_.is_empty()) ask();
+  if (!rotation_.is_empty()) schedule_next_turn();
 }
 
 void SliceQueue::run_first_of(Share& share) {

@@ -62,7 +62,7 @@ class SliceQueue final : private io::EndOfTurn {
   };
 
   void on_end_of_turn() override;
-  void ask();
+  void schedule_next_turn();
   bool has_new_operation() const { return !shares_.empty() && !shares_.begin()->first.has_begun; }
   // Returns the work that the slice has done.
   base::Duration run(Sliced& operation, bool has_begun);

@@ -24,7 +24,7 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
   explicit TypedHandler(Context& context) : context_(context) {}
 
   void handle(rpc::UnaryCall& call, std::string_view bytes) final {
-    if (context_.is_stopped || !context_.callers.is_ahead(call)) return go_on(call, bytes);
+    if (context_.is_stopped || !context_.callers.is_ahead(call)) return resume_call(call, bytes);
     HeldCallHandler& handler = *this;
     held_.take(context_, handler, held_).start(call, bytes);
   }
@@ -39,8 +39,8 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
     static_cast<void>(bytes);
     return false;
   }
-  // False: the call has been refused.
-  bool let_in(rpc::UnaryCall& call, const Request& request) {
+  // Returns false if it has refused the call.
+  bool admit_call(rpc::UnaryCall& call, const Request& request) {
     std::optional<ErrorId> refused;
     if (context_.is_learner && !is_for_learners(request)) refused = ErrorId::not_supported_for_learner;
     if (!refused) refused = check_gates(context_, call);
@@ -62,10 +62,10 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
   Context& context_;
 
  private:
-  void go_on(rpc::UnaryCall& call, std::string_view bytes) final {
+  void resume_call(rpc::UnaryCall& call, std::string_view bytes) final {
     if (take_large(call, bytes)) return;
     if (!parse(request_, bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
-    if (let_in(call, request_)) serve(call, request_);
+    if (admit_call(call, request_)) serve(call, request_);
   }
   std::optional<ErrorId> check_caller(const rpc::CallContext& call, const Request& request) {
     switch (who_may_call(request)) {

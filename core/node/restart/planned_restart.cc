@@ -53,7 +53,7 @@ void PlannedRestart::on_timer() {
   ASSERT(stage_ == Stage::waiting || stage_ == Stage::handing_over || stage_ == Stage::permitted);
   ASSERT(!context_.replica.is_fenced());  // a repair stops this object, and restarts the member without permission
   if (const std::string_view obstacle = listener_.restart_obstacle(); !obstacle.empty()) return retry(std::string(obstacle));
-  if (stage_ == Stage::waiting) return ask();
+  if (stage_ == Stage::waiting) return request_permission();
   // The voters' health may have changed since they responded.
   if (context_.world.clock.now() - asked_at_ > 2 * context_.config.election_timeout) {
     context_.world.observer.reached(base::Mark::restart_permission_expired);
@@ -64,7 +64,7 @@ void PlannedRestart::on_timer() {
   ASSERT(stage_ == Stage::stopped);  // a permission is used once
 }
 
-void PlannedRestart::ask() {
+void PlannedRestart::request_permission() {
   ASSERT(stage_ == Stage::waiting);
   const wal::Identity& self = context_.replica.identity();
   const raft::Configuration& group = context_.replica.configuration();

@@ -64,7 +64,7 @@ class PlannedRestart final : private PeerRoundListener, private io::Timer {
 
   void on_timer() override;
   void on_round_over(std::vector<PeerResponse> responses) override;
-  void ask();
+  void request_permission();
   void check_handover();
   void retry(const std::string& reason);
   void wait(Stage stage, base::Duration time);

@@ -17,9 +17,9 @@ namespace {
 constexpr base::Term kTerm{1};
 constexpr std::size_t kTransactionBytes = 1U << 20U;
 
-tl::unexpected<base::Error> impatient() { return base::fail(base::Code::unavailable, "interrupted"); }
+tl::unexpected<base::Error> interrupted_error() { return base::fail(base::Code::unavailable, "interrupted"); }
 
-// The first look at the backup: whether all of it can be read, and what stands at the head of a snapshot.
+// The first pass over the backup. It checks that all rows can be read, and computes the values for a snapshot's header.
 class Sum final : public RowConsumer {
  public:
   explicit Sum(RestoreTimeouts* timeouts) : timeouts_(timeouts) {}
@@ -30,7 +30,7 @@ class Sum final : public RowConsumer {
     totals.hash.add(hash(row));
     totals.bytes += row.value.size();
     constexpr std::uint64_t kRowsBetweenLooks = 4096;
-    return ++totals.count % kRowsBetweenLooks == 0 && timeouts_ != nullptr && timeouts_->is_over() ? impatient() : base::Status();
+    return ++totals.count % kRowsBetweenLooks == 0 && timeouts_ != nullptr && timeouts_->is_over() ? interrupted_error() : base::Status();
   }
 
   RowTotals totals;
@@ -50,17 +50,17 @@ class Pieces final : public RowConsumer {
     rows_.add(hash(row));
     ++count_;
     sqlite::append_row(piece_, row);
-    return piece_.size() < kTransactionBytes ? base::Status() : pass_on();
+    return piece_.size() < kTransactionBytes ? base::Status() : flush_rows();
   }
   base::Status end(const RowTotals& expected) {
     if (rows_ != expected.hash || count_ != expected.count) return base::fail(base::Code::damaged, "the backup changed while it was read");
     sqlite::append_end(piece_, count_);
-    return pass_on();
+    return flush_rows();
   }
 
  private:
-  base::Status pass_on() {
-    if (patience_.is_over()) return impatient();
+  base::Status flush_rows() {
+    if (patience_.is_over()) return interrupted_error();
     patience_.on_rows(count_, row_count_);
     return builder_.add(std::exchange(piece_, {}));
   }

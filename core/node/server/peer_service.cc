@@ -18,7 +18,7 @@ void PeerService::add_to(rpc::Server& server) {
   if (understood_ > Level::first) add_constant(kPeerLevelPath, std::to_string(to_number(understood_)));
   if (understood_ >= Level::downgrades) {  // no earlier version knows these
     add(kPeerDamagedPath, std::bind_front(&PeerService::report_damage, this));
-    add(kPeerStatePath, std::bind_front(&PeerService::say_state, this));
+    add(kPeerStatePath, std::bind_front(&PeerService::respond_with_state_hashes, this));
   }
   if (understood_ >= Level::lineage) add_ungated(kPeerLineagePath, [this](std::string_view /*request*/) { return lineage_.report(); });
   add(kPeerMembersPath, std::bind_front(&PeerService::list_members, this));
@@ -74,7 +74,7 @@ void PeerService::report_damage(rpc::UnaryCall& call, std::string_view request) 
   call.fail({rpc::StatusCode::unavailable, "the alarm is not committed yet"});
 }
 
-void PeerService::say_state(rpc::UnaryCall& call, std::string_view request) {
+void PeerService::respond_with_state_hashes(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = request.empty() ? std::nullopt : peer::unseal(request, kPeerStatePath);
   if (lockstep::records::StateMark wanted; bytes && parse(wanted, *bytes))
     context_->machine.state_marks().pin(base::LogIndex(wanted.index()));

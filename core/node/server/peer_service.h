@@ -68,7 +68,7 @@ class PeerService {
   void add_handler(std::string_view path, std::string_view like, Method method);
   void list_members(rpc::UnaryCall& call, std::string_view request);
   void report_damage(rpc::UnaryCall& call, std::string_view request);
-  void say_state(rpc::UnaryCall& call, std::string_view request);
+  void respond_with_state_hashes(rpc::UnaryCall& call, std::string_view request);
   void list_removed(rpc::UnaryCall& call, std::string_view request);
   void change_member(rpc::UnaryCall& call, std::string_view request);
 

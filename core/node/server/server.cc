@@ -120,7 +120,7 @@ class Server::Impl final : private io::EndOfTurn,
   base::Status check_opened();
   void fail(base::Error error);
   void fail_removed();
-  void tell_failure();
+  void report_fatal_error();
   void stop_background();
   void stop_serving_work();
   void log_ready();
@@ -140,7 +140,7 @@ class Server::Impl final : private io::EndOfTurn,
   bool had_log_ = false;              // it has run before
   bool is_notification_due_ = false;  // notify the listener of stage_ or failed_ on the next turn
 
-  // In dependency order; destroyed in reverse.
+  // These members are declared in dependency order, and destroyed in reverse.
   Machine& machine_ = application_->machine();
   PublishedMembers published_members_{machine_};
   Lineage lineage_{world_, config_, machine_, *this};
@@ -498,20 +498,20 @@ void Server::Impl::on_end_of_turn() {
   member_.fall_silent();
   if (is_removed_) return listener_.on_removed(*failed_);
   const bool has_files = stage_ >= Stage::booting;
-  if (!has_files || failed_->code != base::Code::damaged || !config_.reports_damage) return tell_failure();
+  if (!has_files || failed_->code != base::Code::damaged || !config_.reports_damage) return report_fatal_error();
   const std::optional<replica::Replica::Self> self = member_.replica().self();
   const PeerAddresses others = self ? peers_of(self->group, self->identity.member) : PeerAddresses();
-  if (others.empty()) return tell_failure();
+  if (others.empty()) return report_fatal_error();
   damage_notice_.begin(self->identity, others, leadership_.leader(), config_.request_timeout());
 }
 
 void Server::Impl::on_damage_reported(bool is_confirmed) {
   world_.observer.log(io::Level::error, is_confirmed ? "another member has raised the CORRUPT alarm for this member"
                                                      : "no other member could raise the CORRUPT alarm for this member");
-  tell_failure();
+  report_fatal_error();
 }
 
-void Server::Impl::tell_failure() {
+void Server::Impl::report_fatal_error() {
   world_.observer.log(io::Level::error, "member stopped after a fatal error", {{"error", std::string_view(failed_->detail)}});
   listener_.on_failed(*failed_);
 }

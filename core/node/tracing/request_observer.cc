@@ -37,12 +37,12 @@ void RequestObserver::on_ended(const rpc::EndedCall& call) {
   if ((call.interest & kTraced) != 0) tracer_->on_ended(call);
   const base::Duration took = call.ended - call.began;
   const bool may_wait = waits_for_others(call.path);
-  if (!may_wait && slowest_.wants(call.ended, took)) keep(call);
+  if (!may_wait && slowest_.wants(call.ended, took)) record_slow_request(call);
   if (may_wait && !logs_waiting_calls()) return;
   if ((call.interest & kLogged) != 0 || took > slow_) log(call);
 }
 
-void RequestObserver::keep(const rpc::EndedCall& call) {
+void RequestObserver::record_slow_request(const rpc::EndedCall& call) {
   RequestSummary summary = describe(call.path, call.request, call.request_size, call.answer);
   slowest_.add({call.ended, call.ended - call.began, std::string(call.path.substr(call.path.rfind('/') + 1)), std::move(summary.text),
                 steps_text(call, context_.replica.timeline()), call.status.message, 0});

@@ -46,7 +46,7 @@ class RequestObserver : public rpc::CallObserver, protected RequestDescriber {
   static constexpr unsigned kLogged = 2;
 
   void update_threshold() { patience_ = std::min(slow_, slowest_.bound(context_.world.clock.now())); }
-  void keep(const rpc::EndedCall& call);
+  void record_slow_request(const rpc::EndedCall& call);
   void log(const rpc::EndedCall& call);
   bool has_line();
 

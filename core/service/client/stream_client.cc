@@ -55,7 +55,7 @@ void StreamClient::on_connected() {
   channel_->send(*this, lockstep::detail::encode(*request_));
   channel_->half_close(*this);
   if (buffered_bytes_ >= options_.window_bytes) channel_->pause_receiving(*this, true);
-  expect_sign_of_life();
+  arm_probe_timer();
 }
 
 void StreamClient::on_probed(const rpc::Status& status) {
@@ -66,7 +66,7 @@ void StreamClient::on_probed(const rpc::Status& status) {
     failover_.forget_failures();
     last_failure_.clear();
   }
-  expect_sign_of_life();
+  arm_probe_timer();
 }
 
 void StreamClient::on_metadata(std::string_view name, std::string_view value) {
@@ -78,7 +78,7 @@ void StreamClient::on_metadata(std::string_view name, std::string_view value) {
 void StreamClient::on_message(std::string_view message) {
   failover_.forget_failures();
   last_failure_.clear();
-  expect_sign_of_life();
+  arm_probe_timer();
   if (position_field_.empty()) {
     // A resumed live query begins with its current response, which the client may have already.
     const base::Hash128 hash = base::hash128(message);

@@ -56,7 +56,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   std::optional<std::string> take();
   // How the stream has ended, once all its messages are taken.
   std::optional<rpc::Status> status() const { return messages_.empty() ? status_ : std::nullopt; }
-  // Empty while a member serves the stream.
+  // The result is empty while a member serves the stream.
   const std::string& last_failure() const { return last_failure_; }
 
  private:
@@ -77,7 +77,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   bool renew_metadata();
   void retry(std::string_view failure);
   void end(rpc::Status status);
-  void expect_sign_of_life() { world_.clock.arm(*this, world_.clock.now() + kProbeInterval); }
+  void arm_probe_timer() { world_.clock.arm(*this, world_.clock.now() + kProbeInterval); }
 
   const io::World world_;
   Options options_;

@@ -43,7 +43,7 @@ class SchemaLine {
 
   bool is_understood() const { return words_.empty() && is_valid_; }
 
-  std::string word() {
+  std::string required_word() {
     is_valid_ = is_valid_ && !words_.empty();
     return text("");
   }
@@ -92,7 +92,7 @@ StoredTable read_table(TableKind kind, SchemaLine& line) {
 bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema& schema, StoredMessage*& message) {
   if (keyword == "field") {
     const int number = line.number("", 0);
-    StoredField field{line.word(), line.word(), line.word(), line.text("oneof="), line.flag("group")};
+    StoredField field{line.required_word(), line.required_word(), line.required_word(), line.text("oneof="), line.flag("group")};
     return message != nullptr && message->emplace(number, std::move(field)).second;
   }
   if (keyword == "build") {
@@ -100,7 +100,7 @@ bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema
     return true;
   }
 
-  const std::string name = line.word();
+  const std::string name = line.required_word();
   if (keyword == "service") {
     schema.version = line.number("version=", 0U);
     schema.oldest_version = line.number("oldest=", 1U);
@@ -189,13 +189,13 @@ base::Result<StoredSchema> parse_schema(std::string_view text) {
       return base::fail(base::Code::invalid, "line " + std::to_string(number) + " " + why + ": " + base::escaped(whole.substr(0, 100)));
     };
     SchemaLine line(whole);
-    const std::string keyword = line.word();
+    const std::string keyword = line.required_word();
     if (keyword.empty()) continue;
     if (has_ended) return refuse("follows the line `end`");
 
     if (!std::exchange(has_begun, true)) {
       if (keyword != "lockstep-schema") return refuse("is not the first line of a schema");
-      if (line.word() != kSchemaFormat) return refuse("names a format of a later release of Lockstep");
+      if (line.required_word() != kSchemaFormat) return refuse("names a format of a later release of Lockstep");
       continue;
     }
     has_ended = keyword == "end";

@@ -19,10 +19,10 @@ void DivergenceSearch::start(base::MemberId member, base::LogIndex last_equal) {
   after_ = last_equal;
   round_.stop();
   round_.follow(node::peers_of(context_.replica.configuration(), context_.machine.member()));
-  ask();
+  request_changes();
 }
 
-void DivergenceSearch::ask() { round_.ask(kPeerChangesPath, to_text(after_), context_.config.request_timeout()); }
+void DivergenceSearch::request_changes() { round_.ask(kPeerChangesPath, to_text(after_), context_.config.request_timeout()); }
 
 void DivergenceSearch::on_round_over(std::vector<node::PeerResponse> responses) {
   const std::string own = context_.machine.recent_changes(after_);
@@ -44,7 +44,7 @@ void DivergenceSearch::on_round_over(std::vector<node::PeerResponse> responses) 
   }
   if (next && *next < context_.machine.applied()) {
     after_ = *next;
-    return ask();
+    return request_changes();
   }
   context_.world.observer.log(io::Level::warn,
                               "cannot find the log entry at which the members began to differ; it is too old, or a member has restarted");

@@ -24,7 +24,7 @@ class DivergenceSearch final : private node::PeerRoundListener {
   void stop() { round_.stop(); }
 
  private:
-  void ask();
+  void request_changes();
   void on_round_over(std::vector<node::PeerResponse> responses) override;
 
   CallContext& context_;

@@ -26,7 +26,7 @@ std::optional<std::string> next_erase_command(const Machine& machine) {
 }
 
 void DropEraser::on_leader(base::MemberId leader) {
-  if (!is_stopped_ && leader == context_.machine.member()) rest();
+  if (!is_stopped_ && leader == context_.machine.member()) pause_erasing();
 }
 
 void DropEraser::stop() {
@@ -35,7 +35,7 @@ void DropEraser::stop() {
   context_.world.clock.disarm(*this);
 }
 
-void DropEraser::rest() { context_.world.clock.arm(*this, context_.world.clock.now() + kRestAfterErasing); }
+void DropEraser::pause_erasing() { context_.world.clock.arm(*this, context_.world.clock.now() + kRestAfterErasing); }
 
 void DropEraser::on_timer() {
   const Machine& machine = context_.machine;
@@ -44,7 +44,7 @@ void DropEraser::on_timer() {
   const std::optional<std::string> command = may_propose ? next_erase_command(machine) : std::nullopt;
 
   // A row that goes may cost the store a whole page, which is far more than its step costs the loop.
-  if (command && machine.backend().newest_batch() > machine.backend().stored_batch() + 1) return rest();
+  if (command && machine.backend().newest_batch() > machine.backend().stored_batch() + 1) return pause_erasing();
   if (!command || !step_.propose_in_term(*command))
     context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
 }

@@ -14,7 +14,7 @@
 
 namespace service::inline lockstep_internal {
 
-// nullopt if there is nothing to erase now.
+// Returns nullopt if there is nothing to erase now.
 std::optional<std::string> next_erase_command(const Machine& machine);
 
 class DropEraser final : public node::BackgroundTask, private io::Timer {
@@ -27,10 +27,10 @@ class DropEraser final : public node::BackgroundTask, private io::Timer {
 
  private:
   void on_timer() override;
-  void rest();
+  void pause_erasing();
 
   CallContext& context_;
-  node::Reconciler step_{context_, [this](const node::Reconciler::Result& /*result*/) { rest(); }};
+  node::Reconciler step_{context_, [this](const node::Reconciler::Result& /*result*/) { pause_erasing(); }};
   bool is_stopped_ = false;
 };
 

@@ -52,7 +52,7 @@ void OutboxSender::stop() {
   attempts_.clear();
 }
 
-void OutboxSender::look() {
+void OutboxSender::schedule_deliveries() {
   if (term_ && context_.machine.tables().size(outbox_.table) > 0 && has_slot() && (next_row() || !is_armed())) wake_at(now());
 }
 
@@ -62,7 +62,7 @@ void OutboxSender::wake_at(base::Instant at) {
   context_.world.clock.arm(*this, at);
 }
 
-// Each of these conditions changes with an entry, after which look() is called.
+// Each of these conditions changes with an entry, after which schedule_deliveries() is called.
 bool OutboxSender::may_deliver() {
   const Machine& machine = context_.machine;
   // Before the first entry of its term is applied, this member may lack results that are committed.

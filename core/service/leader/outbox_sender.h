@@ -37,7 +37,7 @@ class OutboxSender final : private io::Timer {
   ~OutboxSender() override { stop(); }
 
   // The state has changed. May be called from within the machine.
-  void look();
+  void schedule_deliveries();
   void on_leader(base::MemberId leader);
   void stop();
   void add_metrics(node::MetricsText& text) const;

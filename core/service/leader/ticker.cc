@@ -56,7 +56,7 @@ std::optional<base::Instant> Ticker::next_tick() const {
 }
 
 // Most entries only postpone the tick, and on_timer() finds that out.
-void Ticker::look() {
+void Ticker::schedule_tick() {
   const std::optional<base::Instant> at = next_tick();
   if (at && (!is_armed() || *at < armed_for_)) arm(*at);
 }
@@ -104,7 +104,7 @@ void Ticker::on_timer() {
 void Ticker::on_applied(std::string /*response*/) {
   rests_until_ = context_.world.clock.now() + std::min(round_cost_, kRestMax);
   is_proposed_ = false;
-  look();
+  schedule_tick();
 }
 
 void Ticker::on_refused(const base::Error& /*error*/) {

@@ -22,7 +22,7 @@ class Ticker final : private io::Timer, private replica::Proposal {
   ~Ticker() { stop(); }
 
   // The state has changed. May be called from within the machine.
-  void look();
+  void schedule_tick();
   void on_leader(base::MemberId leader);
   void stop();
 

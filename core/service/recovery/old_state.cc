@@ -26,7 +26,9 @@ void OldStateRecovery::stop() {
   round_.stop();
 }
 
-void OldStateRecovery::rest() { context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval); }
+void OldStateRecovery::wait_one_heartbeat() {
+  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
+}
 
 std::optional<std::string> OldStateRecovery::respond(std::string_view request) {
   lockstep::SchemaReport theirs;
@@ -44,7 +46,7 @@ void OldStateRecovery::on_timer() {
   const std::uint32_t oldest = machine.declared_schema().oldest_version;
   // The version of a state never falls.
   if (context_.is_stopped || oldest == 1 || machine.header().version >= oldest) return;
-  if (machine.too_old_version() == 0 || context_.replica.is_installing()) return rest();
+  if (machine.too_old_version() == 0 || context_.replica.is_installing()) return wait_one_heartbeat();
 
   if (!refuses_at_) {
     refuses_at_ = context_.world.clock.now() + kElectionTimeoutsForPeers * context_.config.election_timeout;
@@ -58,7 +60,7 @@ void OldStateRecovery::on_timer() {
 
 void OldStateRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
   const Machine& machine = context_.machine;
-  rest();
+  wait_one_heartbeat();
   if (context_.is_stopped || machine.too_old_version() == 0 || context_.replica.is_installing()) return;
 
   const std::uint32_t oldest = machine.declared_schema().oldest_version;

@@ -29,7 +29,7 @@ class OldStateRecovery final : private node::PeerRoundListener, private io::Time
  private:
   void on_timer() override;
   void on_round_over(std::vector<node::PeerResponse> responses) override;
-  void rest();
+  void wait_one_heartbeat();
 
   CallContext& context_;
   node::PeerRound round_{context_.world, *this};

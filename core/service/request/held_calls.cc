@@ -50,13 +50,13 @@ void HeldCalls::cut_off(rpc::Status status) {
 }
 
 void HeldCalls::on_timer() {
-  if (ending_.is_empty()) return look();
+  if (ending_.is_empty()) return probe_leader();
   io::Slice slice(context_.loop.budget());
   while (!ending_.is_empty() && slice.take(io::Work::slice)) ending_.pop_front().on_cut_off(status_);
   context_.world.clock.arm(*this, context_.world.clock.now());
 }
 
-void HeldCalls::look() {
+void HeldCalls::probe_leader() {
   if (watched_.is_empty() || context_.is_stopped) return cut_off(status_of(node::ErrorId::stopped));
   if (unanswered_looks_ == kUnansweredLooksMax) {
     const bool has_leader = context_.leadership.leader() != base::MemberId::none;

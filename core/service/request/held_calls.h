@@ -46,7 +46,7 @@ class HeldCalls final : private io::Timer, private replica::ReadWait {
   void on_timer() override;
   void on_readable() override { unanswered_looks_ = 0; }
   void on_refused(const base::Error& /*error*/) override {}  // the next look asks again
-  void look();
+  void probe_leader();
   void cut_off(rpc::Status status);
 
   node::Context& context_;

@@ -65,7 +65,7 @@ RunningService::~RunningService() {
 void RunningService::on_timer() {
   if (context_.is_stopped) return;
   context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
-  ticker_.look();
+  ticker_.schedule_tick();
 
   // A new cluster may need its operator to finish its hooks and fills.
   const Machine& machine = context_.machine;
@@ -119,12 +119,12 @@ void RunningService::on_leader(base::MemberId leader) {
 void RunningService::on_applied() {
   context_.waiters.on_entry_end();
   if (context_.quota != nullptr) context_.quota->check_size_soon();
-  look_for_work();
+  schedule_leader_work();
 }
 
-void RunningService::look_for_work() {
-  ticker_.look();
-  for (OutboxSender& sender : senders_) sender.look();
+void RunningService::schedule_leader_work() {
+  ticker_.schedule_tick();
+  for (OutboxSender& sender : senders_) sender.schedule_deliveries();
 }
 
 void RunningService::add_to(node::ClientPort& port) {

@@ -69,7 +69,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_applied() override;
   void on_all_changed() override { context_.waiters.notify_all(); }
 
-  void look_for_work();
+  void schedule_leader_work();
 
   const bool has_ui_rows_;
   const bool has_edits_;
@@ -83,7 +83,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   DivergenceSearch search_;
   CrashRecovery crash_recovery_;
   OldStateRecovery old_state_{context_};
-  StartCheck start_check_{context_, [this] { look_for_work(); }};
+  StartCheck start_check_{context_, [this] { schedule_leader_work(); }};
   node::Reconciler upgrade_{context_, [](const node::Reconciler::Result& /*result*/) {}};  // on_timer() looks again
 };
 

@@ -159,14 +159,14 @@ AuthRequest request_in(const AuthLine& line) {
   return {};
 }
 
-LeaseAsked asked_of(AuthVerb verb) {
+LeaseAsked lease_request_kind(AuthVerb verb) {
   if (verb == AuthVerb::lease_grant) return LeaseAsked::grant;
   if (verb == AuthVerb::lease_revoke) return LeaseAsked::revoke;
   if (verb == AuthVerb::lease_keep) return LeaseAsked::renew;
   return verb == AuthVerb::lease_look ? LeaseAsked::look : LeaseAsked::list;
 }
 
-bool is_of_leases(AuthVerb verb) { return verb >= AuthVerb::lease_grant && verb <= AuthVerb::lease_list; }
+bool is_lease_verb(AuthVerb verb) { return verb >= AuthVerb::lease_grant && verb <= AuthVerb::lease_list; }
 bool is_change(AuthVerb verb) { return verb >= AuthVerb::enable && verb != AuthVerb::status; }
 
 // Whether the operation may return stale data. A transaction that reads nothing always may (kv_oracle.cc).
@@ -211,7 +211,7 @@ AuthClient::~AuthClient() { world_.clock.disarm(*this); }
 
 // --- running the lines --------------------------------------------------------------------------------
 
-void AuthClient::go_on() {
+void AuthClient::run_next_line() {
   if (now() >= faults_until_ && !std::exchange(has_seen_calm_, true)) caller_.on_calm();
   if (is_asking_) return;
   base::Instant next = world_.clock.now() + kLookWhenDone;
@@ -224,7 +224,7 @@ void AuthClient::go_on() {
   world_.clock.arm(*this, next);
 }
 
-void AuthClient::go_on_soon(base::Duration delay) {
+void AuthClient::run_next_line_after(base::Duration delay) {
   is_asking_ = false;
   next_at_ = world_.clock.now() + delay;
   world_.clock.arm(*this, next_at_);
@@ -242,10 +242,10 @@ void AuthClient::do_line(const ScheduledAuthLine& scheduled) {
   if (needs_token && !std::exchange(has_logged_in_, true)) {
     return log_in(scheduled, oracles_.users.password_of(line.user, {"w0", "w1", "w2"}));
   }
-  ask(scheduled);
+  send_line_request(scheduled);
 }
 
-AuthQuery AuthClient::question(const ScheduledAuthLine& scheduled, AuthRequest request) const {
+AuthQuery AuthClient::make_query(const ScheduledAuthLine& scheduled, AuthRequest request) const {
   AuthQuery question;
   question.by = {setting_.client, scheduled.number};
   question.timeline_name = question.by;
@@ -270,11 +270,11 @@ AuthQuery AuthClient::question(const ScheduledAuthLine& scheduled, AuthRequest r
 
 // The client may switch servers before it sends the request.
 void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, Caller::Then judge) {
-  AuthQuery asked = question(scheduled, std::move(request));
+  AuthQuery asked = make_query(scheduled, std::move(request));
   const bool is_reported_elsewhere = scheduled.line.verb == AuthVerb::kv;  // the KV oracle reports these
   if (is_reported_elsewhere) asked.timeline_name.number = kFirstOfAuth + requests_ - 1;
   oracles_.users.ask(asked, now());
-  if (!is_reported_elsewhere) tell_asked(scheduled, asked.words);
+  if (!is_reported_elsewhere) report_request(scheduled, asked.words);
   caller_.use_token(asked.token ? asked.token->text : std::string());
   const Caller::Then then = [this, scheduled, asked, is_reported_elsewhere, judge = std::move(judge)](const rpc::Status& status,
                                                                                                       std::string_view answer) {
@@ -283,7 +283,7 @@ void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, C
       etcdserverpb::WatchResponse response;
       if (node::parse(response, answer) && response.canceled()) said = {rpc::StatusCode::permission_denied, response.cancel_reason()};
     }
-    if (!is_reported_elsewhere) tell_ended(scheduled, said);
+    if (!is_reported_elsewhere) report_response(scheduled, said);
     if (said.code == rpc::StatusCode::ok) {
       oracles_.users.on_answer(asked, answer, now());
       judge(said, answer);
@@ -304,11 +304,11 @@ void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, C
 
 // --- the run's timeline -------------------------------------------------------------------------------
 
-void AuthClient::tell_asked(const ScheduledAuthLine& scheduled, const std::string& words) {
+void AuthClient::report_request(const ScheduledAuthLine& scheduled, const std::string& words) {
   if (setting_.listener != nullptr) setting_.listener->on_asked({setting_.client, scheduled.number}, words);
 }
 
-void AuthClient::tell_ended(const ScheduledAuthLine& scheduled, const rpc::Status& status) {
+void AuthClient::report_response(const ScheduledAuthLine& scheduled, const rpc::Status& status) {
   if (setting_.listener == nullptr) return;
   const OperationName name{setting_.client, scheduled.number};
   if (status.code == rpc::StatusCode::ok) return setting_.listener->on_ended(name, OperationEnd::answered, "done");
@@ -322,10 +322,10 @@ bool AuthClient::must_be_decided(const ScheduledAuthLine& scheduled) const {
 
 void AuthClient::end(const ScheduledAuthLine& scheduled, const rpc::Status& status) {
   has_logged_in_ = false;
-  if (must_be_decided(scheduled) && !is_decided(scheduled.line, status)) return go_on_soon(kAskAgainDelay);
+  if (must_be_decided(scheduled) && !is_decided(scheduled.line, status)) return run_next_line_after(kAskAgainDelay);
   lines_.pop_front();
   is_finished_ = lines_.empty();
-  go_on_soon({});
+  run_next_line_after({});
 }
 
 void AuthClient::drop_token(const std::string& user) {
@@ -342,14 +342,14 @@ void AuthClient::log_in(const ScheduledAuthLine& scheduled, const std::string& p
                         login.set_name(scheduled.line.user);
                         login.set_password(password);
                       })};
-  AuthQuery asked = question(scheduled, std::move(request));
+  AuthQuery asked = make_query(scheduled, std::move(request));
   asked.user.clear();
   asked.token.reset();
   oracles_.users.ask(asked, now());
-  tell_asked(scheduled, "log in as " + scheduled.line.user);
+  report_request(scheduled, "log in as " + scheduled.line.user);
   caller_.use_token({});
   caller_.ask(asked.request.path, asked.request.bytes, [this, scheduled, asked](const rpc::Status& status, std::string_view answer) {
-    tell_ended(scheduled, status);
+    report_response(scheduled, status);
     if (status.code == rpc::StatusCode::ok) {
       if (std::optional<HeldToken> token = oracles_.users.on_login(asked, answer, now())) {
         drop_token(scheduled.line.user);
@@ -362,18 +362,18 @@ void AuthClient::log_in(const ScheduledAuthLine& scheduled, const std::string& p
     if (scheduled.line.verb == AuthVerb::login) return end(scheduled, {});
     // Each failure switches servers. With two servers the client would always log in at the dead one, and reach the other without a token.
     if (must_be_decided(scheduled) && is_no_answer(status)) return end(scheduled, status);
-    go_on_soon({});  // continues with the line, whatever the result
+    run_next_line_after({});  // continues with the line, whatever the result
   });
 }
 
-void AuthClient::ask(const ScheduledAuthLine& scheduled) {
-  if (scheduled.line.verb == AuthVerb::kv) return ask_kv(scheduled);
+void AuthClient::send_line_request(const ScheduledAuthLine& scheduled) {
+  if (scheduled.line.verb == AuthVerb::kv) return send_kv_request(scheduled);
   AuthRequest request = request_in(scheduled.line);
-  if (is_of_leases(scheduled.line.verb)) return ask_lease(scheduled, std::move(request));
+  if (is_lease_verb(scheduled.line.verb)) return send_lease_request(scheduled, std::move(request));
   send(scheduled, std::move(request), [](const rpc::Status&, std::string_view) {});
 }
 
-void AuthClient::ask_kv(const ScheduledAuthLine& scheduled) {
+void AuthClient::send_kv_request(const ScheduledAuthLine& scheduled) {
   const KvOperation& operation = scheduled.line.operation;
   const Request request = oracles_.answers.send(setting_.client, kFirstOfAuth + requests_++, operation);
   AuthRequest asked{request.wire.path, request.wire.bytes, command_of(operation, request.wire.is_write), reads_stale(operation)};
@@ -384,11 +384,11 @@ void AuthClient::ask_kv(const ScheduledAuthLine& scheduled) {
   });
 }
 
-void AuthClient::ask_lease(const ScheduledAuthLine& scheduled, AuthRequest request) {
+void AuthClient::send_lease_request(const ScheduledAuthLine& scheduled, AuthRequest request) {
   const AuthLine& line = scheduled.line;
   const std::int64_t lease = line.words.empty() ? 0 : number_in(line, 0);
   const std::int64_t ttl = line.verb == AuthVerb::lease_grant ? number_in(line, 1) : 0;
-  const LeaseQuestion question = oracles_.leases.ask({setting_.client, scheduled.number}, asked_of(line.verb), lease, now());
+  const LeaseQuestion question = oracles_.leases.ask({setting_.client, scheduled.number}, lease_request_kind(line.verb), lease, now());
   const bool has_keys = line.words.size() > 1;
   send(scheduled, std::move(request), [this, question, ttl, has_keys](const rpc::Status& status, std::string_view answer) {
     if (status.code == rpc::StatusCode::permission_denied) return oracles_.leases.on_refused(question);

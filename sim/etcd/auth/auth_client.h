@@ -43,27 +43,27 @@ class AuthClient final : private io::Timer {
   AuthClient(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<ScheduledAuthLine>& lines,
              AuthOracles judges, bool& is_finished);
   ~AuthClient();
-  void start() { go_on(); }
+  void start() { run_next_line(); }
 
  private:
-  void on_timer() override { go_on(); }
-  void go_on();
-  void go_on_soon(base::Duration delay);
+  void on_timer() override { run_next_line(); }
+  void run_next_line();
+  void run_next_line_after(base::Duration delay);
 
   void do_line(const ScheduledAuthLine& scheduled);
   void log_in(const ScheduledAuthLine& scheduled, const std::string& password);
-  void ask(const ScheduledAuthLine& scheduled);
-  void ask_kv(const ScheduledAuthLine& scheduled);
-  void ask_lease(const ScheduledAuthLine& scheduled, AuthRequest request);
+  void send_line_request(const ScheduledAuthLine& scheduled);
+  void send_kv_request(const ScheduledAuthLine& scheduled);
+  void send_lease_request(const ScheduledAuthLine& scheduled, AuthRequest request);
   void send(const ScheduledAuthLine& scheduled, AuthRequest request, Caller::Then judge);
-  void tell_asked(const ScheduledAuthLine& scheduled, const std::string& words);
-  void tell_ended(const ScheduledAuthLine& scheduled, const rpc::Status& status);
+  void report_request(const ScheduledAuthLine& scheduled, const std::string& words);
+  void report_response(const ScheduledAuthLine& scheduled, const rpc::Status& status);
   // Finishes the line, or schedules a retry.
   void end(const ScheduledAuthLine& scheduled, const rpc::Status& status);
   // Whether the line is retried until it gets a definite response.
   bool must_be_decided(const ScheduledAuthLine& scheduled) const;
   void drop_token(const std::string& user);
-  AuthQuery question(const ScheduledAuthLine& scheduled, AuthRequest request) const;
+  AuthQuery make_query(const ScheduledAuthLine& scheduled, AuthRequest request) const;
   base::Duration now() const { return world_.clock.now().since_start(); }
 
   const io::World& world_;

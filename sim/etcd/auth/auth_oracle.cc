@@ -57,7 +57,7 @@ ModelNo meaning_for_users(const rpc::Status& status) {
 
 // Whether the error concerns the member's state or the connection, so that any request may get it. The code UNKNOWN alone does not imply
 // that: etcd uses it for every error that has no other code.
-bool is_of_the_member(const rpc::Status& status) {
+bool is_member_failure(const rpc::Status& status) {
   if (status.message == ::etcd::wire_error(ErrorId::corrupt).text) return true;
   const ErrorMeaning meaning = meaning_of(status);
   return meaning == ErrorMeaning::refused || (meaning == ErrorMeaning::unknown && status.code != rpc::StatusCode::unknown);
@@ -72,7 +72,7 @@ std::string changed(std::string_view bytes, Change change) {
 }
 
 // A key that is equal for a request and its command: the message without the fields that a member adds.
-std::string wanted(CommandKind kind, std::string_view bytes) {
+std::string command_match_key(CommandKind kind, std::string_view bytes) {
   const auto forget_password = [](auto& message) {
     message.clear_password();
     message.clear_hashedpassword();
@@ -89,7 +89,7 @@ std::string reason_text(ModelNo no) { return no ? std::string(::etcd::wire_error
 
 }  // namespace
 
-void AuthOracle::accuse(const AuthQuery& question, const std::string& what) {
+void AuthOracle::report_violation(const AuthQuery& question, const std::string& what) {
   findings_.safety(kName,
                    "client " + std::to_string(question.by.client) + ", line " + std::to_string(question.by.number) + " (" + question.words +
                        "), sent as " + (question.user.empty() ? "no user" : question.user) + ": " + what,
@@ -106,7 +106,7 @@ void AuthOracle::on_committed(const base::Entry& entry, base::Duration now) {
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
   const std::optional<::etcd::CommandView> command = record ? ::etcd::decode_command(record->bytes) : std::nullopt;
   if (!command) return;  // the KV oracle reports this
-  std::string key = wanted(command->kind, command->message);
+  std::string key = command_match_key(command->kind, command->message);
   if (command->kind == CommandKind::login) {
     lockstep::records::Login login;
     if (parse(login, command->message)) key = login.user();
@@ -263,7 +263,7 @@ bool AuthOracle::was_known(const AuthQuery& question, const Author& author) cons
 }
 
 bool AuthOracle::is_in_log(const AuthQuery& question, ModelNo no) const {
-  const auto known = commands_.find(wanted(*question.request.command, question.request.bytes));
+  const auto known = commands_.find(command_match_key(*question.request.command, question.request.bytes));
   return known != commands_.end() && std::any_of(known->second.begin(), known->second.end(), [&](const Committed& one) {
            return one.index > question.committed && one.no == no && was_known(question, one.author);
          });
@@ -283,7 +283,7 @@ void AuthOracle::on_answer(const AuthQuery& question, std::string_view answer, b
   if (question.request.command) {
     if (*question.request.command >= CommandKind::auth_enable) ++counts_.changes;
     if (!is_in_log(question, std::nullopt))
-      accuse(question, "the request took effect, but the users, roles and logins in the log do not permit it");
+      report_violation(question, "the request took effect, but the users, roles and logins in the log do not permit it");
     return;
   }
   if (question.request.path.ends_with("Lease/LeaseTimeToLive")) {
@@ -297,7 +297,8 @@ void AuthOracle::on_answer(const AuthQuery& question, std::string_view answer, b
       if (!at.users.as_any_user(at.who) && !at.users.on_keys_of_lease(at.who, UserModel::Way::read, told)) return;
       if (index <= first) break;
     }
-    accuse(question, "the response lists " + std::to_string(told.size()) + " keys, and the user lacks read permission for some of them");
+    report_violation(question,
+                     "the response lists " + std::to_string(told.size()) + " keys, and the user lacks read permission for some of them");
     return;
   }
   std::optional<std::int64_t> revision;
@@ -305,8 +306,8 @@ void AuthOracle::on_answer(const AuthQuery& question, std::string_view answer, b
   const bool is_read = question.request.path.ends_with("KV/Range") || question.request.path.ends_with("KV/Txn");
   if (is_read && read.ParseFromArray(answer.data(), static_cast<int>(answer.size()))) revision = read.header().revision();
   if (was_so(question, std::nullopt, revision)) return;
-  accuse(question, "the request succeeded" + (revision ? " at revision " + std::to_string(*revision) : std::string()) +
-                       ", but the user lacks permission");
+  report_violation(question, "the request succeeded" + (revision ? " at revision " + std::to_string(*revision) : std::string()) +
+                                 ", but the user lacks permission");
 }
 
 bool AuthOracle::is_surely_void(const AuthQuery& question) const {
@@ -341,17 +342,17 @@ bool AuthOracle::on_error(const AuthQuery& question, const rpc::Status& status, 
   const ModelNo no = meaning_for_users(status);
   if (!no) {
     const bool is_of_auth = question.request.path.starts_with("/etcdserverpb.Auth/");
-    if (is_of_auth && !is_of_the_member(status))
-      accuse(question, "the member returned an error that no authentication rule produces: " + rpc::to_text(status));
+    if (is_of_auth && !is_member_failure(status))
+      report_violation(question, "the member returned an error that no authentication rule produces: " + rpc::to_text(status));
     return false;
   }
   ++counts_.refused;
   const std::string refused = "the member rejected the request: " + reason_text(no);
   if (*no == ErrorId::invalid_auth_token) {
     ++counts_.tokens_void;
-    if (!question.token) accuse(question, refused + ", but the client sent no token");
+    if (!question.token) report_violation(question, refused + ", but the client sent no token");
     else if (!may_be_unknown(question, now) && !was_void_there(question) && !was_so(question, no, std::nullopt))
-      accuse(question, refused + ", but the token is still valid");
+      report_violation(question, refused + ", but the token is still valid");
     return true;
   }
   if (question.request.command && is_in_log(question, no)) return true;
@@ -359,11 +360,11 @@ bool AuthOracle::on_error(const AuthQuery& question, const rpc::Status& status, 
     const bool has_changed = log_.users().states().upper_bound(first_of(question)) != log_.users().states().upper_bound(last_of(question));
     const bool claims_another = question.token && question.token->claims &&
                                 question.token->claims->credential.auth_revision != log_.users().at(first_of(question)).revision();
-    if (!has_changed && !claims_another) accuse(question, refused + ", but users and roles did not change during the request");
+    if (!has_changed && !claims_another) report_violation(question, refused + ", but users and roles did not change during the request");
     return true;
   }
   if (!was_so(question, no, std::nullopt) && !may_refuse_for_leader(question, no))
-    accuse(question, refused + ", but the users and roles in the log do not justify that error");
+    report_violation(question, refused + ", but the users and roles in the log do not justify that error");
   return true;
 }
 
@@ -372,7 +373,7 @@ std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuery& question, 
   constexpr std::int64_t kSecond = 1'000'000'000;
   token.claims = claims_in(token.text);
   if (!token.claims || token.claims->credential.user != token.user) {
-    accuse(question, "the login did not return a JWT for that user");
+    report_violation(question, "the login did not return a JWT for that user");
     return std::nullopt;
   }
   const auto& states = log_.users().states();
@@ -380,11 +381,12 @@ std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuery& question, 
     return state.second.revision() == token.claims->credential.auth_revision && !rule_of_login(question, moment(question, state.first));
   };
   if (std::none_of(std::prev(states.upper_bound(question.committed)), states.end(), fits)) {
-    accuse(question, "the JWT claims an auth revision at which the user could not log in, or one that was outdated before the login");
+    report_violation(question,
+                     "the JWT claims an auth revision at which the user could not log in, or one that was outdated before the login");
   }
   const std::int64_t signed_at = token.claims->expires.nanoseconds - rules_.token_ttl.count() - question.wall_time.nanoseconds;
   if (rules_.has_true_wall_clocks && (signed_at <= -kSecond || signed_at > (now - question.at).count())) {
-    accuse(question, "the JWT's expiry does not match the configured token TTL");
+    report_violation(question, "the JWT's expiry does not match the configured token TTL");
   }
   return token;
 }
@@ -398,17 +400,18 @@ std::optional<HeldToken> AuthOracle::on_login(const AuthQuery& question, std::st
   if (rules_.signs_tokens) return on_signed_login(question, {response.token(), request.name(), {}}, now);
   const std::size_t dot = response.token().find('.');
   if (!is_read || dot == std::string::npos) {
-    accuse(question, "the login returned no token");
+    report_violation(question, "the login returned no token");
     return std::nullopt;
   }
   const base::LogIndex index(std::strtoull(response.token().c_str() + dot + 1, nullptr, 10));
   const auto& logins = commands_[request.name()];
   const auto login = std::find_if(logins.begin(), logins.end(), [&](const Committed& one) { return one.index == index; });
   if (login == logins.end() || login->no || index <= question.committed) {
-    accuse(question, "the login returned a token for log index " + std::to_string(index.value()) + ", but that entry is not this login");
+    report_violation(question,
+                     "the login returned a token for log index " + std::to_string(index.value()) + ", but that entry is not this login");
     return std::nullopt;
   }
-  if (rule_of_login(question, moment(question, index))) accuse(question, "the member accepted a wrong password");
+  if (rule_of_login(question, moment(question, index))) report_violation(question, "the member accepted a wrong password");
   return HeldToken{response.token(), request.name(), index};
 }
 

@@ -132,7 +132,7 @@ class AuthOracle {
   bool may_be_unknown(const AuthQuery& question, base::Duration now) const;
   bool was_void_there(const AuthQuery& question) const;
   bool is_in_log(const AuthQuery& question, ModelNo no) const;
-  void accuse(const AuthQuery& question, const std::string& what);
+  void report_violation(const AuthQuery& question, const std::string& what);
 
   const KvOracle& log_;
   const AuthRules rules_;
@@ -140,7 +140,7 @@ class AuthOracle {
   MemberStates members_;
   AuthCounts counts_;
   std::vector<base::Duration> times_;                                     // commit times, from log index 1
-  std::map<std::string, std::vector<Committed>> commands_;                // by wanted()
+  std::map<std::string, std::vector<Committed>> commands_;                // by command_match_key()
   std::map<std::pair<std::uint32_t, std::string>, base::Duration> used_;  // when a member last accepted a token
   std::map<std::pair<std::string, std::string>, bool> passwords_;         // whether a password matches a hash
 };

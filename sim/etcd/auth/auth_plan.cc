@@ -243,25 +243,25 @@ class UserDrawer {
       case 14: {
         const std::string name = user();
         add(at, "user-delete " + name);
-        const base::Duration back = at + soon();
+        const base::Duration back = at + draw_short_delay();
         add(back, "user-add " + name + " " + (below("plan-auth-no-password", 4) == 0 ? "none" : password()));
-        const base::Duration granted = at + soon();
+        const base::Duration granted = at + draw_short_delay();
         return add(granted, "user-grant " + name + " " + role());
       }
       case 15: {
         const std::string name = role();
         add(at, "role-delete " + name);
-        add(at + soon(), "role-add " + name);
-        const base::Duration permitted = at + soon();
+        add(at + draw_short_delay(), "role-add " + name);
+        const base::Duration permitted = at + draw_short_delay();
         return add(permitted, permission(name));
       }
-      case 16: add(at, "disable"); return add(at + soon(), "enable");
+      case 16: add(at, "disable"); return add(at + draw_short_delay(), "enable");
       case 17: return add(at, "user-get " + user());
       // Attaches to other users' leases a key that they may neither read nor delete.
       default: return add(at, phrase({"put", one_key(), "30", "lease=" + lease()}));
     }
   }
-  base::Duration soon() { return between("plan-auth-soon", std::chrono::milliseconds(1), std::chrono::milliseconds(1500)); }
+  base::Duration draw_short_delay() { return between("plan-auth-soon", std::chrono::milliseconds(1), std::chrono::milliseconds(1500)); }
 
   // --- users with limited permissions
 
@@ -272,7 +272,7 @@ class UserDrawer {
     home_ = number % kUsers;
     who_ = kind == 0 ? std::string(kNobody) : kind < 3 ? std::string(kByCertificate) + name : name;
     const std::uint64_t requests = 60 + below("plan-auth-requests", 140);
-    for (std::uint64_t one = 0; one < requests; ++one) ask(between("plan-auth-request-at", kSetUp, plan_.faults_until));
+    for (std::uint64_t one = 0; one < requests; ++one) add_random_request(between("plan-auth-request-at", kSetUp, plan_.faults_until));
     // Logs in while the user's password is being changed.
     for (const auto& [whose, at] : passwords_) {
       if (whose != who_) continue;
@@ -324,7 +324,7 @@ class UserDrawer {
     return out + " " + parts(depth);
   }
 
-  void ask(base::Duration at) {
+  void add_random_request(base::Duration at) {
     constexpr std::array<std::string_view, 12> kQuestions = {"members",    "alarms",     "member-status", "status",
                                                              "user-list",  "role-list",  "hash",          "compact 9",
                                                              "lease-list", "lease-list", "compact 20",    "move"};

@@ -40,7 +40,7 @@ const BackedUpGroup& BackupLog::at(base::LogIndex index) const { return std::pre
 void BackupLog::on_committed(const base::Entry& entry, bool is_refused) {
   if (entry.kind == base::EntryKind::empty || is_refused) return;
   BackedUpGroup next = states_.rbegin()->second;
-  if (entry.kind == base::EntryKind::configuration) follow(entry.bytes(), next);
+  if (entry.kind == base::EntryKind::configuration) apply_configuration(entry.bytes(), next);
   else on_command(entry.bytes(), next);
   const BackedUpGroup& last = states_.rbegin()->second;
   const bool has_changed = next.members != last.members || next.removed != last.removed || next.alarms != last.alarms ||
@@ -48,7 +48,7 @@ void BackupLog::on_committed(const base::Entry& entry, bool is_refused) {
   if (has_changed) states_.emplace(entry.id.index, std::move(next));
 }
 
-void BackupLog::follow(std::string_view bytes, BackedUpGroup& group) {
+void BackupLog::apply_configuration(std::string_view bytes, BackedUpGroup& group) {
   const base::Result<raft::Configuration> configuration = raft::decode_configuration(bytes);
   if (!configuration) return;  // another oracle reports this
   std::map<std::uint64_t, BackedUpMember> members;

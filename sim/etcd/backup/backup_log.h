@@ -39,7 +39,7 @@ class BackupLog {
 
  private:
   void on_command(std::string_view record, BackedUpGroup& group) const;
-  static void follow(std::string_view configuration, BackedUpGroup& group);
+  static void apply_configuration(std::string_view configuration, BackedUpGroup& group);
 
   std::map<base::LogIndex, BackedUpGroup> states_{{base::LogIndex(), BackedUpGroup()}};  // by first index
 };

@@ -33,7 +33,7 @@ constexpr std::string_view kBuckets[] = {"alarm", "auth",  "authRoles", "authUse
                                          "key",   "lease", "members",   "members_removed", "meta"};
 
 // An error that describes what is wrong with the file.
-tl::unexpected<base::Error> wrong(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
+tl::unexpected<base::Error> bad_backup_error(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
 
 base::Result<Texts> records_of(const BackupFile& file, std::string_view bucket) {
   Texts out;
@@ -123,7 +123,7 @@ std::string BackupOracle::difference_in_rows(const BackupFile& file, base::LogIn
   std::uint64_t id = 0;
   const base::Status keys = file.visit("key", [&](std::string_view key, std::string_view value) -> base::Status {
     const std::optional<::etcd::RevisionKey> revision = ::etcd::parse_revision_key(key);
-    if (!revision) return wrong("a key in the bucket `key` is not a revision");
+    if (!revision) return bad_backup_error("a key in the bucket `key` is not a revision");
     rows.on_row({sqlite::Bucket::key, ++id, revision->main, revision->sub * 2 + (revision->is_deletion ? 1 : 0), value});
     return {};
   });
@@ -132,7 +132,7 @@ std::string BackupOracle::difference_in_rows(const BackupFile& file, base::LogIn
   const base::Status leases = file.visit("lease", [&](std::string_view key, std::string_view value) -> base::Status {
     leasepb::Lease lease;
     if (key.size() != 8 || !parse(lease, value) || static_cast<std::uint64_t>(lease.id()) != ::etcd::read_big_endian(key)) {
-      return wrong("the record of lease " + base::escaped(key) + " is malformed");
+      return bad_backup_error("the record of lease " + base::escaped(key) + " is malformed");
     }
     rows.on_row({sqlite::Bucket::lease, ++id, 0, 0, value});
     return {};

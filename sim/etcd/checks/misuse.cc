@@ -27,13 +27,13 @@ constexpr base::Duration kMisuseTimeout = std::chrono::seconds(2);
 constexpr base::Duration kMisuseAgainAfter = std::chrono::milliseconds(100);
 
 // Whether the member did not examine the request, or cannot serve it at the moment.
-bool is_put_off(const rpc::Status& status) {
+bool is_temporary_refusal(const rpc::Status& status) {
   const auto is = [&status](::etcd::ErrorId id) { return status.message == ::etcd::wire_error(id).text; };
   return is_no_answer(status) || meaning_of(status) == ErrorMeaning::refused || is(::etcd::ErrorId::unhealthy) ||
          is(::etcd::ErrorId::member_not_enough_started);
 }
 
-bool is_put_off(HttpResponseReader& answer) {
+bool is_temporary_refusal(HttpResponseReader& answer) {
   const bool is_busy = answer.status() == 408 || answer.status() == 429 || answer.status() == 503;
   return is_busy || answer.body().find("not supported for learner") != std::string::npos ||
          answer.body().find("not capable") != std::string::npos || answer.body().find("a profile is being taken") != std::string::npos;
@@ -66,13 +66,13 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
     kind_.waits_for_ = misuse().name;
     if (setting_.listener != nullptr)
       setting_.listener->on_asked(name(), member_name(server_.number()) + ": " + std::string(misuse().name));
-    std::visit([this](const auto& what) { ask(what); }, misuse().what);
+    std::visit([this](const auto& what) { send_misuse(what); }, misuse().what);
     world_.clock.arm(*this, world_.clock.now() + kMisuseTimeout);
   }
 
   // --- gRPC ---
 
-  void ask(const GrpcMisuse& what) {
+  void send_misuse(const GrpcMisuse& what) {
     channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), rpc::ChannelOptions(), nullptr);
     channel_->open_stream(what.path, {.deadline = {}, .metadata = what.metadata}, *this);
     if (what.missing_bytes > 0) return channel_->send_begin(*this, what.request, what.missing_bytes);
@@ -82,18 +82,18 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
   void on_message(std::string_view message) override {
     const auto& what = std::get<GrpcMisuse>(misuse().what);
     const bool is_listed = what.answers.empty() || std::ranges::find(what.answers, message) != what.answers.end();
-    judge(what.status.code == rpc::StatusCode::ok && is_listed, "the response " + base::escaped(message.substr(0, 40)));
+    check_response(what.status.code == rpc::StatusCode::ok && is_listed, "the response " + base::escaped(message.substr(0, 40)));
   }
   void on_status(const rpc::Status& status) override {
     const bool is_error = status.code != rpc::StatusCode::ok;
     const bool is_right = is_error && status == std::get<GrpcMisuse>(misuse().what).status;
-    if (!is_right && is_error && is_put_off(status)) return end(Stage::unanswered, rpc::to_text(status));
-    judge(is_right, rpc::to_text(status));
+    if (!is_right && is_error && is_temporary_refusal(status)) return end(Stage::unanswered, rpc::to_text(status));
+    check_response(is_right, rpc::to_text(status));
   }
 
   // --- HTTP/1.1 ---
 
-  void ask(const HttpMisuse& what) {
+  void send_misuse(const HttpMisuse& what) {
     output_ = what.request;
     input_.clear();
     answer_ = {};
@@ -107,19 +107,19 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
     const io::ReadResult read = stream_->read(buffer);
     input_.append(base::as_text(std::span(buffer).first(read.count)));
     answer_.take(input_);
-    if (answer_.is_malformed()) return judge(false, "a response that is not valid HTTP");
+    if (answer_.is_malformed()) return check_response(false, "a response that is not valid HTTP");
     if (!answer_.is_whole()) return read.finished ? end(Stage::unanswered, "the member closed the connection") : void();
     const auto& what = std::get<HttpMisuse>(misuse().what);
     const bool has_header = what.header.first.empty() || answer_.header(what.header.first) == what.header.second;
     const bool is_right = answer_.status() == what.status && answer_.body().find(what.in_body) != std::string::npos && has_header;
     const std::string told = "HTTP " + std::to_string(answer_.status()) + " " + base::escaped(answer_.body().substr(0, 200));
-    !is_right&& is_put_off(answer_) ? end(Stage::unanswered, told) : judge(is_right, told);
+    !is_right&& is_temporary_refusal(answer_) ? end(Stage::unanswered, told) : check_response(is_right, told);
   }
   void on_closed(const base::Error& why) override { end(Stage::unanswered, why.detail); }
 
   // --- both ---
 
-  void judge(bool is_right, const std::string& told) {
+  void check_response(bool is_right, const std::string& told) {
     if (stage_ != Stage::asking) return;
     end(Stage::answered, told);
     ++kind_.answers_;

@@ -41,7 +41,7 @@ struct JudgedStatus {
   void commit_command(std::uint64_t term, const std::string& command) {
     commit(term, std::make_shared<const std::string>(replica::encode_command({1, "", 0}, command)));
   }
-  std::string say(const etcdserverpb::StatusResponse& status) {
+  std::string verdict_after(const etcdserverpb::StatusResponse& status) {
     oracle.on_status(0, status);
     return findings.verdict().message;
   }
@@ -69,14 +69,14 @@ etcdserverpb::StatusResponse behind_the_put() {
 TEST_CASE("a status must describe the last applied entry") {
   JudgedStatus judged;
   etcdserverpb::StatusResponse status = behind_the_put();
-  CHECK_EQ(judged.say(status), "");
+  CHECK_EQ(judged.verdict_after(status), "");
   status.set_raftappliedindex(3);
   status.add_errors("memberID:101 alarm:NOSPACE");
   status.add_errors("a member cannot be reached");
-  CHECK_EQ(judged.say(status), "");
+  CHECK_EQ(judged.verdict_after(status), "");
   status.set_leader(0);
   status.add_errors("etcdserver: no leader");
-  CHECK_EQ(judged.say(status), "");
+  CHECK_EQ(judged.verdict_after(status), "");
 }
 
 TEST_CASE("a status that does not match the log is reported") {
@@ -101,7 +101,7 @@ TEST_CASE("a status that does not match the log is reported") {
     JudgedStatus judged;
     etcdserverpb::StatusResponse status = behind_the_put();
     c.change(status);
-    const std::string said = judged.say(status);
+    const std::string said = judged.verdict_after(status);
     CAPTURE(said);
     CHECK_NE(said.find(c.fault), std::string::npos);
   }

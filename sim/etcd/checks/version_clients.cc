@@ -21,7 +21,7 @@ base::Result<bool> VersionClients::is_own(const std::string& line) const {
   return parsed->has_value() && (*parsed)->verb != VersionVerb::look;
 }
 
-void VersionClients::ask(Caller& caller, const std::string& text, const std::function<void()>& done) {
+void VersionClients::send_own_request(Caller& caller, const std::string& text, const std::function<void()>& done) {
   const VersionLine line = **parse_version_line(text);
   etcdserverpb::DowngradeRequest request;
   request.set_action(static_cast<etcdserverpb::DowngradeRequest::DowngradeAction>(line.verb));

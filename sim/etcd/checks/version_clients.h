@@ -16,7 +16,7 @@ class VersionClients final : public CheckClients {
 
  private:
   base::Result<bool> is_own(const std::string& line) const override;
-  void ask(Caller& caller, const std::string& text, const std::function<void()>& done) override;
+  void send_own_request(Caller& caller, const std::string& text, const std::function<void()>& done) override;
   void on_status(const etcdserverpb::StatusResponse& status) override { oracle_.on_status(status); }
 
   CheckOracle oracle_;

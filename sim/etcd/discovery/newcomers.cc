@@ -69,15 +69,15 @@ class Newcomer final : public Process, private node::FoundClusterListener {
 
   void on_cluster_found(base::Result<node::FoundCluster> found) override {
     if (found) {
-      judge(clusters_.on_found(job_, self_.name, found->members));
+      fail_on_problem(clusters_.on_found(job_, self_.name, found->members));
     } else if (found.error().detail.starts_with(kTurnedAway)) {
-      judge(clusters_.on_turned_away(job_, self_.name));
+      fail_on_problem(clusters_.on_turned_away(job_, self_.name));
     } else {
       machine_.fail("discovery failed with an unexpected error (" + found.error().detail + ")");
     }
     machine_.end_job();
   }
-  void judge(std::string wrong) {
+  void fail_on_problem(std::string wrong) {
     if (!wrong.empty()) machine_.fail(std::move(wrong));
   }
 

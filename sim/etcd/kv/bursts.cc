@@ -18,7 +18,7 @@ constexpr std::uint32_t kBurstRequestsMax = 1000;
 constexpr std::uint32_t kBurstReadsMax = 128;  // the limit for one transaction
 constexpr std::uint32_t kBurstKeyBytesMax = 1000;
 
-KvOperation reading(const BurstLine& line, std::uint32_t request) {
+KvOperation read_only_txn(const BurstLine& line, std::uint32_t request) {
   KvOperation txn;
   txn.kind = OperationKind::txn;
   for (std::uint32_t i = 0; i < line.reads; ++i) {
@@ -104,7 +104,7 @@ void BurstClient::begin(const BurstLine& line) {
   options.is_packed = setting_.speaks_gzip;
   options.deadline = world_.clock.now() + setting_.request_timeout;
   for (std::uint32_t i = 0; i < line.requests; ++i) {
-    Request request = oracle_.send(setting_.client, line.number * kBurstRequestsMax + i, reading(line, i));
+    Request request = oracle_.send(setting_.client, line.number * kBurstRequestsMax + i, read_only_txn(line, i));
     Call& call = batch.calls.emplace_back(*this, batch, std::move(request));
     ++batch.open;
     batch.channel->unary(call.request().wire.path, call.request().wire.bytes, options, call);

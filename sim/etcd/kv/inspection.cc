@@ -8,12 +8,12 @@ Inspection::Inspection(io::sim::Node& node, const KvOracle& oracle, StoredRows::
     : oracle_(oracle), removal_(removal), findings_(findings), host_(host), store_(node.world(), rows_, *this) {}
 
 void Inspection::on_store_read(base::Status status) {
-  if (status) judge();
+  if (status) check_stored_rows();
   else findings_.safety(StoredRows::kName, "the files that the member left cannot be opened: " + status.error().detail);
   host_.on_ready();
 }
 
-void Inspection::judge() {
+void Inspection::check_stored_rows() {
   const base::LogIndex applied = store_.applied();
   if (!oracle_.position(applied)) {
     return findings_.safety(StoredRows::kName, "the store's applied index is " + base::to_text(applied) + ", which was never committed");

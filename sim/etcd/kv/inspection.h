@@ -18,7 +18,7 @@ class Inspection final : public io::sim::Program, private LeftStoreListener {
 
  private:
   void on_store_read(base::Status status) override;
-  void judge();
+  void check_stored_rows();
 
   const KvOracle& oracle_;
   const StoredRows::Removal removal_;

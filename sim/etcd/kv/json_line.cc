@@ -140,10 +140,10 @@ class JsonRequestLine final : public RequestLine, private io::StreamHandler, pri
     // The member might read the next request as the body that the client withheld.
     is_closed_ = is_closed_ || !held_body_.empty();
     world_.clock.disarm(*this);
-    tell_answer(*std::exchange(call_, nullptr));
+    deliver_response(*std::exchange(call_, nullptr));
   }
 
-  void tell_answer(rpc::ClientCall& call) {
+  void deliver_response(rpc::ClientCall& call) {
     const std::string body = std::move(answer_.body());
     if (answer_.is_malformed()) return call.on_status({rpc::StatusCode::internal, "the response is not valid HTTP"});
     if (answer_.status() != 200) return call.on_status(status_in(answer_.status(), body));

@@ -58,7 +58,7 @@ struct Lines final : node::ServerListener {
 
   // The result of the request: its response, or its error.
   template <typename Message>
-  std::string ask(RequestLine& line, std::string_view path, const Message& message, base::Duration patience = 10s) {
+  std::string send_and_wait(RequestLine& line, std::string_view path, const Message& message, base::Duration patience = 10s) {
     WireRequest request;
     request.path = path;
     request.bytes = message.SerializeAsString();
@@ -87,13 +87,13 @@ TEST_CASE("gRPC and JSON requests get the same responses") {
   put.set_key(std::string("k\0\xFF", 3));
   put.set_value(std::string(300, '\x80'));
   etcdserverpb::PutResponse answer;
-  REQUIRE(answer.ParseFromString(lines.ask(*lines.json, "/etcdserverpb.KV/Put", put)));
+  REQUIRE(answer.ParseFromString(lines.send_and_wait(*lines.json, "/etcdserverpb.KV/Put", put)));
   CHECK_EQ(answer.header().revision(), 2);
 
   const auto check_same = [&](std::string_view path, const auto& message) {
-    const std::string by_grpc = lines.ask(*lines.grpc, path, message);
+    const std::string by_grpc = lines.send_and_wait(*lines.grpc, path, message);
     CHECK_FALSE(by_grpc.empty());
-    CHECK_EQ(by_grpc, lines.ask(*lines.json, path, message));
+    CHECK_EQ(by_grpc, lines.send_and_wait(*lines.json, path, message));
   };
   etcdserverpb::RangeRequest range;
   check_same("/etcdserverpb.KV/Range", range);  // without a key
@@ -113,14 +113,14 @@ TEST_CASE("gRPC and JSON requests get the same responses") {
 
 TEST_CASE("a JSON line fails like a channel") {
   Lines lines;
-  CHECK_EQ(lines.ask(*lines.json, "/etcdserverpb.KV/Put", etcdserverpb::PutRequest(), 0s).substr(0, 18), "!DEADLINE_EXCEEDED");
+  CHECK_EQ(lines.send_and_wait(*lines.json, "/etcdserverpb.KV/Put", etcdserverpb::PutRequest(), 0s).substr(0, 18), "!DEADLINE_EXCEEDED");
   CHECK(lines.json->is_closed());
   lines.json = make_json_line(lines.client.world(), lines.place, lines.broken);
   lines.crash();
   lines.simulation.run_for(1s);
   CHECK_EQ(lines.broken.disconnected, 2);
   CHECK(lines.json->is_closed());
-  CHECK_EQ(lines.ask(*lines.json, "/etcdserverpb.KV/Put", etcdserverpb::PutRequest()).substr(0, 12), "!UNAVAILABLE");
+  CHECK_EQ(lines.send_and_wait(*lines.json, "/etcdserverpb.KV/Put", etcdserverpb::PutRequest()).substr(0, 12), "!UNAVAILABLE");
 }
 
 TEST_CASE("a line like Go's cancels some calls and stays usable, but cancels none in the recovery phase") {

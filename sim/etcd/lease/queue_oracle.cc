@@ -15,8 +15,8 @@ std::string at_revision(std::int64_t revision) { return " at revision " + std::t
 bool QueueOracle::is_revision(const Question& question, std::int64_t revision, std::string_view what) {
   ++count_;
   if (revision >= question.floor && revision <= log_.model().revision()) return true;
-  accuse(question, std::string(what) + at_revision(revision) + ", but revision " + std::to_string(question.floor) +
-                       " was visible before the request; the newest is " + std::to_string(log_.model().revision()));
+  report_violation(question, std::string(what) + at_revision(revision) + ", but revision " + std::to_string(question.floor) +
+                                 " was visible before the request; the newest is " + std::to_string(log_.model().revision()));
   return false;
 }
 
@@ -42,15 +42,16 @@ void QueueOracle::on_locked(const Question& question, std::string_view name, std
   if (!is_revision(question, revision, "the client acquired the lock")) return;
   const ModelKeyValue* const first = oldest(name, revision);
   if (first != nullptr && first->key == response.key() && first->lease == lease) return;
-  accuse(question, "the client acquired the lock" + at_revision(revision) + " with the key " + base::escaped(response.key()) + ", but " +
-                       (first == nullptr ? "the queue is empty" : "the first key in the queue is " + base::escaped(first->key)));
+  report_violation(question, "the client acquired the lock" + at_revision(revision) + " with the key " + base::escaped(response.key()) +
+                                 ", but " +
+                                 (first == nullptr ? "the queue is empty" : "the first key in the queue is " + base::escaped(first->key)));
 }
 
 void QueueOracle::on_unlocked(const Question& question, const std::string& key, const v3lockpb::UnlockResponse& response) {
   const std::int64_t revision = response.header().revision();
   if (!is_revision(question, revision, "Unlock succeeded")) return;
   if (log_.model().find(key, revision) == nullptr) return;
-  accuse(question, "Unlock succeeded, but the key " + base::escaped(key) + " still exists" + at_revision(revision));
+  report_violation(question, "Unlock succeeded, but the key " + base::escaped(key) + " still exists" + at_revision(revision));
 }
 
 // The revision is that of the campaign's first step. An older key can never reappear.
@@ -62,13 +63,13 @@ void QueueOracle::on_elected(const Question& question, std::string_view name, st
   const ModelKeyValue* const own = log_.model().find(leader.key(), revision);
   const bool is_own = own != nullptr && own->create_revision == leader.rev() && own->lease == lease && leader.lease() == lease;
   if (!is_own || leader.name() != name) {
-    return accuse(question, "the client was elected with the key " + base::escaped(leader.key()) + " of revision " +
-                                std::to_string(leader.rev()) + ", which is not its own" + at_revision(revision));
+    return report_violation(question, "the client was elected with the key " + base::escaped(leader.key()) + " of revision " +
+                                          std::to_string(leader.rev()) + ", which is not its own" + at_revision(revision));
   }
   const ModelKeyValue* const first = oldest(name, log_.model().revision());
   if (first == nullptr || first->create_revision >= leader.rev()) return;
-  accuse(question, "the client was elected, but " + base::escaped(first->key) + " has been ahead of it in the queue since revision " +
-                       std::to_string(first->create_revision));
+  report_violation(question, "the client was elected, but " + base::escaped(first->key) +
+                                 " has been ahead of it in the queue since revision " + std::to_string(first->create_revision));
 }
 
 void QueueOracle::on_led(const Question& question, std::string_view name, const v3electionpb::LeaderResponse& response) {
@@ -80,10 +81,10 @@ void QueueOracle::on_led(const Question& question, std::string_view name, const 
                        first->create_revision == told.create_revision() && first->mod_revision == told.mod_revision() &&
                        first->lease == told.lease();
   if (is_same) return;
-  accuse(question, "the member reported " + base::escaped(told.key()) + " as leader" + at_revision(revision) + " with the value " +
-                       base::escaped(told.value()) + ", but " +
-                       (first == nullptr ? "there is no leader"
-                                         : base::escaped(first->key) + " leads with the value " + base::escaped(first->value)));
+  report_violation(question, "the member reported " + base::escaped(told.key()) + " as leader" + at_revision(revision) +
+                                 " with the value " + base::escaped(told.value()) + ", but " +
+                                 (first == nullptr ? "there is no leader"
+                                                   : base::escaped(first->key) + " leads with the value " + base::escaped(first->value)));
 }
 
 void QueueOracle::on_led_next(const Question& question, std::string_view name, const v3electionpb::LeaderResponse& before,
@@ -95,12 +96,12 @@ void QueueOracle::on_led_next(const Question& question, std::string_view name, c
     const ModelKeyValue* const first = revision <= response.header().revision() ? oldest(name, revision) : nullptr;
     return first != nullptr && first->key == told.key() && first->value == told.value() && first->mod_revision == told.mod_revision();
   };
-  if (!was_so(question, is_so)) return accuse(question, what + ", which was never true since the request");
+  if (!was_so(question, is_so)) return report_violation(question, what + ", which was never true since the request");
   const std::pair place(told.create_revision(), told.mod_revision());
   const std::pair place_before(before.kv().create_revision(), before.kv().mod_revision());
-  if (place < place_before) return accuse(question, what + ", which is older than the previous notification");
+  if (place < place_before) return report_violation(question, what + ", which is older than the previous notification");
   // An observer that a compaction overtakes restarts with the current leader.
-  if (place == place_before && log_.model().compacted() <= told.mod_revision()) accuse(question, what + " twice");
+  if (place == place_before && log_.model().compacted() <= told.mod_revision()) report_violation(question, what + " twice");
 }
 
 void QueueOracle::on_proclaimed(const Question& question, const v3electionpb::ProclaimRequest& request,
@@ -111,8 +112,8 @@ void QueueOracle::on_proclaimed(const Question& question, const v3electionpb::Pr
   const bool is_so =
       own != nullptr && own->value == request.value() && own->mod_revision == revision && own->create_revision == request.leader().rev();
   if (is_so) return;
-  accuse(question, "Proclaim succeeded with the value " + base::escaped(request.value()) + at_revision(revision) +
-                       ", but the key does not have that value at that revision");
+  report_violation(question, "Proclaim succeeded with the value " + base::escaped(request.value()) + at_revision(revision) +
+                                 ", but the key does not have that value at that revision");
 }
 
 void QueueOracle::on_resigned(const Question& question, const v3electionpb::LeaderKey& leader,
@@ -121,13 +122,13 @@ void QueueOracle::on_resigned(const Question& question, const v3electionpb::Lead
   if (!is_revision(question, revision, "Resign succeeded")) return;
   const ModelKeyValue* const own = log_.model().find(leader.key(), revision);
   if (own == nullptr || own->create_revision != leader.rev()) return;
-  accuse(question, "Resign succeeded, but the key " + base::escaped(leader.key()) + " still exists" + at_revision(revision));
+  report_violation(question, "Resign succeeded, but the key " + base::escaped(leader.key()) + " still exists" + at_revision(revision));
 }
 
 void QueueOracle::on_no_leader(const Question& question, std::string_view name) {
   ++count_;
   if (was_so(question, [&](std::int64_t revision) { return oldest(name, revision) == nullptr; })) return;
-  accuse(question, "the member reported no leader, but the election had a leader throughout the request");
+  report_violation(question, "the member reported no leader, but the election had a leader throughout the request");
 }
 
 void QueueOracle::on_not_leader(const Question& question, const v3electionpb::LeaderKey& leader) {
@@ -137,10 +138,10 @@ void QueueOracle::on_not_leader(const Question& question, const v3electionpb::Le
     return own == nullptr || own->create_revision != leader.rev();
   };
   if (!was_so(question, is_gone))
-    accuse(question, "the member reported that the client is not the leader, but its key existed throughout the request");
+    report_violation(question, "the member reported that the client is not the leader, but its key existed throughout the request");
 }
 
-void QueueOracle::accuse(const Question& question, const std::string& what) {
+void QueueOracle::report_violation(const Question& question, const std::string& what) {
   findings_.safety(kName, "client " + std::to_string(question.by.client) + ", line " + std::to_string(question.by.number) + ": " + what,
                    Subject{question.by, {}, {}});
 }

@@ -53,7 +53,7 @@ class QueueOracle {
   const ModelKeyValue* oldest(std::string_view name, std::int64_t revision) const;  // null: the queue is empty
   // Whether the predicate holds at some revision since the request.
   bool was_so(const Question& question, const std::function<bool(std::int64_t revision)>& is_so) const;
-  void accuse(const Question& question, const std::string& what);
+  void report_violation(const Question& question, const std::string& what);
 
   const KvOracle& log_;
   Findings& findings_;

@@ -21,7 +21,7 @@ struct PageJury {
     roster.on_identified(0, base::MemberId(kShownMember));
     oracle.on_committed(base::LogIndex(7));
   }
-  std::string say(std::string_view path, int status, std::string_view body) {
+  std::string verdict_after(std::string_view path, int status, std::string_view body) {
     oracle.on_page({0, 1, path, status, body}, {});
     return findings.verdict().message;
   }
@@ -109,7 +109,7 @@ TEST_CASE("valid responses pass, and impossible ones are reported") {
     CAPTURE(c.path);
     CAPTURE(c.body);
     PageJury judge;
-    const std::string said = judge.say(c.path, c.status, c.body);
+    const std::string said = judge.verdict_after(c.path, c.status, c.body);
     CHECK_EQ(said.empty(), c.fault.empty());
     CHECK_NE(said.find(c.fault), std::string::npos);
     CHECK_EQ(judge.oracle.count(), 1);

@@ -86,13 +86,13 @@ std::string fault_in_load(const Json& page) {
 std::string fault_in_sizes(const Json& page) {
   std::string fault;
   const auto count = [](const Json& of, const char* name) { return of.value(name, std::uint64_t{0}); };
-  const auto look = [&](const Json& of) {
+  const auto check_totals = [&](const Json& of) {
     if ((count(of, "keys") == 0) != (count(of, "bytes") == 0)) fault = "there are keys without bytes, or bytes without keys: " + of.dump();
     if (count(of, "keys") > count(page, "keys") || count(of, "bytes") > count(page, "bytes"))
       fault = "a key group is larger than the whole keyspace";
   };
-  look(page);
-  for (const Json& group : list_in(page, "groups")) look(group);
+  check_totals(page);
+  for (const Json& group : list_in(page, "groups")) check_totals(group);
   return fault;
 }
 

@@ -34,7 +34,7 @@ struct Judge {
   KvOracle log{findings, StaleReads::anything, Writers::workload};
   EtcdPages pages{log};
   MetricsOracle oracle{pages, findings};
-  std::string say(const std::string& page, std::uint64_t life = 1) {
+  std::string verdict_after(const std::string& page, std::uint64_t life = 1) {
     oracle.on_page(0, life, page, {});
     return findings.verdict().message;
   }
@@ -45,13 +45,13 @@ struct Judge {
 TEST_CASE("valid metrics pass") {
   Judge judge;
   judge.oracle.on_started(0);
-  CHECK_EQ(judge.say(page_of("5") + std::string(kTimes)), "");
-  CHECK_EQ(judge.say(page_of("5") + std::string(kTimes)), "");
-  CHECK_EQ(judge.say(page_of("7") + std::string(kTimes)), "");
-  CHECK_EQ(judge.say(page_of("7") + std::string(kTimes) + "# TYPE b gauge\nb{v=\"3 \\\\ \\\"7\\\"\",w=\"\"} 1\n"), "");
+  CHECK_EQ(judge.verdict_after(page_of("5") + std::string(kTimes)), "");
+  CHECK_EQ(judge.verdict_after(page_of("5") + std::string(kTimes)), "");
+  CHECK_EQ(judge.verdict_after(page_of("7") + std::string(kTimes)), "");
+  CHECK_EQ(judge.verdict_after(page_of("7") + std::string(kTimes) + "# TYPE b gauge\nb{v=\"3 \\\\ \\\"7\\\"\",w=\"\"} 1\n"), "");
   judge.oracle.on_started(0);  // a new process counts from zero
-  CHECK_EQ(judge.say(page_of("1"), 2), "");
-  CHECK_EQ(judge.say(page_of("7"), 1), "");  // a response from the previous process may arrive late
+  CHECK_EQ(judge.verdict_after(page_of("1"), 2), "");
+  CHECK_EQ(judge.verdict_after(page_of("7"), 1), "");  // a response from the previous process may arrive late
   CHECK_EQ(judge.oracle.count(), 6);
 }
 
@@ -59,8 +59,9 @@ TEST_CASE("revisions must match the log at the applied index") {
   Judge judge;
   judge.log.on_committed({{base::Term(1), base::LogIndex(1)}, base::EntryKind::empty, nullptr});
   judge.oracle.on_committed(base::LogIndex(1));
-  CHECK_EQ(judge.say(page_of("0", "1", "1", "1")), "");
-  CHECK_NE(judge.say(page_of("0", "1", "1", "2")).find("the revision is 2, but the log produces 1 at entry 1"), std::string::npos);
+  CHECK_EQ(judge.verdict_after(page_of("0", "1", "1", "1")), "");
+  CHECK_NE(judge.verdict_after(page_of("0", "1", "1", "2")).find("the revision is 2, but the log produces 1 at entry 1"),
+           std::string::npos);
 }
 
 TEST_CASE("a missing etcd metric family is named") {
@@ -101,8 +102,8 @@ TEST_CASE("impossible metrics are reported") {
     CAPTURE(c.name);
     Judge judge;
     judge.oracle.on_started(0);
-    REQUIRE_EQ(judge.say(c.first), "");
-    const std::string said = judge.say(c.second);
+    REQUIRE_EQ(judge.verdict_after(c.first), "");
+    const std::string said = judge.verdict_after(c.second);
     CAPTURE(said);
     CHECK_NE(said.find(c.fault), std::string::npos);
   }

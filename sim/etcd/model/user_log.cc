@@ -40,20 +40,22 @@ ModelNo UserLog::refused(const AuthoredCommand& command, const Model& model, boo
     const ModelLease* const lease = model.lease(id);
     return lease == nullptr ? KeySet() : lease->keys;
   };
-  const auto look = [&](auto request, const auto& rule) -> ModelNo {
+  const auto parse_and_check = [&](auto request, const auto& rule) -> ModelNo {
     is_read = parse(request, command.message);
     return is_read ? rule(request) : ModelNo();
   };
   const UserModel& users = newest();
   const ::etcd::Author& who = command.author;
-  if (command.kind == CommandKind::put) return look(etcdserverpb::PutRequest(), [&](const auto& put) { return users.on(who, put, keys); });
-  if (command.kind == CommandKind::txn) return look(etcdserverpb::TxnRequest(), [&](const auto& txn) { return users.on(who, txn, keys); });
+  if (command.kind == CommandKind::put)
+    return parse_and_check(etcdserverpb::PutRequest(), [&](const auto& put) { return users.on(who, put, keys); });
+  if (command.kind == CommandKind::txn)
+    return parse_and_check(etcdserverpb::TxnRequest(), [&](const auto& txn) { return users.on(who, txn, keys); });
   if (command.kind == CommandKind::delete_range) {
-    return look(etcdserverpb::DeleteRangeRequest(), [&](const auto& erase) { return users.on(who, erase); });
+    return parse_and_check(etcdserverpb::DeleteRangeRequest(), [&](const auto& erase) { return users.on(who, erase); });
   }
   if (command.kind != CommandKind::lease_revoke) return {};
-  return look(etcdserverpb::LeaseRevokeRequest(),
-              [&](const auto& revoke) { return users.on_keys_of_lease(who, UserModel::Way::write, keys(revoke.id())); });
+  return parse_and_check(etcdserverpb::LeaseRevokeRequest(),
+                         [&](const auto& revoke) { return users.on_keys_of_lease(who, UserModel::Way::write, keys(revoke.id())); });
 }
 
 bool UserLog::is_good(const std::string& user, base::LogIndex login, base::LogIndex at) const {

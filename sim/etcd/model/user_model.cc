@@ -134,7 +134,7 @@ namespace {
 
 // Parses the message, and passes it to `then`.
 template <typename Request, typename Then>
-bool with(const AuthoredCommand& command, Then then) {
+bool with_parsed_request(const AuthoredCommand& command, Then then) {
   Request request;
   if (!parse(request, command.message)) return false;
   then(request);
@@ -145,7 +145,7 @@ bool with(const AuthoredCommand& command, Then then) {
 
 bool UserModel::change(const AuthoredCommand& command, ModelNo& refused) {
   if (command.kind == CommandKind::login) {
-    return with<lockstep::records::Login>(command, [&](const lockstep::records::Login& login) {
+    return with_parsed_request<lockstep::records::Login>(command, [&](const lockstep::records::Login& login) {
       const auto user = users_.find(login.user());
       if (!is_enabled_) refused = ErrorId::auth_not_enabled;
       else if (user == users_.end() || user->second.has_no_password) refused = ErrorId::auth_failed;
@@ -164,40 +164,42 @@ bool UserModel::change(const AuthoredCommand& command, ModelNo& refused) {
     return true;
   }
   if (kind == CommandKind::user_add) {
-    return with<etcdserverpb::AuthUserAddRequest>(command, [&](const auto& request) {
+    return with_parsed_request<etcdserverpb::AuthUserAddRequest>(command, [&](const auto& request) {
       const std::optional<std::string> hash = rpc::base64_decode(request.hashedpassword());
       const bool has_no_password = request.options().no_password();
       refused = hash || has_no_password ? add_user(request.name(), has_no_password, hash.value_or("")) : ErrorId::no_password_user;
     });
   }
   if (kind == CommandKind::user_change_password) {
-    return with<etcdserverpb::AuthUserChangePasswordRequest>(command, [&](const auto& request) {
+    return with_parsed_request<etcdserverpb::AuthUserChangePasswordRequest>(command, [&](const auto& request) {
       refused = change_password(request.name(), rpc::base64_decode(request.hashedpassword()).value_or(""));
     });
   }
   if (kind == CommandKind::user_delete) {
-    return with<etcdserverpb::AuthUserDeleteRequest>(command, [&](const auto& request) { refused = delete_user(request.name()); });
+    return with_parsed_request<etcdserverpb::AuthUserDeleteRequest>(command,
+                                                                    [&](const auto& request) { refused = delete_user(request.name()); });
   }
   if (kind == CommandKind::user_grant_role) {
-    return with<etcdserverpb::AuthUserGrantRoleRequest>(command,
-                                                        [&](const auto& request) { refused = grant_role(request.user(), request.role()); });
+    return with_parsed_request<etcdserverpb::AuthUserGrantRoleRequest>(
+        command, [&](const auto& request) { refused = grant_role(request.user(), request.role()); });
   }
   if (kind == CommandKind::user_revoke_role) {
-    return with<etcdserverpb::AuthUserRevokeRoleRequest>(
+    return with_parsed_request<etcdserverpb::AuthUserRevokeRoleRequest>(
         command, [&](const auto& request) { refused = revoke_role(request.name(), request.role()); });
   }
   if (kind == CommandKind::role_add) {
-    return with<etcdserverpb::AuthRoleAddRequest>(command, [&](const auto& request) { refused = add_role(request.name()); });
+    return with_parsed_request<etcdserverpb::AuthRoleAddRequest>(command, [&](const auto& request) { refused = add_role(request.name()); });
   }
   if (kind == CommandKind::role_delete) {
-    return with<etcdserverpb::AuthRoleDeleteRequest>(command, [&](const auto& request) { refused = delete_role(request.role()); });
+    return with_parsed_request<etcdserverpb::AuthRoleDeleteRequest>(command,
+                                                                    [&](const auto& request) { refused = delete_role(request.role()); });
   }
   if (kind == CommandKind::role_grant_permission) {
-    return with<etcdserverpb::AuthRoleGrantPermissionRequest>(
+    return with_parsed_request<etcdserverpb::AuthRoleGrantPermissionRequest>(
         command, [&](const auto& request) { refused = permit(request.name(), request.perm()); });
   }
   ASSERT(kind == CommandKind::role_revoke_permission);
-  return with<etcdserverpb::AuthRoleRevokePermissionRequest>(
+  return with_parsed_request<etcdserverpb::AuthRoleRevokePermissionRequest>(
       command, [&](const auto& request) { refused = forbid(request.role(), request.key(), request.range_end()); });
 }
 

@@ -42,7 +42,7 @@ void draw_usual(io::sim::Decisions& decisions, Plan& plan) {
   draw_group_sizes(decisions, plan);
 }
 
-// Of members that stay the same.
+// The base of the scenarios in which the membership does not change.
 class GroupScenario : public Scenario {
  public:
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const final {
@@ -110,7 +110,7 @@ class SteadyScenario final : public GroupScenario {
                   {kSteadyAsksUntil, kSteadyLast}, plan);
     hasten_compactions(plan);
     hasten_hashes(plan);
-    add_first_in_calm(plan);
+    add_first_recovery_write(plan);
     return plan;
   }
 
@@ -140,7 +140,7 @@ class SteadyScenario final : public GroupScenario {
   }
 
   // Ten seconds after the faults a client writes, as everywhere (progress.h, the bound `leader`): in bursts that might come late.
-  static void add_first_in_calm(Plan& plan) {
+  static void add_first_recovery_write(Plan& plan) {
     constexpr std::uint32_t kNumber = 900'000;  // that no other operation has
     const base::Duration at = kSteadyUntil + kLastRequestsAfter;
     const auto is_later = [at](const Operation& one) { return one.client != 0 || one.at > at; };

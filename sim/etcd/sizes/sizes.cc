@@ -35,7 +35,7 @@ constexpr std::array kSizes = {
     SizeRange{"index_block_size", 1, 8, &Tuning::index_block_size},
 };
 
-// Of those who watch.
+// These limits affect watchers.
 constexpr std::array kWatchSizes = {
     SizeRange{"watch_slice_rows", 1, 60, &Tuning::watch_slice_rows},
     SizeRange{"watch_slice_bytes", 64, 16 << 10, &Tuning::watch_slice_bytes},
@@ -57,8 +57,8 @@ constexpr std::uint32_t kCheckpointPerMillion = 330'000;
 constexpr std::string_view kRenewals = "renewals_per_connection";
 constexpr std::string_view kCheckpointInterval = "lease_checkpoint_interval_ns";
 
-// As the flags of etcd's names: slow enough that crashes fall into a pass, and not so slow that the last one of a run
-// would not end with it.
+// These sizes set etcd's flags of the same names. Compaction is slow enough that crashes interrupt it, but fast enough that the last one
+// ends within the run.
 constexpr std::string_view kCompactionLimit = "compaction_batch_limit";
 constexpr std::uint64_t kCompactionLimitMin = 4;
 constexpr std::uint64_t kCompactionLimitMax = 24;
@@ -66,11 +66,11 @@ constexpr std::string_view kCompactionPause = "compaction_sleep_interval_ns";
 constexpr std::uint64_t kCompactionPauseMin = 1'000'000;
 constexpr std::uint64_t kCompactionPauseMax = 30'000'000;
 
-// Of the clients that ask for keys and values, the first one that does so in JSON; all behind it do likewise.
+// Names the first KV client that uses JSON. All later KV clients use JSON too.
 constexpr std::string_view kFirstJsonClient = "first_json_client";
 constexpr std::uint32_t kJsonClientsPerMillion = 250'000;
 
-// Likewise the first one whose messages of gRPC are compressed. Clients that watch, or ask for much at once, come behind it.
+// Names the first client that compresses its gRPC messages. The clients that watch or send bursts of requests come after it.
 constexpr std::string_view kFirstGzipClient = "first_gzip_client";
 constexpr std::uint32_t kGzipClientsPerMillion = 150'000;
 
@@ -78,7 +78,7 @@ constexpr std::string_view kTokenTtl = "token_ttl_ns";
 constexpr std::string_view kSignedTokens = "signed_tokens";
 constexpr std::uint64_t kSignings = 2;
 
-bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config) {
+bool apply_named_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config) {
   if (name == kCompactionLimit) {
     config.compaction_batch_limit = value;
     return true;
@@ -121,7 +121,7 @@ bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& confi
   return use_etcd_check_size(name, value, config) || use_quota_size(name, value, config) || use_etcd_limit(name, value, config);
 }
 
-// Empty when a member takes them together: it may assert so.
+// Returns an empty string if a member accepts these sizes together, which it may assert.
 std::string contradiction_in(const ::etcd::ServerConfig& config) {
   const Tuning& tuning = config.tuning;
   if (config.auto_compaction.mode == ::etcd::AutoCompaction::Mode::periodic && config.auto_compaction.period < std::chrono::seconds(1)) {
@@ -214,7 +214,7 @@ bool speaks_json(const Plan& plan, std::uint32_t client) { return client >= size
 bool speaks_gzip(const Plan& plan, std::uint32_t client) { return client >= size_or(plan, kFirstGzipClient, UINT64_MAX); }
 
 base::Status use_sizes(const Plan& plan, ::etcd::ServerConfig& config) {
-  const auto use_own = [&config](std::string_view name, std::uint64_t value) { return use(name, value, config); };
+  const auto use_own = [&config](std::string_view name, std::uint64_t value) { return apply_named_size(name, value, config); };
   if (base::Status used = use_node_sizes(plan, config, config.tuning, use_own); !used) return used;
   if (watch_window_bytes(plan).value_or(1) == 0 || watch_window_bytes(plan).value_or(1) > kWatchWindowBytesMax) {
     return base::fail(base::Code::invalid, "`watch_window_bytes` must be in [1, " + std::to_string(kWatchWindowBytesMax) + "]");

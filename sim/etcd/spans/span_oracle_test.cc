@@ -30,7 +30,7 @@ struct SpanJudge {
     oracle.on_done(call);
   }
 
-  std::string say(
+  std::string verdict_after(
       const SpanChange& change = [](TracedSpan&, TracedSpan&) {}, bool is_settled = false) {
     lockstep::records::TraceExport request;
     auto& batch = *request.add_resource_spans();
@@ -76,10 +76,10 @@ TEST_CASE("correct spans pass, and may repeat until the collector has certainly 
   SpanJudge judge;
   const SpanChange nothing = [](TracedSpan&, TracedSpan&) {};
   CHECK_FALSE(judge.oracle.has_span(judge.call));
-  CHECK_EQ(judge.say(), "");
+  CHECK_EQ(judge.verdict_after(), "");
   CHECK(judge.oracle.has_span(judge.call));
-  CHECK_EQ(judge.say(nothing, true), "");
-  CHECK_NE(judge.say().find("has already accepted it"), std::string::npos);
+  CHECK_EQ(judge.verdict_after(nothing, true), "");
+  CHECK_NE(judge.verdict_after().find("has already accepted it"), std::string::npos);
 }
 
 TEST_CASE("impossible spans are reported") {
@@ -93,10 +93,10 @@ TEST_CASE("impossible spans are reported") {
       {[](TracedSpan&, TracedSpan& put) { put.clear_attributes(); }, "instead of `k1`"},
   };
   for (const auto& one : cases) {
-    const std::string said = SpanJudge().say(one.first);
+    const std::string said = SpanJudge().verdict_after(one.first);
     CHECK_MESSAGE(said.find(one.second) != std::string::npos, said);
   }
-  CHECK_NE(SpanJudge(Parent::unrecorded).say().find("should not be traced"), std::string::npos);
+  CHECK_NE(SpanJudge(Parent::unrecorded).verdict_after().find("should not be traced"), std::string::npos);
 }
 
 TEST_CASE("a member exports the spans of recorded traces, and no others") {

@@ -58,7 +58,7 @@ std::string StateRequests::range_end(const std::string& first) {
 std::int64_t StateRequests::revision() {
   const Model& model = state_.model;
   const auto any = static_cast<std::int64_t>(below_(static_cast<std::uint64_t>(model.revision())));
-  return std::max<std::int64_t>(1, near(one_of<std::int64_t>({model.revision(), model.compacted(), any})));
+  return std::max<std::int64_t>(1, draw_number_near(one_of<std::int64_t>({model.revision(), model.compacted(), any})));
 }
 
 std::int64_t StateRequests::lease() {
@@ -94,7 +94,7 @@ pb::RangeRequest StateRequests::range() {
   request.set_range_end(range_end(request.key()));
   if (one_in(3)) request.set_revision(revision());
   const std::int64_t count = state_.model.range(request.key(), request.range_end(), state_.model.revision(), 0).count;
-  if (one_in(2)) request.set_limit(std::max<std::int64_t>(1, near(one_in(2) ? 1 : count)));
+  if (one_in(2)) request.set_limit(std::max<std::int64_t>(1, draw_number_near(one_in(2) ? 1 : count)));
   if (one_in(2)) {
     request.set_sort_order(static_cast<pb::RangeRequest::SortOrder>(below_(3)));
     request.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(below_(5)));
@@ -103,10 +103,10 @@ pb::RangeRequest StateRequests::range() {
   request.set_count_only(one_in(8));
   const ModelKeyValue* const some = state_.model.find(key(), state_.model.revision());
   if (some == nullptr || !one_in(3)) return request;
-  if (one_in(2)) request.set_min_mod_revision(near(some->mod_revision));
-  if (one_in(2)) request.set_max_mod_revision(near(some->mod_revision));
-  if (one_in(3)) request.set_min_create_revision(near(some->create_revision));
-  if (one_in(3)) request.set_max_create_revision(near(some->create_revision));
+  if (one_in(2)) request.set_min_mod_revision(draw_number_near(some->mod_revision));
+  if (one_in(2)) request.set_max_mod_revision(draw_number_near(some->mod_revision));
+  if (one_in(3)) request.set_min_create_revision(draw_number_near(some->create_revision));
+  if (one_in(3)) request.set_max_create_revision(draw_number_near(some->create_revision));
   return request;
 }
 
@@ -118,9 +118,9 @@ pb::Compare StateRequests::compare() {
   condition.set_target(static_cast<pb::Compare::CompareTarget>(below_(5)));
   const ModelKeyValue* const found = state_.model.find(condition.key(), state_.model.revision());
   const ModelKeyValue current = found != nullptr ? *found : ModelKeyValue();
-  if (condition.target() == pb::Compare::VERSION) condition.set_version(near(current.version));
-  if (condition.target() == pb::Compare::CREATE) condition.set_create_revision(near(current.create_revision));
-  if (condition.target() == pb::Compare::MOD) condition.set_mod_revision(near(current.mod_revision));
+  if (condition.target() == pb::Compare::VERSION) condition.set_version(draw_number_near(current.version));
+  if (condition.target() == pb::Compare::CREATE) condition.set_create_revision(draw_number_near(current.create_revision));
+  if (condition.target() == pb::Compare::MOD) condition.set_mod_revision(draw_number_near(current.mod_revision));
   if (condition.target() == pb::Compare::VALUE) condition.set_value(one_of<std::string>({current.value, current.value + '\0', ""}));
   if (condition.target() == pb::Compare::LEASE) condition.set_lease(one_in(2) ? lease() : current.lease);
   return condition;
@@ -183,7 +183,7 @@ StateEntry StateRequests::lease_entry() {
   if (kind < 2) {
     pb::LeaseGrantRequest grant;
     grant.set_id(one_in(4) ? lease() : one_of<std::int64_t>({1, 2, 3, -1}));
-    grant.set_ttl(one_in(4) ? near(9'000'000'000) : 5);
+    grant.set_ttl(one_in(4) ? draw_number_near(9'000'000'000) : 5);
     return entry_with(CommandKind::lease_grant, grant);
   }
   pb::LeaseRevokeRequest revoke;

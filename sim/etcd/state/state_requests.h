@@ -26,7 +26,7 @@ class StateRequests {
   StateEntry entry();
   StateEntry compaction_entry();
   etcdserverpb::RangeRequest range();
-  // Only puts and deletes, some of them nested. It ends with the first that collides, if any does.
+  // Draws a transaction with only puts and deletes, some of them nested. It ends with the first that collides, if any does.
   etcdserverpb::TxnRequest txn_of_writes();
   // Adds root and two users with a role each, and enables authentication.
   static std::vector<StateEntry> entries_that_enable_auth();
@@ -37,7 +37,7 @@ class StateRequests {
     return values[below_(values.size())];
   }
   bool one_in(std::uint64_t count) { return below_(count) == count - 1; }
-  std::int64_t near(std::int64_t number) { return number + one_of<std::int64_t>({0, 1, -1}); }
+  std::int64_t draw_number_near(std::int64_t number) { return number + one_of<std::int64_t>({0, 1, -1}); }
 
   std::string key();
   std::string range_end(const std::string& key);

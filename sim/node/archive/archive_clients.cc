@@ -94,7 +94,7 @@ class ArchiveClients::Process final : public io::sim::Program, private archive::
 
   void watch() {
     const archive::Position& position = archiver_->position();
-    if (position.has_usable_base()) kind_.note(position);
+    if (position.has_usable_base()) kind_.record_position(position);
     const bool has_caught_up = position.has_usable_base() && position.last >= kind_.committed_in_faults_;
     if (has_caught_up && now() >= kind_.plan_.faults_until + kLastRequestsAfter) return archiver_->stop(*this);
     alarms_.after(std::chrono::milliseconds(20), [this] { watch(); });
@@ -158,7 +158,7 @@ std::int64_t ArchiveClients::true_time_of(const archive::Header& base) const {
   return since_start < base::Duration() ? base.created_at() - kClockBehind.count() : base.created_at();
 }
 
-void ArchiveClients::note(const archive::Position& position) {
+void ArchiveClients::record_position(const archive::Position& position) {
   reported_ = position;
   const archive::Header& base = position.base;
   if (bases_.empty() || std::pair(bases_.back().history(), bases_.back().index()) < std::pair(base.history(), base.index()))

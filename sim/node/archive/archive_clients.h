@@ -38,7 +38,7 @@ class ArchiveClients final : public ClientKind {
   const ArchiveLine* start_line() const;
   void replace_directory(io::Disk& disk);
   std::int64_t true_time_of(const archive::Header& base) const;
-  void note(const archive::Position& position);
+  void record_position(const archive::Position& position);
   ArchiveCopy copy(std::map<std::string, std::string> files) const;
 
   const Plan& plan_;

@@ -34,16 +34,16 @@ Saver::~Saver() {
 void Saver::on_timer() {
   if (channel_ != nullptr && std::exchange(is_resting_, false)) {
     channel_->pause_receiving(*this, false);
-    return go_on_at(world_.clock.now() + kSaverTimeout);
+    return wake_at(world_.clock.now() + kSaverTimeout);
   }
   if (channel_ != nullptr) return end(false);  // timed out
   if (lines_.empty()) return;
   const base::Instant due(lines_.front().at);
-  if (world_.clock.now() < due) return go_on_at(due);
-  ask();
+  if (world_.clock.now() < due) return wake_at(due);
+  request_snapshot();
 }
 
-void Saver::ask() {
+void Saver::request_snapshot() {
   if (listener_ != nullptr) listener_->on_asked({client_, lines_.front().number}, to_text(lines_.front()));
   bytes_.clear();
   floor_ = oracle_.floor();
@@ -51,7 +51,7 @@ void Saver::ask() {
   channel_->open_stream("/etcdserverpb.Maintenance/Snapshot", {}, *this);
   channel_->send(*this, "");
   channel_->half_close(*this);
-  go_on_at(world_.clock.now() + kSaverTimeout);
+  wake_at(world_.clock.now() + kSaverTimeout);
 }
 
 void Saver::on_message(std::string_view message) {
@@ -59,10 +59,10 @@ void Saver::on_message(std::string_view message) {
   if (!node::parse(response, message)) return;  // the checksum check then fails
   servers_.on_heard();
   bytes_ += response.blob();
-  const base::Duration rest = is_calm() ? base::Duration() : lines_.front().rest;
+  const base::Duration rest = is_recovery_phase() ? base::Duration() : lines_.front().rest;
   is_resting_ = rest > base::Duration();
   if (is_resting_) channel_->pause_receiving(*this, true);
-  go_on_at(world_.clock.now() + (is_resting_ ? rest : kSaverTimeout));
+  wake_at(world_.clock.now() + (is_resting_ ? rest : kSaverTimeout));
 }
 
 void Saver::on_status(const rpc::Status& status) {
@@ -85,10 +85,10 @@ void Saver::on_end_of_turn() {
   const bool has_file = *std::exchange(ended_, std::nullopt);
   channel_.reset();
   is_resting_ = false;
-  if (has_file || !is_calm()) lines_.pop_front();
+  if (has_file || !is_recovery_phase()) lines_.pop_front();
   if (!has_file) servers_.go_elsewhere();
   if (lines_.empty()) is_finished_ = has_file;
-  else go_on_at(std::max(base::Instant(lines_.front().at), world_.clock.now() + kSaverPause));
+  else wake_at(std::max(base::Instant(lines_.front().at), world_.clock.now() + kSaverPause));
 }
 
 }  // namespace sim

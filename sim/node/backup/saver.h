@@ -51,10 +51,10 @@ class Saver final : private io::Timer, private io::EndOfTurn, private rpc::Clien
   void on_end_of_turn() override;
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
-  void ask();
+  void request_snapshot();
   void end(bool has_file);
-  void go_on_at(base::Instant at) { world_.clock.arm(*this, at); }
-  bool is_calm() const { return world_.clock.now() >= base::Instant(faults_until_); }
+  void wake_at(base::Instant at) { world_.clock.arm(*this, at); }
+  bool is_recovery_phase() const { return world_.clock.now() >= base::Instant(faults_until_); }
 
   const io::World& world_;
   const std::uint32_t client_;

@@ -21,17 +21,17 @@ class CheckClients::Client final : private io::Timer {
                 {std::move(setting.servers), kind.plan_.faults_until, std::move(setting.broken), "version-server", "version-next-server"},
                 setting.request_timeout) {}
   ~Client() { world_.clock.disarm(*this); }
-  void start() { go_on(); }
+  void start() { schedule_next_line(); }
 
  private:
-  void go_on() {
+  void schedule_next_line() {
     if (!lines_.empty()) world_.clock.arm(*this, std::max(base::Instant(lines_.front().at), world_.clock.now()));
   }
 
   void on_timer() override {
     const std::string line = std::move(lines_.front().what);
     lines_.pop_front();
-    if (line != kLookLine) return kind_.ask(caller_, line, [this] { go_on(); });
+    if (line != kLookLine) return kind_.send_own_request(caller_, line, [this] { schedule_next_line(); });
     caller_.go_elsewhere();  // so that every member gets checked
     caller_.ask("/etcdserverpb.Maintenance/Status", {}, [this](const rpc::Status& status, std::string_view answer) {
       etcdserverpb::StatusResponse response;
@@ -40,7 +40,7 @@ class CheckClients::Client final : private io::Timer {
         kind_.on_status(response);
         kind_.statuses_.on_status(caller_.server(), response);
       }
-      go_on();
+      schedule_next_line();
     });
   }
 

@@ -39,10 +39,10 @@ class CheckClients : public ClientKind {
  private:
   class Client;
 
-  // As take(), for the application's lines.
+  // Returns whether the line is one of the application's own, with the same meaning as the result of take().
   virtual base::Result<bool> is_own(const std::string& /*line*/) const { return false; }
   // Sends the request of such a line.
-  virtual void ask(Caller& /*caller*/, const std::string& /*line*/, const std::function<void()>& /*done*/) {}
+  virtual void send_own_request(Caller& /*caller*/, const std::string& /*line*/, const std::function<void()>& /*done*/) {}
   virtual void on_status(const etcdserverpb::StatusResponse& /*status*/) {}
 
   const Plan& plan_;

@@ -36,11 +36,11 @@ void RoundClient::on_timer() {
   progress_.waits_for = member_name(server_) + " to respond to " + std::string(question.path);
   if (setting_.listener != nullptr)
     setting_.listener->on_asked({setting_.client, 0}, member_name(server_) + ": " + std::string(question.path));
-  const Caller::Then then = [this](const rpc::Status& status, std::string_view) { on_over(status); };
+  const Caller::Then then = [this](const rpc::Status& status, std::string_view) { on_call_ended(status); };
   question.is_stream ? caller_->ask_stream(question.path, question.bytes, then) : caller_->ask(question.path, question.bytes, then);
 }
 
-void RoundClient::on_over(const rpc::Status& status) {
+void RoundClient::on_call_ended(const rpc::Status& status) {
   // A rejection because of an alarm or missing permission counts as a response.
   const bool is_answered = status.code == rpc::StatusCode::ok || !is_no_answer(status);
   if (setting_.listener != nullptr) {

@@ -47,7 +47,7 @@ class RoundClient final : private io::Timer {
 
  private:
   void on_timer() override;
-  void on_over(const rpc::Status& status);
+  void on_call_ended(const rpc::Status& status);
 
   const io::World& world_;
   const ClientSetting setting_;

@@ -57,13 +57,13 @@ void StockFrames::from_channel(std::string_view bytes, std::string& wire) {
   while (unsent_.size() - at >= h2::kHeaderBytes) {
     const std::size_t size = h2::kHeaderBytes + h2::number_at(unsent_, at, 3);
     if (unsent_.size() - at < size) break;
-    pass_on(unsent_.substr(at, size), wire);
+    forward_frame(unsent_.substr(at, size), wire);
     at += size;
   }
   unsent_.erase(0, at);
 }
 
-void StockFrames::pass_on(std::string frame, std::string& wire) {
+void StockFrames::forward_frame(std::string frame, std::string& wire) {
   const char type = frame[h2::kTypeAt];
   const std::uint32_t stream = h2::number_at(frame, h2::kStreamAt, 4);
   if (type == h2::kHeaders) last_stream_ = stream;

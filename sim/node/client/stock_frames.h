@@ -26,7 +26,7 @@ class StockFrames {
   void say_goodbye(std::string& wire) const;
 
  private:
-  void pass_on(std::string frame, std::string& wire);
+  void forward_frame(std::string frame, std::string& wire);
   void narrow_window(std::string& settings);
   void on_server_header(std::string& wire);
 

@@ -30,10 +30,10 @@ void EndpointReader::on_timer() {
   if (lines_.empty()) return;
   const base::Instant due(lines_.front().at);
   if (world_.clock.now() < due) return world_.clock.arm(*this, due);
-  ask();
+  send_request();
 }
 
-void EndpointReader::ask() {
+void EndpointReader::send_request() {
   const MetricsLine& line = lines_.front();
   if (setting_.listener != nullptr) setting_.listener->on_asked({setting_.client, line.number}, to_text(line));
   machine_ = line.machine % static_cast<std::uint32_t>(setting_.servers.size());

@@ -51,7 +51,7 @@ class EndpointReader final : private io::Timer, private io::EndOfTurn, private i
   void on_readable() override;
   void on_writable() override;
   void on_closed(const base::Error& why) override { end(OperationEnd::refused, why.detail); }
-  void ask();
+  void send_request();
   void end(OperationEnd how, const std::string& what);
 
   const io::World& world_;

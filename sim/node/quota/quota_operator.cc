@@ -16,7 +16,7 @@ constexpr std::uint32_t kFirstOperatorRequest = 2'000'000;  // above the numbers
 constexpr base::Duration kTryAgain = std::chrono::milliseconds(200);
 constexpr base::Duration kAlarmPollInterval = std::chrono::seconds(1);  // in the recovery phase
 
-ServerChoiceOptions room_servers(const ClientSetting& setting, base::Duration faults_until) {
+ServerChoiceOptions quota_server_options(const ClientSetting& setting, base::Duration faults_until) {
   return {setting.servers, faults_until, setting.broken, "room-server", "room-next-server"};
 }
 
@@ -30,7 +30,7 @@ QuotaOperator::QuotaOperator(const io::World& world, ClientSetting setting, base
       oracles_(judges),
       is_finished_(is_finished),
       lines_(lines.begin(), lines.end()),
-      caller_(world, room_servers(setting_, faults_until), setting_.request_timeout) {
+      caller_(world, quota_server_options(setting_, faults_until), setting_.request_timeout) {
   is_finished_ = lines_.empty();
   members_.reserve(setting_.servers.size());
   for (const io::Address& one : setting_.servers) {
@@ -41,17 +41,17 @@ QuotaOperator::QuotaOperator(const io::World& world, ClientSetting setting, base
 
 QuotaOperator::~QuotaOperator() { world_.clock.disarm(*this); }
 
-void QuotaOperator::go_on() {
+void QuotaOperator::run_next_step() {
   if (is_asking_) return;
   if (acts_.empty() && std::exchange(is_on_line_, false)) {
     lines_.pop_front();
     is_finished_ = lines_.empty();
   }
   // Each member that is down for good costs a timeout per line, so a backlog from the faults could last longer than the run.
-  while (!is_on_line_ && is_calm() && lines_.size() > 1 && lines_.front().at < faults_until_) lines_.pop_front();
+  while (!is_on_line_ && is_recovery_phase() && lines_.size() > 1 && lines_.front().at < faults_until_) lines_.pop_front();
   base::Instant next = next_at_;
   if (acts_.empty()) {
-    if (lines_.empty() && !is_calm()) next = base::Instant(faults_until_);
+    if (lines_.empty() && !is_recovery_phase()) next = base::Instant(faults_until_);
     if (!lines_.empty()) next = std::max(next, base::Instant(lines_.front().at));
   }
   if (next > world_.clock.now()) return world_.clock.arm(*this, next);
@@ -76,7 +76,7 @@ void QuotaOperator::plan_acts(QuotaVerb verb) {
 
 void QuotaOperator::plan_at_each_member(Step step) {
   for (std::uint32_t server = 0; server < members_.size(); ++server) {
-    if (!is_calm() || setting_.broken.count(server) == 0) acts_.push_back({step, server});
+    if (!is_recovery_phase() || setting_.broken.count(server) == 0) acts_.push_back({step, server});
   }
 }
 
@@ -88,7 +88,7 @@ void QuotaOperator::do_act(const Act& act) {
       return members_[act.server]->ask(kDefragmentPath, {}, [this](const rpc::Status&, std::string_view) { done({}); });
     case Step::list: return list();
     case Step::disarm: return disarm(act.alarm);
-    case Step::look: return look(act.server);
+    case Step::look: return list_alarms_on(act.server);
     case Step::raise: return raise();
   }
 }
@@ -137,7 +137,7 @@ void QuotaOperator::disarm(const ModelAlarm& alarm) {
 }
 
 // Lists the alarms on that server too. A partitioned member is the most likely to give a stale response.
-void QuotaOperator::look(std::uint32_t server) {
+void QuotaOperator::list_alarms_on(std::uint32_t server) {
   const base::LogIndex asked_at = oracles_.alarms.committed();
   members_[server]->ask(kAlarmPath, etcdserverpb::AlarmRequest().SerializeAsString(),
                         [this, asked_at](const rpc::Status& status, std::string_view answer) {
@@ -161,7 +161,7 @@ void QuotaOperator::raise() {
 void QuotaOperator::done(const rpc::Status& status) {
   is_asking_ = false;
   const bool is_decided = status.code == rpc::StatusCode::ok || !is_no_answer(status);
-  if (is_decided || !is_calm()) acts_.pop_front();
+  if (is_decided || !is_recovery_phase()) acts_.pop_front();
   base::Duration rest{};
   if (!is_decided) rest = kTryAgain;
   else if (acts_.empty() && !is_on_line_) rest = kAlarmPollInterval;

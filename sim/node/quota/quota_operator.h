@@ -48,7 +48,7 @@ class QuotaOperator final : private io::Timer {
   QuotaOperator(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<ScheduledQuotaLine>& lines,
                 QuotaOracles judges, bool& is_finished);
   ~QuotaOperator();
-  void start() { go_on(); }
+  void start() { run_next_step(); }
 
  private:
   enum class Step : std::uint8_t { compact, defragment, list, disarm, look, raise };
@@ -58,18 +58,18 @@ class QuotaOperator final : private io::Timer {
     ModelAlarm alarm{};        // for disarm
   };
 
-  void on_timer() override { go_on(); }
-  void go_on();
+  void on_timer() override { run_next_step(); }
+  void run_next_step();
   void plan_acts(QuotaVerb verb);
   void plan_at_each_member(Step step);
   void do_act(const Act& act);
   void compact();
   void list();
   void disarm(const ModelAlarm& alarm);
-  void look(std::uint32_t server);
+  void list_alarms_on(std::uint32_t server);
   void raise();
   void done(const rpc::Status& status);
-  bool is_calm() const { return world_.clock.now() >= base::Instant(faults_until_); }
+  bool is_recovery_phase() const { return world_.clock.now() >= base::Instant(faults_until_); }
 
   const io::World& world_;
   const ClientSetting setting_;

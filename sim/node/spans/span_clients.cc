@@ -87,7 +87,7 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
   }
 
   void on_timer() override {
-    if (!span_due_) return ask();
+    if (!span_due_) return send_request();
     const bool has_come = kind_.oracle_.has_span(call_);
     if (!has_come && now() < *span_due_) return world_.clock.arm(*this, now() + kLookForSpanEvery);
     span_due_.reset();
@@ -95,7 +95,7 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
     wait_for_line();
   }
 
-  void ask() {
+  void send_request() {
     const TracedLine& line = lines_.front();
     request_ = line.send({setting_.client, requests_++});
     call_ = kind_.oracle_.add({line.parent, server_.number(), request_->path, request_->key});
