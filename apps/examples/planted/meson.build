@@ -96,3 +96,4 @@ test('planted_trusts-any-state', bank_python, suite: 'sim', timeout: 900, env: {
 test('service_bugs', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
 test('service_findings', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'FindingsTest'], suite: ['process', 'slow'], timeout: 300)
 test('service_bugs_simulated', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'SimulationTest'], suite: 'long', timeout: 1200)
+test('readme_commands', bank_python, args: [files('readme_test.py', '../../../README.md'), planted_sim_exe], suite: ['process', 'slow'], timeout: 300)
