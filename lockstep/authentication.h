@@ -19,7 +19,7 @@ class Metadata {
   using Lookup = std::function<std::optional<std::string_view>(std::string_view name)>;
   explicit Metadata(Lookup lookup) : lookup_(std::move(lookup)) {}
 
-  // Returns the value of a header, or nullopt if the call has none. `name` is in lower case. It must begin with `x-` and have five letters
+  // Returns the value of a header, or nullopt if the call has none. `name` is in lower case. It must begin with `x-` and have five characters
   // or more, or end with `authorization`, `token` or `api-key`, because flight recordings redact these headers. With any other name the
   // call fails.
   std::optional<std::string_view> get(std::string_view name) const { return lookup_(name); }

@@ -18,9 +18,9 @@ class RecordedProcessStats final : public node::ProcessMonitor, public node::Pro
   RecordedProcessStats(const node::Config& real, io::ReplayHook& replay_hook, io::recording::Observer& observer)
       : process_(real.process), tools_(real.tools), replay_hook_(replay_hook), observer_(observer) {}
 
-  node::ProcessStats look() override {
+  node::ProcessStats read_stats() override {
     static_assert(std::is_trivially_copyable_v<node::ProcessStats>);
-    node::ProcessStats stats = process_ != nullptr ? process_->look() : node::ProcessStats();
+    node::ProcessStats stats = process_ != nullptr ? process_->read_stats() : node::ProcessStats();
     const std::string kept = replay_hook_.text(std::string(reinterpret_cast<const char*>(&stats), sizeof stats));
     if (kept.size() == sizeof stats) std::memcpy(&stats, kept.data(), sizeof stats);
     return stats;

@@ -30,8 +30,8 @@ class Recorder::Stats final : public node::ProcessMonitor {
  public:
   explicit Stats(const Recorder& recorder) : recorder_(recorder), process_(recorder.real_.config.process) {}
 
-  node::ProcessStats look() override {
-    node::ProcessStats stats = process_->look();
+  node::ProcessStats read_stats() override {
+    node::ProcessStats stats = process_->read_stats();
     stats.tape_bytes_max = recorder_.options_.bytes_max;
     stats.tape_free_bytes = recorder_.writer_ ? recorder_.writer_->free_bytes() : 0;
     stats.recordings_bytes = recorder_.kept_.bytes();

@@ -43,7 +43,7 @@ std::optional<std::uint64_t> share(std::uint64_t left_to_aim, std::uint64_t left
 
 void Speed::begin(base::Instant now, std::uint64_t amount) { older_ = newer_ = moved_ = {now, amount}; }
 
-void Speed::look(base::Instant now, std::uint64_t amount) {
+void Speed::sample(base::Instant now, std::uint64_t amount) {
   if (amount > moved_.amount) moved_ = {now, amount};
   if (now - newer_.at < kWindow) return;
   older_ = newer_;
@@ -73,10 +73,10 @@ void LaggingFollower::on_arrived(base::Instant now) {
   goal_at_ = now;
 }
 
-void LaggingFollower::look(base::Instant now, base::LogIndex matched, base::LogIndex last) {
+void LaggingFollower::sample(base::Instant now, base::LogIndex matched, base::LogIndex last) {
   if (phase_ == Phase::reading) {
     const SourceProgress& progress = reading_->progress;
-    read_.look(now, progress.read_bytes);
+    read_.sample(now, progress.read_bytes);
     if (!pinned_before_ && progress.pinned_bytes_max > 0) {
       pinned_before_ = progress.pinned_bytes;
       pinned_from_ = last;
@@ -88,7 +88,7 @@ void LaggingFollower::look(base::Instant now, base::LogIndex matched, base::LogI
   }
   if (phase_ != Phase::following) return;
   matched_ = std::max(matched_, matched);
-  followed_.look(now, matched_.value());
+  followed_.sample(now, matched_.value());
   if (goal_ == base::LogIndex()) goal_ = last;
   if (now - goal_at_ < kAWhile) return;
   has_caught_up_ = matched_ >= goal_ && now - phase_began_ >= reading_took_ / kOpeningPart;

@@ -33,7 +33,7 @@ struct WalSpace {
 class Speed {
  public:
   void begin(base::Instant now, std::uint64_t amount);
-  void look(base::Instant now, std::uint64_t amount);
+  void sample(base::Instant now, std::uint64_t amount);
   // The time that `amount` more will take. Returns nullopt if the rate is not known yet, or the counter has not grown for `timeout`.
   std::optional<base::Duration> time_for(std::uint64_t amount, base::Instant now, base::Duration timeout) const;
 
@@ -63,7 +63,7 @@ class LaggingFollower {
   void on_arrived(base::Instant now);
 
   // Call once per tick. `matched` is the follower's match index, and `last` is the leader's last index.
-  void look(base::Instant now, base::LogIndex matched, base::LogIndex last);
+  void sample(base::Instant now, base::LogIndex matched, base::LogIndex last);
   // Whether the follower has the entries that the leader had a second ago, and has had time to open its store.
   bool has_caught_up() const { return has_caught_up_; }
 
@@ -88,7 +88,7 @@ class LaggingFollower {
   base::Instant phase_began_;
   base::Duration reading_took_{};
   Speed read_;                                  // bytes
-  std::optional<std::uint64_t> pinned_before_;  // what the store had pinned at the first look()
+  std::optional<std::uint64_t> pinned_before_;  // what the store had pinned at the first sample()
   base::LogIndex pinned_from_;                  // the leader's last index at that time
   Speed followed_;                              // entries
   base::LogIndex matched_;

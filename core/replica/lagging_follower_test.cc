@@ -21,7 +21,7 @@ struct Run {
   // A tenth of a second.
   void tick() {
     now = now + 100ms;
-    recipient.look(now, matched, last);
+    recipient.sample(now, matched, last);
     pace = recipient.pace(now, last, {used_bytes(), kRoomBytes, entry_bytes});
     std::uint64_t count = wish / 10;
     if (pace) count = std::min({count, pace->entries / 10, std::max<std::uint64_t>(pace->bytes / 10 / entry_bytes, 1)});

@@ -144,7 +144,7 @@ void OutgoingSnapshots::look(const raft::Raft& raft) {
   for (auto recipient = recipients_.begin(); recipient != recipients_.end();) {
     const raft::Progress* const progress = raft.progress(recipient->first);
     ASSERT(progress != nullptr);  // cancel_needless() comes after each step
-    recipient->second.look(world_.clock.now(), progress->matched(), raft.log().last().index);
+    recipient->second.sample(world_.clock.now(), progress->matched(), raft.log().last().index);
     if (recipient->second.has_caught_up()) recipient = forget(recipient, "the member caught up");
     else ++recipient;
   }

@@ -83,7 +83,7 @@ void read_disk_space(const std::string& data_directory, node::ProcessStats& stat
 
 node::Release ProcessFiles::release() const { return {release_version(), release_commit()}; }
 
-node::ProcessStats ProcessFiles::look() {
+node::ProcessStats ProcessFiles::read_stats() {
   node::ProcessStats stats;
   if (!boot_time_) boot_time_ = boot_time(root_ + "stat");
   std::ifstream file(root_ + "self/stat");

@@ -15,7 +15,7 @@ class ProcessFiles final : public node::ProcessMonitor {
   explicit ProcessFiles(std::string root = "/proc/", std::string data_directory = {})
       : root_(std::move(root)), data_directory_(std::move(data_directory)) {}
   // A value that cannot be read is 0.
-  node::ProcessStats look() override;
+  node::ProcessStats read_stats() override;
   node::Release release() const override;
 
  private:

@@ -7,7 +7,7 @@
 namespace shell {
 
 TEST_CASE("a process reads its own statistics from /proc") {
-  const node::ProcessStats stats = ProcessFiles().look();
+  const node::ProcessStats stats = ProcessFiles().read_stats();
   CHECK_GE(stats.descriptors, 3);
   CHECK_GE(stats.descriptors_max, stats.descriptors);
   CHECK_GT(stats.resident_bytes, 1U << 20U);
@@ -20,14 +20,14 @@ TEST_CASE("a process reads its own statistics from /proc") {
 }
 
 TEST_CASE("the size and free space of the data directory's disk are reported") {
-  const node::ProcessStats stats = ProcessFiles("/proc/", "/").look();
+  const node::ProcessStats stats = ProcessFiles("/proc/", "/").read_stats();
   CHECK_GT(stats.disk_bytes, 0);
   CHECK_LE(stats.disk_free_bytes, stats.disk_bytes);
-  CHECK_EQ(ProcessFiles("/proc/", "/no/such/folder").look().disk_bytes, 0);
+  CHECK_EQ(ProcessFiles("/proc/", "/no/such/folder").read_stats().disk_bytes, 0);
 }
 
 TEST_CASE("missing /proc files yield zeros") {
-  const node::ProcessStats stats = ProcessFiles("no/such/folder/").look();
+  const node::ProcessStats stats = ProcessFiles("no/such/folder/").read_stats();
   CHECK_EQ(stats.resident_bytes, 0);
   CHECK_EQ(stats.descriptors, 0);
 }

@@ -85,7 +85,7 @@ bool has_sample(const std::string& page, std::string_view sample) { return page.
 class FewDescriptors final : public node::ProcessMonitor {
  public:
   explicit FewDescriptors(io::sim::Node& node) : node_(node) {}
-  node::ProcessStats look() override {
+  node::ProcessStats read_stats() override {
     ++looks;
     is_off_loop = is_off_loop && node_.host().is_in_job();
     node::ProcessStats figures;

@@ -75,7 +75,7 @@ OrderedJson memory_stats_json(std::uint64_t heap_bytes, const ProcessStats& proc
 void VarsEndpoint::handle(rpc::HttpCall& call) {
   if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
   OrderedJson page;
-  const ProcessStats process = context_.config.process != nullptr ? context_.config.process->look() : ProcessStats();
+  const ProcessStats process = context_.config.process != nullptr ? context_.config.process->read_stats() : ProcessStats();
   if (const ProcessTools* const tools = context_.config.tools.get(); tools != nullptr) {
     page["cmdline"] = tools->command_line();
     page["loop.turns"] = tools->turn_lengths();

@@ -22,7 +22,7 @@ class ProcessSample final : public WorkerTask {
  public:
   ProcessSample(std::shared_ptr<ProcessMonitor> watch, ProcessSampleListener& listener) : watch_(std::move(watch)), listener_(&listener) {}
 
-  void run() override { stats_ = watch_->look(); }
+  void run() override { stats_ = watch_->read_stats(); }
   void finished() override {
     if (listener_ != nullptr) listener_->on_sampled(stats_);
   }

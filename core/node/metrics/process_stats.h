@@ -36,7 +36,7 @@ class ProcessMonitor {
  public:
   virtual ~ProcessMonitor() = default;
   // Called on a worker thread, one call at a time, because it takes longer than a turn if many descriptors are open.
-  virtual ProcessStats look() = 0;
+  virtual ProcessStats read_stats() = 0;
   // Called on the event loop.
   virtual Release release() const = 0;
 };
