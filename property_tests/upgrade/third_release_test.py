@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """A cluster of the release bbeee1ff is upgraded under load, with a rollback. It then has a lineage, and rejects a restored member.
-A service of that release, or of d22e892d, then also has a stored schema.
+A service of that release then also has a stored schema.
 
 usage: third_release_test.py SOURCE LOCKSTEPD QUEUED LOCKSTEP JOBS_SIM
 
@@ -8,7 +8,6 @@ The old programs are built from the history of the git repository SOURCE. Withou
 """
 import json
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -19,13 +18,14 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from cluster import Cluster, Drive  # noqa: E402
+from cluster import Cluster  # noqa: E402
 from etcdctl import retry_etcdctl  # noqa: E402
-from member import READY, WAIT_SECONDS_MAX, metric, retry, wait_until  # noqa: E402
+from member import READY, WAIT_SECONDS_MAX, retry, wait_until  # noqa: E402
 from releases import build_released  # noqa: E402
+from rolling import upgrade_while_driven, wait_for_schema  # noqa: E402
 
 SOURCE, LOCKSTEPD, QUEUED, LOCKSTEP, JOBS_SIM = (Path(argument).resolve() for argument in sys.argv[1:6])
-ENTRIES_PER_STEP = 500
+RELEASED_LEVEL = 10
 
 
 def post(url: str, request: dict[str, Any]) -> Any:
@@ -55,37 +55,6 @@ class ThirdReleaseTest(unittest.TestCase):
         cluster: Cluster = self.enterContext(Cluster(str(released), self.enterContext(tempfile.TemporaryDirectory()), 3, flags=flags))
         cluster.wait_until_ready()
         return cluster
-
-    def upgrade_under_load(self, cluster: Cluster, current: Path, driver: Path, released_level: int = 10) -> None:
-        """The command `drive` of `driver` runs 16 clients throughout, and then checks their history."""
-        def levels() -> list[float]:
-            return [metric(cluster.client_url(name), 'lockstep_feature_level') for name in cluster.names]
-
-        def wait_for_entries() -> None:
-            applied = 'etcd_server_proposals_applied_total'
-            wanted = max(metric(cluster.client_url(name), applied) for name in cluster.names) + ENTRIES_PER_STEP
-            wait_until(lambda: all(metric(cluster.client_url(name), applied) >= wanted for name in cluster.names), 'more entries')
-
-        released = cluster.program
-        drive = Drive(driver, cluster.endpoints, Path(cluster.directory) / 'history.jsonl', 1000, '--rate', '500')
-        self.enterContext(drive.process)
-        self.addCleanup(drive.process.kill)
-        wait_for_entries()
-        # Two members go back before the last one has followed.
-        for name, program in (('m0', current), ('m1', current), ('m0', released), ('m1', released), ('m2', current), ('m0', current),
-                              ('m1', current)):
-            self.assertEqual(levels(), [released_level] * 3)
-            cluster.processes[name].stop()
-            cluster.program = str(program)
-            cluster.start(name)
-            cluster.wait_until_ready(name)
-            wait_for_entries()
-        wait_until(lambda: min(levels()) > released_level, 'a higher feature level')
-        wait_for_entries()
-        drive.process.send_signal(signal.SIGINT)
-        code, output, errors = drive.finish(5 * WAIT_SECONDS_MAX)
-        self.assertEqual(code, 0, output + errors)
-        print(f'{current.name} at level {levels()}: {output}')
 
     def check_lineage(self, cluster: Cluster, write: Callable[[str], int]) -> None:
         folder = Path(cluster.directory)
@@ -117,25 +86,14 @@ class ThirdReleaseTest(unittest.TestCase):
 
     def test_lockstepd(self) -> None:
         cluster = self.start(build_released(SOURCE, 'bbeee1ff', self.builds))
-        self.upgrade_under_load(cluster, LOCKSTEPD, LOCKSTEP)
+        upgrade_while_driven(cluster, LOCKSTEPD, LOCKSTEP, RELEASED_LEVEL)
         self.check_lineage(cluster, put_key)
 
     def test_a_service(self) -> None:
         cluster = self.start(build_released(SOURCE, 'bbeee1ff', self.builds, 'apps/examples/queue/queued'), '--enable-log-api')
-        self.upgrade_under_load(cluster, QUEUED, JOBS_SIM)
-        self.check_schema(cluster)
+        upgrade_while_driven(cluster, QUEUED, JOBS_SIM, RELEASED_LEVEL)
+        wait_for_schema(cluster)
         self.check_lineage(cluster, put_job)
-
-    def test_a_service_of_the_fourth_release(self) -> None:
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        cluster = self.start(build_released(SOURCE, 'd22e892d', folder, 'apps/examples/queue/queued'), '--enable-log-api')
-        self.upgrade_under_load(cluster, QUEUED, JOBS_SIM, 15)
-        self.check_schema(cluster)
-
-    def check_schema(self, cluster: Cluster) -> None:
-        def has_schema(name: str) -> bool:
-            return b'this build fits' in subprocess.run([*cluster.command(name), '--check'], capture_output=True, check=True).stdout
-        wait_until(lambda: all(has_schema(name) for name in cluster.names), 'a stored schema on every member')
 
 
 if __name__ == '__main__':
