@@ -77,6 +77,7 @@ class Server:
             case 'ignore_flushes', ignores:
                 for disk in self.disks.values():
                     disk.ignores_flushes = ignores
+                    disk.flush()  # A clean file system would not repeat the flushes that were ignored.
             case 'power_off', _:
                 self.stalling_flush = None
                 for disk in self.disks.values():

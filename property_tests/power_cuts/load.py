@@ -9,6 +9,7 @@ from rig import IN_RECOVERY, DataLoss, Rig
 from writer import Writer
 
 IN_FIRST_START = 'cuts in a first start'
+AFTER_TRUNCATION = 'cuts after a truncation of the WAL'
 # Most flushes are those of the WAL, so each round aims at one kind of file. Only the space reclaimer syncs a deleted file.
 TARGETS = {
     'cuts at the WAL': r'/wal/\w+\.log$',
@@ -87,7 +88,12 @@ def cut_under_load(rig: Rig, size: int = 1, has_wal_disks: bool = False) -> None
     members = Members(rig, size, has_wal_disks)
     load = Load(rig, members)
     members.start()
-    for _ in rig.rounds(*TARGETS, IN_RECOVERY, 'compactions'):
+    first_segment = min(members.nodes[0].data.glob('wal/*.log'))
+    required = [*TARGETS, IN_RECOVERY, 'compactions']
+    if size == 1:
+        required.append(AFTER_TRUNCATION)  # It takes over 128 MiB of writes, which would be slow with three members.
+    for _ in rig.rounds(*required):
+        rig.counts[AFTER_TRUNCATION] += not first_segment.exists()
         load.cut_at(min(TARGETS, key=lambda target: rig.counts[target]))
         if rig.draw.random() < 0.5:
             members.cut_recovery()
