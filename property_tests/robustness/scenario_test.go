@@ -56,12 +56,14 @@ func TestScenario(t *testing.T) {
 		require.True(t, control.changeHistory(h), "the history has nothing for this control to change")
 	}
 	h.save(c)
+	summary := h.summary(c)
+	h.dropUncommittedWrites()
 
 	verdict := checkMembers(c, fault.needsSnapshot || control.needsSnapshot)
 	if verdict == passed {
 		verdict = h.validate(c)
 	}
-	require.NoError(t, os.WriteFile(filepath.Join(*folder, "verdict.txt"), []byte(verdict+"\n"+h.summary(c)+"\n"), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(*folder, "verdict.txt"), []byte(verdict+"\n"+summary+"\n"), 0o644))
 }
 
 func lookUp[T any](t *testing.T, table map[string]T, name string) T {
