@@ -135,4 +135,5 @@ if is_subproject
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
 else
   subdir('property_tests')
+  subdir('docs/site')
 endif

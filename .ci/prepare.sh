@@ -18,7 +18,9 @@ packages_clang=(clang clang-tidy-14)
 packages_all=(libgtest-dev gdb libclang-rt-14-dev systemd cmake liblua5.3-0 libopentracing-c-wrapper0)
 # A browser for the pages of `lockstep report` and of servers, a proxy, and an application of etcd. The release a10446b, which an upgrade
 # test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it. That of a new project's image makes its own base.
-packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun debootstrap)
+# The power cuts make three file systems, and the kubelet runs in an emulated machine.
+packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun debootstrap
+  e2fsprogs xfsprogs btrfs-progs qemu-system-x86 python3-yaml)
 
 # require_packages NAME...: installs those that dpkg does not know as installed; usually none.
 require_packages() {

@@ -223,3 +223,8 @@ test('kill', python, args: [files('interop/kill_test.py'), lockstepd_exe, '5'], 
 test('kill_100', python, args: [files('interop/kill_test.py'), lockstepd_exe, '100'], suite: 'long', timeout: 1200)
 test('bank_processes', python, args: [files('interop/bank_test.py'), bankd_exe, bank_exe, '5'], suite: 'process', timeout: 300)
 test('bank_processes_60', python, args: [files('interop/bank_test.py'), bankd_exe, bank_exe, '60'], suite: 'long', timeout: 1200)
+
+# Checks that do not rest on the simulator.
+subdir('robustness')
+subdir('power_cuts')
+subdir('kubelet')

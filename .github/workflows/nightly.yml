@@ -45,6 +45,9 @@ jobs:
             build*/*.log
             build*/meson-logs/*.txt
             build*/**/*.trace.json
+            build/property_tests/robustness/*/*.log
+            build/property_tests/robustness/*/history*
+            build/property_tests/power_cuts/failed-*/
 
   campaign:
     runs-on: ubuntu-24.04
