@@ -24,6 +24,8 @@ test('features_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_e
 test('features_silent_voter', features_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-9025262731491-silent-voter-knows-a-promotion.trace.json')])
 test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['replay', files('../../traces/service/pages-during-a-repair.trace.json')])
+test('features_one_sync', features_sim_exe, suite: 'sim',
+  args: ['replay', files('../../traces/service/seed-3200070810759-one-sync-counted-twice.trace.json')])
 # Failures that were fixed (traces/README.md).
 foreach name, program : {
   'seed-16078416867308-blocked-member-lacks-its-leader': keys_sim_exe,

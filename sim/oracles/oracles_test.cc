@@ -297,7 +297,7 @@ TEST_CASE("state hash: a spoilt store comes back at what its log knows, and a lo
     oracle.on_start("m1");
     for (std::uint64_t i = 1; i <= 2; ++i) say(oracle, io::Applied{id(1, i), hash(i), hash(100 + i)});
     say(oracle, io::StoreDurable{{base::StoreGeneration(1), base::LogIndex(2)}});
-    for (int sync = 0; sync < c.syncs; ++sync) say(oracle, io::LogSynced{});
+    for (int sync = 0; sync < 2 * c.syncs; ++sync) say(oracle, io::LogSynced{});  // a member reports each sync twice
     oracle.on_store_spoilt("m1");
     if (c.is_log_spoilt) oracle.on_log_spoilt("m1");
     oracle.on_start("m1");

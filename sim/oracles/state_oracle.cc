@@ -114,8 +114,9 @@ void StateOracle::on_installed(std::string_view name, Member& member, const io::
 
 // The batch that was in flight when the mark moved does not hold it, the one behind it does.
 void StateOracle::on_log_synced(Member& member) {
+  constexpr int kEventsPerBatch = 2;  // the WAL reports each sync, and then the replica does
   member.proven = member.logged;
-  if (!member.is_mark_on_its_way || ++member.syncs < 2) return;
+  if (!member.is_mark_on_its_way || ++member.syncs < 2 * kEventsPerBatch) return;
   member.logged = member.durable;
   member.is_mark_on_its_way = false;
 }
