@@ -28,6 +28,7 @@ test('features_one_sync', features_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-3200070810759-one-sync-counted-twice.trace.json')])
 # Failures that were fixed (traces/README.md).
 foreach name, program : {
+  'seed-16416023533094-tenth-kill-in-one-handler': jobs_sim_exe,
   'seed-16078416867308-blocked-member-lacks-its-leader': keys_sim_exe,
   'seed-9462203109380-write-waits-for-a-fill-without-space': keys_sim_exe,
   'seed-344133438004-wrong-build-lacks-a-method': keys_sim_exe,

@@ -71,6 +71,13 @@ void CrashOracle::on_returned_at(std::uint32_t member, const ::service::CrashRec
 void CrashOracle::on_blamed(std::uint32_t member, const ::service::CrashRecord& place) {
   on_deaths_settled(member);
   if (deaths_[{member, place_of(place)}] >= 3) return;
+  // Clients can vary their requests, so ten deaths in one handler outside the log suffice too (docs/operating/crashes.md).
+  int deaths_in_handler = 0;
+  for (const auto& [where, count] : deaths_) {
+    const auto& [entry, request, step, build, handler] = where.second;
+    if (where.first == member && entry == place.entry && build == place.build && handler == place.handler) deaths_in_handler += count;
+  }
+  if (!place.is_of_entry() && deaths_in_handler >= 10) return;
   findings_.safety(kName, "a member blames a handler for kills that were not its fault", {.index = place.entry});
 }
 

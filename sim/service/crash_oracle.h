@@ -3,7 +3,7 @@
 //   - No entry is skipped after any member has completed it. Only such a member can have acknowledged it.
 //   - No member completes a handler that the cluster has skipped.
 //   - A handler that always crashes outside the log is disabled after a few crashes of each member.
-//   - A member blames a handler after three deaths in a row at one place that have left no record, and never after fewer.
+//   - A member blames a handler after three deaths without a record at one place, or ten in one read handler, and never after fewer.
 //
 // What a committed entry does is open until a member has applied it, since a later entry may skip its handler. So this class holds the
 // committed entries back from the reference until then.
