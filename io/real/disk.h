@@ -29,7 +29,7 @@ class RealDisk final : public io::Disk {
   base::Result<bool> exists(std::string_view path) override;
   base::Result<std::vector<std::string>> list(std::string_view directory) override;
   base::Status sync_directory(std::string_view directory) override;
-  base::Result<std::uint64_t> free_bytes() override { return directories_.free_bytes(); }
+  base::Result<std::uint64_t> free_bytes() override { return directories_.free_bytes(reclaimer_); }
   void rest(base::Duration time) override;
 
   // Nothing is made durable any more, and the calls for it succeed (sync_fate.h).

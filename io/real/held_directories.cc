@@ -28,7 +28,7 @@ void HeldDirectories::forget(std::string_view path) {
   std::erase_if(held_, [&](const auto& one) { return one.first == path || one.first.starts_with(below); });
 }
 
-base::Result<std::uint64_t> HeldDirectories::free_bytes() {
+base::Result<std::uint64_t> HeldDirectories::free_bytes(const SpaceReclaimer& reclaimer) {
   std::vector<std::shared_ptr<const Descriptor>> held;
   {
     const std::lock_guard lock(mutex_);
@@ -36,9 +36,10 @@ base::Result<std::uint64_t> HeldDirectories::free_bytes() {
   }
   struct statvfs status {};
   if (::fstatvfs(root_, &status) != 0) return base::fail(error_of(errno, "free space"));
-  std::uint64_t least = std::uint64_t{status.f_bavail} * status.f_frsize;
+  std::uint64_t least = std::uint64_t{status.f_bavail} * status.f_frsize + reclaimer.pending_bytes(root_);
   for (const auto& one : held) {
-    if (::fstatvfs(one->get(), &status) == 0) least = std::min(least, std::uint64_t{status.f_bavail} * status.f_frsize);
+    if (::fstatvfs(one->get(), &status) != 0) continue;
+    least = std::min(least, std::uint64_t{status.f_bavail} * status.f_frsize + reclaimer.pending_bytes(one->get()));
   }
   return least;
 }

@@ -10,6 +10,7 @@
 
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
+#include "io/real/space_reclaimer.h"
 
 namespace io::real::inline lockstep_internal {
 
@@ -24,7 +25,7 @@ class HeldDirectories {
   // Closes `path` and the directories below it. Call it when the name is removed or replaced.
   void forget(std::string_view path);
   // The lowest free space among the directories' file systems.
-  base::Result<std::uint64_t> free_bytes();
+  base::Result<std::uint64_t> free_bytes(const SpaceReclaimer& reclaimer);
 
  private:
   const int root_;

@@ -1,7 +1,9 @@
 #include "io/real/space_reclaimer.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -33,6 +35,15 @@ bool is_only_descriptor(const Descriptor& file) {
          ::fcntl(file.get(), F_SETLEASE, F_UNLCK) == 0;
 }
 
+// These local file systems have the mount option `discard`. On others, an open descriptor may do harm: NFS and FUSE keep a hidden name for
+// a deleted file until it is closed, so that its directory cannot be removed.
+bool supports_discard(const Descriptor& file) {
+  struct statfs status {};
+  if (::fstatfs(file.get(), &status) != 0) return false;
+  const auto type = static_cast<std::uint32_t>(status.f_type);
+  return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC || type == F2FS_SUPER_MAGIC;
+}
+
 // Returns a closed descriptor if the file should be freed at once.
 Descriptor open_if_worth_pacing(int root, const std::string& path) {
   struct stat status {};
@@ -40,7 +51,7 @@ Descriptor open_if_worth_pacing(int root, const std::string& path) {
   const auto size = static_cast<std::uint64_t>(status.st_size);
   if (size <= kReclaimStepBytes || status.st_nlink != 1) return {};
   Descriptor file(::openat(root, path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (!file.is_open() || !has_spare_space(file, size)) return {};
+  if (!file.is_open() || !supports_discard(file) || !has_spare_space(file, size)) return {};
   return file;
 }
 
@@ -79,18 +90,38 @@ SpaceReclaimer::~SpaceReclaimer() {
 }
 
 int SpaceReclaimer::unlink(int root, const std::string& path) {
-  const bool may_pace = pending_count_ < kPendingFilesMax && !fate_->skips();
+  const bool may_pace = pending_count() < kPendingFilesMax && !fate_->skips();
   Descriptor file = may_pace ? open_if_worth_pacing(root, path) : Descriptor();
   if (::unlinkat(root, path.c_str(), 0) != 0) return errno;
   if (!file.is_open()) return 0;
 
   Descriptor directory = open_parent(root, path);
   if (!directory.is_open() || !start_once()) return 0;
+  {
+    const std::lock_guard lock(mutex_);
+    pending_files_.insert(file.get());
+  }
   std::vector<Deleted> batch;
   batch.push_back({std::move(file), std::move(directory)});
-  ++pending_count_;
   queue_.hand_over(batch);
   return 0;
+}
+
+std::size_t SpaceReclaimer::pending_count() const {
+  const std::lock_guard lock(mutex_);
+  return pending_files_.size();
+}
+
+std::uint64_t SpaceReclaimer::pending_bytes(int descriptor) const {
+  const std::lock_guard lock(mutex_);
+  struct stat place {};
+  if (pending_files_.empty() || ::fstat(descriptor, &place) != 0) return 0;
+  std::uint64_t bytes = 0;
+  for (const int file : pending_files_) {
+    struct stat status {};
+    if (::fstat(file, &status) == 0 && status.st_dev == place.st_dev) bytes += static_cast<std::uint64_t>(status.st_blocks) * S_BLKSIZE;
+  }
+  return bytes;
 }
 
 bool SpaceReclaimer::start_once() {
@@ -101,14 +132,16 @@ bool SpaceReclaimer::start_once() {
 
 void SpaceReclaimer::run() {
   for (std::vector<Deleted> batch; queue_.take(batch); batch.clear()) {
-    for (Deleted& deleted : batch) {
-      reclaim(std::move(deleted));
-      --pending_count_;
+    for (Deleted& next : batch) {
+      const Deleted deleted = std::move(next);  // closes the file after the lock is released, since that can be slow
+      reclaim(deleted);
+      const std::lock_guard lock(mutex_);
+      pending_files_.erase(deleted.file.get());
     }
   }
 }
 
-void SpaceReclaimer::reclaim(Deleted deleted) {
+void SpaceReclaimer::reclaim(const Deleted& deleted) {
   if (is_stopping_) return;
   // Otherwise a crash could bring the name back, with a shortened file.
   if (::fsync(deleted.directory.get()) == 0) return reclaim_if_unused(deleted.file, is_stopping_);

@@ -14,6 +14,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -45,7 +46,10 @@ class SpaceReclaimer {
   // Removes a file as unlinkat() does. Returns 0 or an error number.
   int unlink(int root, const std::string& path);
   // How many deleted files still hold space.
-  std::size_t pending_count() const { return pending_count_; }
+  std::size_t pending_count() const;
+  // The space that they hold on the file system of this descriptor. It counts as free, because the reclaimer returns all of it at once
+  // long before the disk is full.
+  std::uint64_t pending_bytes(int descriptor) const;
 
  private:
   struct Deleted {
@@ -55,13 +59,13 @@ class SpaceReclaimer {
 
   bool start_once();
   void run();
-  void reclaim(Deleted deleted);
+  void reclaim(const Deleted& deleted);
 
   const std::shared_ptr<SyncFate> fate_;
   std::atomic<bool> is_stopping_ = false;
-  std::atomic<std::size_t> pending_count_ = 0;
   ToThread<Deleted> queue_;
-  std::mutex mutex_;  // guards thread_
+  mutable std::mutex mutex_;     // guards the following members
+  std::set<int> pending_files_;  // each stays open for as long as it is listed
   std::optional<Thread> thread_;
 };
 

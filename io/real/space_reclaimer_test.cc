@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -25,7 +26,11 @@ struct LargeFile {
     probe = open(O_PATH);
     // On a fuller disk, the reclaimer would free every file at once.
     REQUIRE_MESSAGE(std::filesystem::space(path).available > 1100U << 20U, "this test needs 1.1 GiB of free space in TMPDIR");
+    test_system().file_system_type = EXT4_SUPER_MAGIC;
   }
+  LargeFile(const LargeFile&) = delete;
+  LargeFile& operator=(const LargeFile&) = delete;
+  ~LargeFile() { test_system() = {}; }
 
   Descriptor open(int flags) const { return Descriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600)); }
 
@@ -70,9 +75,29 @@ TEST_CASE_FIXTURE(LargeFile, "a file stays whole while it has a name") {
 
 TEST_CASE_FIXTURE(LargeFile, "without a thread, the reclaimer still deletes the file") {
   test_system().has_threads = false;
-  const std::uint64_t size = size_after_unlink(path);
-  test_system().has_threads = true;
-  CHECK_EQ(size, kLargeFileBytes);
+  CHECK_EQ(size_after_unlink(path), kLargeFileBytes);
+}
+
+TEST_CASE_FIXTURE(LargeFile, "the reclaimer does not hold a file that would keep a hidden name") {
+  constexpr int kFuseMagic = 0x65735546;  // older headers lack it
+  SUBCASE("NFS") { test_system().file_system_type = NFS_SUPER_MAGIC; }
+  SUBCASE("FUSE") { test_system().file_system_type = kFuseMagic; }
+  test_system().synced.clear();
+  CHECK_EQ(size_after_unlink(path), kLargeFileBytes);
+  CHECK(test_system().synced.empty());
+}
+
+TEST_CASE_FIXTURE(LargeFile, "the space of a pending file counts only for its own file system") {
+  REQUIRE(::posix_fallocate(open(O_WRONLY).get(), 0, kLargeFileBytes) == 0);
+  struct stat status {};
+  REQUIRE(::fstat(probe.get(), &status) == 0);
+  const Descriptor other_file_system(::open("/proc", O_PATH | O_CLOEXEC));
+  std::vector<std::uint64_t> pending;
+  test_system().before_sync = [&] { pending = {reclaimer.pending_bytes(probe.get()), reclaimer.pending_bytes(other_file_system.get())}; };
+
+  CHECK_EQ(size_after_unlink(path), 1);
+  CHECK(pending == std::vector<std::uint64_t>{static_cast<std::uint64_t>(status.st_blocks) * S_BLKSIZE, 0});
+  CHECK_EQ(reclaimer.pending_bytes(probe.get()), 0);
 }
 
 }  // namespace io::real

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <sys/epoll.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -34,6 +35,7 @@ int __interceptor_pthread_create(pthread_t* thread, const pthread_attr_t* attrib
 #endif
 
 int fsync(int fd) {
+  if (io::real::test_system().before_sync) io::real::test_system().before_sync();
   struct stat status {};
   if (::fstat(fd, &status) == 0) io::real::test_system().synced.push_back(status.st_ino);
   return static_cast<int>(::syscall(SYS_fsync, fd));
@@ -56,6 +58,13 @@ ssize_t pread_for_tests(int fd, void* into, size_t size, off_t offset) {
 ssize_t preadv2_for_tests(int fd, const iovec* pieces, int count, off_t offset, int flags) __asm__("preadv64v2");
 ssize_t preadv2_for_tests(int fd, const iovec* pieces, int count, off_t offset, int flags) {
   return io::real::test_system().has_nowait_bug ? 0 : ::syscall(SYS_preadv2, fd, pieces, count, offset, 0, flags);
+}
+
+int fstatfs_for_tests(int fd, struct statfs* status) __asm__("fstatfs64");
+int fstatfs_for_tests(int fd, struct statfs* status) {
+  const int result = static_cast<int>(::syscall(SYS_fstatfs, fd, status));
+  if (io::real::test_system().file_system_type != 0) status->f_type = io::real::test_system().file_system_type;
+  return result;
 }
 
 int epoll_ctl(int epoll, int operation, int fd, epoll_event* event) noexcept {
