@@ -15,8 +15,10 @@ std::string urls_of(const std::vector<io::Address>& addresses) {
   return text.empty() ? "(no usable URL)" : text;
 }
 
+// To its peers, a member that hangs can look like one behind a firewall.
 std::string firewall_advice(base::MemberId member) {
-  return "; open the firewall, or correct the URL with `lockstep member update " + base::to_text(member) + " --peer-urls=URL`";
+  return "; if no member hangs, open the firewall, or correct the URL with `lockstep member update " + base::to_text(member) +
+         " --peer-urls=URL`";
 }
 
 }  // namespace

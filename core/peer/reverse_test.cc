@@ -189,11 +189,11 @@ TEST_CASE("both sides report an unreachable address once, with a remedy") {
   CHECK(group.transport(3).reachability_errors().empty());  // the problem may be transient
   group.sim.run_for(60s);
   const std::string of_others =
-      "member 3 can connect to this member but is unreachable at its peer URL http://m3:2380; open the firewall, or correct the URL with "
-      "`lockstep member update 3 --peer-urls=URL`";
+      "member 3 can connect to this member but is unreachable at its peer URL http://m3:2380; if no member hangs, open the firewall, "
+      "or correct the URL with `lockstep member update 3 --peer-urls=URL`";
   const std::string of_itself =
-      "no peer can connect to this member (3) at its peer URL http://m3:2380; open the firewall, or correct the URL with "
-      "`lockstep member update 3 --peer-urls=URL`";
+      "no peer can connect to this member (3) at its peer URL http://m3:2380; if no member hangs, open the firewall, "
+      "or correct the URL with `lockstep member update 3 --peer-urls=URL`";
   CHECK(group.transport(1).reachability_errors() == std::vector{of_others});
   CHECK(group.transport(3).reachability_errors() == std::vector{of_itself});
   CHECK_EQ(group.log_count(1, of_others), 1);
