@@ -43,6 +43,8 @@
 
 namespace lockstep {
 
+// The base class of a replicated service. A derived class declares its tables as members (table.h), and registers its handlers in its
+// constructor. Each member of a cluster has its own instance, and runs one handler at a time.
 class Service {
  public:
   Service(const Service&) = delete;
@@ -50,6 +52,7 @@ class Service {
   virtual ~Service() = default;
 
  protected:
+  // The options of one method, which method() returns.
   class MethodOptions {
    public:
     explicit MethodOptions(detail::Method& method) : method_(method) {}
@@ -79,6 +82,7 @@ class Service {
     detail::Method& method_;
   };
 
+  // The options of one drop, which drop() returns.
   class DropOptions {
    public:
     explicit DropOptions(detail::Drop& drop) : drop_(drop) {}
@@ -199,6 +203,7 @@ int serve(int argc, char** argv, const ServiceFactory& make_service);
 // variables are set.
 int serve(int argc, char** argv, const Flags& flags, const ServiceFactory& make_service);
 
+// Runs one member of the default-constructed service `S`.
 template <typename S>
 int serve(int argc, char** argv) {
   static_assert(std::is_convertible_v<S*, Service*>, "a service must derive publicly from lockstep::Service");

@@ -171,6 +171,7 @@ class Table final : public detail::Ordered<Key, Mapped> {
 
   // Returns a copy of the row's value, or nullopt if there is no such row. To change a row, put() it again.
   detail::Copy<std::optional<Mapped>> get(const Key& key) const { return this->template value_at<Mapped>(detail::encode(key)); }
+  // Adds a row, or replaces the value of an existing one. It also updates the table's indexes.
   void put(const Key& key, const Mapped& value) { this->put_value(detail::encode(key), value); }
   // Removes a row. Returns false if there was no such row.
   bool erase(const Key& key) { return this->erase_row(detail::encode(key)); }
@@ -230,6 +231,7 @@ class Timers final : public detail::Ordered<Key, Time> {
     }
   }
 
+  // Returns the deadline of the key's timer, or nullopt if the timer is not set.
   std::optional<Time> get(const Key& key) const { return this->template value_at<Time>(detail::encode(key)); }
   // Sets a timer for the key, and replaces any earlier timer of that key.
   void set(const Key& key, Time deadline) { this->rows().set_timer(this->id_, detail::encode(key), deadline); }
