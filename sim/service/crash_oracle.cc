@@ -68,6 +68,7 @@ void CrashOracle::on_returned_at(std::uint32_t member, const ::service::CrashRec
   if (last_deaths_.contains(member) && last_deaths_[member].first == place_of(place)) on_deaths_settled(member);
 }
 
+// The member counts only consecutive deaths. But a power loss can bring back an old note with its count, so this check uses the totals.
 void CrashOracle::on_blamed(std::uint32_t member, const ::service::CrashRecord& place) {
   on_deaths_settled(member);
   if (deaths_[{member, place_of(place)}] >= 3) return;

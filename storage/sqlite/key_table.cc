@@ -18,7 +18,7 @@ constexpr std::size_t kRowsPerInsert = 16;  // SQLite then starts and ends fewer
 // How many of the first IDs one statement should delete.
 std::size_t count_neighbours(std::span<const std::uint64_t> ids) {
   constexpr std::uint64_t kMaskBits = 63;
-  constexpr std::uint64_t kGapMax = 12;  // skipping more rows costs more than another search
+  constexpr std::uint64_t kGapMax = 12;  // an estimate of how many skipped rows cost as much as another search
   std::size_t count = 1;
   while (count < ids.size() && ids[count] - ids.front() < kMaskBits && ids[count] - ids[count - 1] <= kGapMax) ++count;
   return count;
