@@ -160,7 +160,7 @@ def origin(build: Build) -> str:
     release = subprocess.check_output([build.lockstep, '--version'], text=True).partition(',')[0]
     models = re.findall(r'(?m)^model name\s*: (.*)', Path('/proc/cpuinfo').read_text(encoding='utf-8')) or [os.uname().machine]
     cores = len(os.sched_getaffinity(0))
-    return f'They are of {release}, on {cores} cores ({models[0]}) and one disk, which the servers share with the client.'
+    return f'It measured {release} on {cores} cores ({models[0]}) and one disk, which the servers share with the client.'
 
 
 def replace(name: str, text: str) -> None:
