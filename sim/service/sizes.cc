@@ -71,8 +71,10 @@ void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::D
 
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
   if (decisions.happens("plan-short-sessions", {}, 400'000)) {
+    // A client waits a second or more for a response. So a retry rarely finds its session expired, unless sessions are shorter than that.
+    const std::uint64_t timeout_max = decisions.happens("plan-sessions-end-before-retries", {}, 500'000) ? 800 : kSessionTimeoutMax;
     plan.sizes[std::string(kSessionTimeout)] =
-        kSessionTimeoutMin + decisions.below("plan-session-timeout", {}, kSessionTimeoutMax - kSessionTimeoutMin + 1);
+        kSessionTimeoutMin + decisions.below("plan-session-timeout", {}, timeout_max - kSessionTimeoutMin + 1);
   }
   // A waiting call counts as a kilobyte, and a few must fit. Responses are smaller than etcd's.
   if (const auto held = plan.sizes.find("held_call_bytes"); held != plan.sizes.end()) held->second = 2048 + held->second * 128;
