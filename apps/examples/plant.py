@@ -36,9 +36,8 @@ SWITCHED = {
     'coarse-stamp': ('core/service/state/machine.cc', '{world_.clock.now(), world_.clock.wall_now()}',
                      '{world_.clock.now() + -world_.clock.now().since_start() % base::Duration(BUG ? 100000000 : 1), '
                      'world_.clock.wall_now()}'),
-    # After a tick, the leader schedules the next one only when another entry is applied.
-    'one-tick': ('core/service/leader/ticker.cc', '  is_proposed_ = false;\n  schedule_tick();',
-                 '  is_proposed_ = false;\n  if (!BUG) schedule_tick();'),
+    # The leader does not notice that its tick was applied, so it proposes only one in each term.
+    'one-tick': ('core/service/leader/ticker.cc', '  is_proposed_ = false;\n  schedule_tick();', '  is_proposed_ = BUG;\n  schedule_tick();'),
     # A retry runs its handler again.
     'again': ('core/service/state/sessions.cc', 'if (command.number > session->sequence)',
               'if (command.number + (BUG ? 1 : 0) > session->sequence)'),
