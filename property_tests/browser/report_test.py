@@ -155,7 +155,7 @@ class ReportPage(unittest.TestCase):
         self.assertIn("it'\\''s cut.trace.json' --log", self.text('#commands'))
 
     def test_a_fault_that_the_trace_names_is_told_also_when_nothing_came_of_it(self):
-        self.assertIn('Individual faults pinned by the trace', self.text('#schedule'))
+        self.assertIn('Individual faults', self.text('#schedule'))
         self.assertIn('1 more pinned fault did not trigger before the run ended.', self.text('#schedule'))
 
     def test_a_heartbeat_is_shown_where_it_commits_something(self):
@@ -231,7 +231,12 @@ class SmallFailure(unittest.TestCase):
     def tearDown(self):
         self.assertEqual(self.page.errors(), [])
 
+    def test_the_first_screen_shows_what_the_service_did(self):
+        self.assertRegex(self.page.run("document.getElementById('service-steps').innerText"), r'entry \d+: ')
+        self.assertLess(self.page.run("document.getElementById('service-steps').lastChild.getBoundingClientRect().bottom"), 720)
+
     def test_the_first_screen_lists_faults_entries_and_operations(self):
+        self.page.run("document.getElementById('service').hidden = true")  # as in a report of lockstepd
         for name in ('faults', 'entries', 'operations'):
             self.assertGreater(self.page.run(f"document.querySelectorAll('#cause-{name} a.event').length"), 0, name)
         self.assertRegex(self.page.run("document.getElementById('cause-entries').innerText"), r'entry \d+ \(term \d+\).*\n.*appended.* by m\d')

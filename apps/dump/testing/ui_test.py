@@ -61,9 +61,10 @@ class UiTest(unittest.TestCase):
         self.call('Put', key='a', value='fail')
         self.call('Put', key='big', value='x' * 10_000)
         self.call('Load', key='k', count=70)
-        self.call('Send', key=HTML)
         self.open()
         self.assertEqual(self.page.run('document.title'), 'Healthy: 1 member available')
+        self.call('Send', key=HTML)  # Its delivery always fails.
+        self.wait_for('verdict', 'The outbox sends')
         put = self.cells('methods')[0]
         self.assertEqual((put[0], put[1], put[6], put[9]), ('Put', 'write', '3', '1 Aborted'))
         self.assertRegex(' '.join(put[7:9]), r'\d (µs|ms|s) ≤ [\d.]+ m?s')
