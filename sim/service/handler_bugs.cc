@@ -1,8 +1,11 @@
 #include "sim/service/handler_bugs.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "core/base/hash.h"
+#include "sim/addresses.h"
+#include "sim/node/checks/node_command.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -124,6 +127,24 @@ bool HandlerBugs::kill_innocently(std::uint32_t member, const ::service::Running
 void HandlerBugs::end_process(std::uint32_t member) {
   oracle_.on_late_fault(now_());
   machines_->crash_handler(member);
+}
+
+// Sometimes a follower gets a fixed build after it has promised not to run an entry, but before it receives the leader's skip.
+void HandlerBugs::on_appended(std::string_view member, const io::Appended& entry) {
+  if (crashed_in_.empty() || entry.id.index <= last_skip_ || now_() >= plan_.faults_until) return;
+  const base::Entry copy{entry.id, entry.kind, std::make_shared<const std::string>(entry.bytes)};
+  const std::optional<::service::CrashCommand> command = ::service::decode_crash_command(command_of(copy));
+  if (!command || command->kind != ::service::CommandKind::skip) return;
+  last_skip_ = entry.id.index;
+
+  const auto is_follower = [member](const auto& blocked) { return member_name(blocked.first) != member; };
+  const auto follower = std::find_if(crashed_in_.begin(), crashed_in_.end(), is_follower);
+  if (follower == crashed_in_.end() || base::mix64(plan_.seed, last_skip_.value()) % 2 != 0) return;
+  deploy();
+  machines_->restart(follower->first);
+  // Otherwise the leader would send the skip again at once. The other followers may still receive it.
+  const auto leader = std::find_if_not(crashed_in_.begin(), crashed_in_.end(), is_follower);
+  if (leader != crashed_in_.end()) machines_->restart(leader->first);
 }
 
 void HandlerBugs::on_applied(std::uint32_t member, base::LogIndex index) {

@@ -21,6 +21,7 @@
 #include "core/service/crash/running_note.h"
 #include "core/service/state/observers.h"
 #include "io/disk.h"
+#include "io/observer.h"
 #include "sim/plan/plan.h"
 #include "sim/service/crash_oracle.h"
 #include "sim/service/oracle.h"
@@ -60,6 +61,7 @@ class HandlerBugs {
   // Whether the process must die in this handler. If so, it is dead, and may have written its record to `disk`.
   bool strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk);
   void on_returned(std::uint32_t member);
+  void on_appended(std::string_view member, const io::Appended& entry);
   void on_applied(std::uint32_t member, base::LogIndex index);
 
   // --- what the operator knows and does ---
@@ -109,6 +111,7 @@ class HandlerBugs {
   std::uint32_t kills_left_ = 0;
   std::map<std::uint32_t, base::LogIndex> killed_in_;  // the last entry, by member
   std::set<base::LogIndex> doomed_;
+  base::LogIndex last_skip_;
   std::set<std::pair<base::LogIndex, std::uint64_t>> crashed_steps_;
   std::map<std::uint32_t, base::LogIndex> crashed_in_;  // by member
   std::set<std::uint32_t> has_just_crashed_;            // members

@@ -271,6 +271,8 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
 
   void replay(const base::Entry& entry) override { has_crashes_ ? crashes_.on_committed(entry) : oracle_.on_committed(entry, now()); }
 
+  void on_appended(std::string_view name, const io::Appended& entry) override { bugs_.on_appended(name, entry); }
+
   void on_applied(std::string_view name, base::LogIndex index) override {
     for (std::uint32_t member = 0; has_crashes_ && member < machines_of(plan_); ++member) {
       if (member_name(member) == name) bugs_.on_applied(member, index);
