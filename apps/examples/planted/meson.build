@@ -67,7 +67,7 @@ foreach bug, oracle : {
   'accounts-held-copy-delivers': 'backups',
   'accounts-stream-crosses-restore': 'backups',
   'accounts-ticks-before-level': 'backups',
-  'profiles-schema-not-compared': 'linearizability',
+  'profiles-schema-not-compared': 'builds',
   'profiles-replay-not-checked': 'builds',
   'profiles-replay-is-stored': 'state hash',
   'profiles-index-not-sampled': 'builds',
