@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures one build, and rewrites the results in docs/benchmarks.md. Run it on a quiet machine; it takes about 25 minutes.
+"""Measures one build, and rewrites the results in docs/benchmarks.md. Run it on a quiet machine; it takes about 20 minutes.
 
 usage: page.py BUILD ETCD
 
