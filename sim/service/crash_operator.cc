@@ -221,6 +221,7 @@ bool has_crash_lines(const Plan& plan) {
 }
 
 void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
+  if (decisions.happens("plan-deploys-during-skips", {}, 750'000)) plan.sizes[std::string(kDeploysDuringSkipsSize)] = 1;
   // Some runs have one kind only, and some have bugs in close succession.
   const bool has_one_kind = decisions.happens("plan-crashes-of-one-kind", {}, 300'000);
   std::vector<Operation> lines;

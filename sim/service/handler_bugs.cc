@@ -6,6 +6,7 @@
 #include "core/base/hash.h"
 #include "sim/addresses.h"
 #include "sim/node/checks/node_command.h"
+#include "sim/node/sizes/sizes.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -132,6 +133,7 @@ void HandlerBugs::end_process(std::uint32_t member) {
 // Sometimes a follower gets a fixed build after it has promised not to run an entry, but before it receives the leader's skip.
 void HandlerBugs::on_appended(std::string_view member, const io::Appended& entry) {
   if (crashed_in_.empty() || entry.id.index <= last_skip_ || now_() >= plan_.faults_until) return;
+  if (size_or(plan_, kDeploysDuringSkipsSize, 0) == 0) return;
   const base::Entry copy{entry.id, entry.kind, std::make_shared<const std::string>(entry.bytes)};
   const std::optional<::service::CrashCommand> command = ::service::decode_crash_command(command_of(copy));
   if (!command || command->kind != ::service::CommandKind::skip) return;

@@ -44,6 +44,9 @@ enum class BugKind : std::uint8_t {
   fill,         // as `handler`, for the task that fills an index
 };
 
+// If a plan sets this size to 1, a fix is deployed during half of the skips.
+inline constexpr std::string_view kDeploysDuringSkipsSize = "deploys_during_skips";
+
 class HandlerBugs {
  public:
   // All references outlive it. `now` returns the true time.

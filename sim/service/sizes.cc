@@ -10,6 +10,7 @@
 
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/service/handler_bugs.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -34,6 +35,7 @@ constexpr std::array kOwnSizes = {
     OwnSize{kOutboxInFlightSize, 1, 3},
     OwnSize{kOutboxFaultsSize, 5, 80},
     OwnSize{kWrongBuildsSize, 1, 90},
+    OwnSize{kDeploysDuringSkipsSize, 0, 1},
     OwnSize{kKeysSize, 10, 100},
     OwnSize{kKeyLifetime, 1000, 12000},
     OwnSize{kKeyCount, 1, 40},
