@@ -57,6 +57,7 @@ def run_all(runner: Runner, names: Sequence[str]) -> None:
     for stage in choose(stages.ALL, names, '--all'):
         runner.run(stage)
     print_names(f'The deadline cut off these stages, which count as skipped ({DEADLINE_VARIABLE} sets it):', runner.cut_off)
+    runner.repeat_failures()
 
 
 def run_nightly(runner: Runner, names: Sequence[str]) -> None:
@@ -73,6 +74,7 @@ def run_nightly(runner: Runner, names: Sequence[str]) -> None:
         else:
             not_passed.append(stage.name)
     print_names('These stages failed or were skipped:', not_passed)
+    runner.repeat_failures()
 
 
 def run_changed(runner: Runner, since: str) -> None:

@@ -14,6 +14,8 @@ from tally import tally
 CORES = len(os.sched_getaffinity(0))
 # The exit code of a command that needs a program that is not installed.
 SKIPPED = 77
+# How many lines from the end of a failure's report the summary repeats.
+REPEATED_LINES = 25
 
 
 class Ended(Exception):
@@ -29,6 +31,7 @@ class Runner:
         self.failed = 0
         self.skipped = 0
         self.cut_off: list[str] = []  # the stages that did not end before the deadline
+        self.failures: list[str] = []  # the report of each failure; its first line names the stage and the test
 
     def run(self, stage: Stage) -> bool:
         """Returns whether the stage has passed: no test failed, and not all were skipped."""
@@ -63,6 +66,14 @@ class Runner:
         self.passed += 1
         print(f'[{name}: {time.monotonic() - begin:.0f} s]')
 
+    def repeat_failures(self) -> None:
+        """Later stages print so much that a terminal or the end of a CI log no longer shows an early failure."""
+        if self.failures:
+            print('Summary of the failures:')
+        for report in self.failures:
+            title, *lines = report.splitlines()
+            print(title, *lines[-REPEATED_LINES:], sep='\n')
+
     def _run(self, stage: Stage) -> None:
         if stage.gcc_targets:
             self.configure(GCC)
@@ -94,6 +105,7 @@ class Runner:
             self.passed += result.passed
             self.failed += result.failed
             self.skipped += result.skipped
+            self.failures += result.failures
         # The results say more than meson's exit code, unless meson itself has failed.
         if len(result.seconds) != len(tests) or (status != 0 and result.failed == 0):
             self._fail(name, log)
@@ -111,5 +123,6 @@ class Runner:
     def _fail(self, name: str, log: Path) -> None:
         process.explain(log)
         print(f'[{name}: FAILED]')
+        self.failures.append(f'--- {name} failed; see {log}')
         self.failed += 1
         raise Ended

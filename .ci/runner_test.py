@@ -43,6 +43,16 @@ class Running(SampleProjectTest):
         (self.root / 'low/low.cc').unlink()
         self.assertEqual(self.outcome(Runner(), 'low', 'tidy'), (False, 0, 1, 0))
 
+    def test_the_summary_names_the_failures_of_earlier_stages(self) -> None:
+        runner = Runner()
+        (self.root / 'low/low.cc').unlink()
+        for name in ('fails', 'low', 'tidy'):
+            runner.run(Stage(f'with-{name}', self.build, named(name)))
+        with contextlib.redirect_stdout(io.StringIO()) as summary:
+            runner.repeat_failures()
+        self.assertRegex(summary.getvalue(), r'(?s)--- with-fails: [^\n]*fails: FAIL.*--- with-low: build failed')
+        self.assertNotIn('with-tidy', summary.getvalue())
+
     def test_a_missing_toolchain_skips_the_stage(self) -> None:
         self.build = replace(self.build, launcher=('sh', '-c', 'exit 77'))
         self.assertEqual(self.outcome(Runner(), 'low'), (False, 0, 0, 1))

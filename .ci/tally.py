@@ -65,6 +65,11 @@ class Tally:
     failed: int = 0
     skipped: int = 0
     seconds: dict[str, float] = field(default_factory=dict)  # of each program that was not interrupted
+    failures: list[str] = field(default_factory=list, compare=False)  # a report for each program that failed
+
+    def report_failure(self, report: str) -> None:
+        print(report)
+        self.failures.append(report)
 
 
 def tally(log: Path, label: str) -> Tally:
@@ -82,14 +87,14 @@ def tally(log: Path, label: str) -> Tally:
         if result != 'INTERRUPT':
             total.seconds[name.rpartition(' / ')[2]] = program['duration']  # without its suites
         if failed:
-            print(f'--- {label}: {name}: {result}, exit {program.get("returncode")}, {failed} failed')
-            print('    ' + '\n    '.join(output.strip().splitlines()[-SHOWN_LINES:]))
+            title = f'--- {label}: {name}: {result}, exit {program.get("returncode")}, {failed} failed'
+            total.report_failure('\n    '.join([title, *output.strip().splitlines()[-SHOWN_LINES:]]))
         if skipped:
             reasons = Counter(''.join(groups) for groups in SKIP_REASON.findall(output))
             for reason, cases in reasons.items():
                 print(f'    {cases} skipped in {name}: {reason}')
             if reasons.total() < skipped:
-                print(f'--- {label}: {name} skipped a case without a reason. .ci/tally.py describes how to give one.')
+                total.report_failure(f'--- {label}: {name} skipped a case without a reason. .ci/tally.py describes how to give one.')
                 total.failed += 1
     print(f'{label}: {total.passed} passed, {total.failed} failed, {total.skipped} skipped in {len(total.seconds)} programs')
     return total
