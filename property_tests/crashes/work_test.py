@@ -159,15 +159,19 @@ class DamageTest(CrashTest):
         cluster = self.cluster(3, bugs={'m2': 'noexcept'})
         value = 'MARK' * 500
         # The other rows keep the scrubber and the cleaning of small volumes from finding the damage first.
-        with Client('faulty.Rows', [cluster.client_url('m2')]) as client:
+        # The calls have no session. Its cached responses would become garbage, and cleaning would then read the value.
+        with grpc.insecure_channel(cluster.client_url('m2').removeprefix('http://'), [('grpc.enable_http_proxy', 0)]) as channel:
+            put = channel.unary_unary('/faulty.Rows/Put', Row.SerializeToString)
             for number in range(70):
-                client.call('Put', Row(key=str(number), value=value if number == 60 else 'x' * 1_000_000), Row)
+                row = Row(key=str(number), value=value if number == 60 else 'x' * 1_000_000)
+                wait_until(lambda row=row: put.future(row, timeout=20).code() == grpc.StatusCode.OK, 'a put')
         with cluster.lock:
             cluster.down.add('m2')
             cluster.processes['m2'].terminate()
             wait_until(cluster.dead, 'the orderly stop')
-        [volume] = [path for path in Path(self.directory, 'm2').rglob('volume-*') if b'MARKMARK' in path.read_bytes()]
-        volume.write_bytes(volume.read_bytes().replace(b'MARKMARK', b'LARKMARK', 1))
+        # A repeated put leaves a second copy.
+        for volume in Path(self.directory, 'm2').rglob('volume-*'):
+            volume.write_bytes(volume.read_bytes().replace(value.encode(), b'L' + value[1:].encode()))
         cluster.bring_up('m2')
         cluster.wait_until_all_serve()
 
