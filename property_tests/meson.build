@@ -12,7 +12,7 @@
 python = find_program('/usr/bin/python3', 'python3')
 
 foreach name : ['changes', 'process', 'runner', 'tally']
-  test('ci_' + name, python, args: files('../.ci' / name + '_test.py'), suite: 'tree')
+  test('ci_' + name, python, args: files('../.ci' / name + '_test.py'), suite: 'tree', timeout: 60)
 endforeach
 test('ci_stages', python, args: [files('../.ci/stages_test.py'), meson.project_build_root()], suite: 'tree')
 

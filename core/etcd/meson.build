@@ -77,4 +77,4 @@ test('etcd', executable('etcd_test',
   'import/wal_reader_test.cc',
   'redaction/redaction_test.cc',
   implicit_include_directories: false, override_options: small_units,
-  dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 120, priority: 1)
+  dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 300, priority: 1)

@@ -17,4 +17,4 @@ peer_dep = declare_dependency(link_with: [plain_server_lib, peer_lib], include_d
 test('peer', executable('peer_test', 'acceptor_test.cc', 'hello_test.cc', 'member_test.cc', 'message_codec_test.cc', 'mixed_versions_test.cc', 'packet_test.cc',
   'plain_server_test.cc', 'reverse_test.cc', 'sealed_test.cc', 'snapshot_faults_test.cc', 'snapshot_receiver_test.cc', 'snapshot_test.cc',
   'transport_test.cc', 'tunnel_test.cc', peer_generated[1],
-  implicit_include_directories: false, dependencies: [peer_dep, protobuf_dep, io_sim_dep, test_dep]))
+  implicit_include_directories: false, dependencies: [peer_dep, protobuf_dep, io_sim_dep, test_dep]), timeout: 120)

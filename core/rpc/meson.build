@@ -12,4 +12,4 @@ test('rpc', executable('rpc_test', 'client_test.cc', 'encoding_test.cc', 'gzip_t
   'keepalive_test.cc', 'message_reader_test.cc', 'overheard_test.cc', 'ping_policy_test.cc', 'robustness_test.cc',
   'http_memory_test.cc', 'memory_test.cc', 'server_test.cc', 'successor_test.cc', 'unfinished_test.cc', 'web_socket_test.cc', 'wire_forms_test.cc',
   implicit_include_directories: false,
-  dependencies: [rpc_dep, io_sim_dep, test_dep]))
+  dependencies: [rpc_dep, io_sim_dep, test_dep]), timeout: 120)

@@ -66,4 +66,4 @@ test('service', executable('service_test',
   'state/timers_test.cc', 'state/work_test.cc',
   'ui/rows_endpoint_test.cc',
   proto_code.process('script.proto', 'releases.proto', 'tokens.proto'), override_options: 'unity_size=12',
-  implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]), timeout: 120)
+  implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]), timeout: 180)

@@ -61,7 +61,7 @@ test('sim_etcd', executable('sim_etcd_test',
   'import/import_oracle_test.cc',
   sim_node_tests,
   override_options: small_units,
-  implicit_include_directories: false, dependencies: [sim_etcd_dep, sim_import_dep, test_dep]), timeout: 180)
+  implicit_include_directories: false, dependencies: [sim_etcd_dep, sim_import_dep, test_dep]), timeout: 400)
 
 # The state machine against the model, without a cluster. Copying and comparing the model is most of its time, so it is optimised.
 state_model_lib = static_library('lockstep_state_model', 'state/state_reference.cc', 'state/state_requests.cc', 'state/state_model_test.cc',

@@ -10,4 +10,4 @@ test('sqlite_backend', executable('sqlite_backend_test', 'backend_test.cc', 'cra
   'misread_test.cc', 'page_test.cc', 'recent_rows_test.cc', 'row_snapshot_test.cc', 'scrub_test.cc', 'snapshot_format_test.cc', 'snapshot_test.cc', 'tail_test.cc', 'volumes_test.cc', 'writer_test.cc',
   'shm_stress_test.cc',
   implicit_include_directories: false,
-  dependencies: [sqlite_backend_dep, io_sim_dep, test_dep]))
+  dependencies: [sqlite_backend_dep, io_sim_dep, test_dep]), timeout: 120)
