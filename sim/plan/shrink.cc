@@ -19,6 +19,9 @@ constexpr base::Duration kPatience = std::chrono::seconds(1);
 constexpr std::array<std::size_t, 4> kLeapOperations = {0, 4, 16, 64};
 constexpr std::array<std::size_t, 3> kLeapActions = {0, 1, 3};
 constexpr std::uint64_t kLeapSeeds = 8;
+// drop_earlier_half() leaves plans with fewer operations alone. With this many seeds, it rarely misses a failure that one seed in ten has.
+constexpr std::size_t kHalvedOperationsMin = 9;
+constexpr std::uint64_t kHalvingSeeds = 32;
 constexpr std::ptrdiff_t kPairedOperationsMax = 20;  // 190 pairs
 
 class Shrinker {
@@ -31,6 +34,7 @@ class Shrinker {
     shorten();
     leap();
     reduce_and_leap();
+    while (drop_earlier_half()) reduce();
     // What is left to chance then is little enough to be spelled out; without it more can go.
     if (pin_hits()) reduce_and_leap();
     while (drop_pair()) reduce();
@@ -130,11 +134,26 @@ class Shrinker {
         if (operations * 2 > candidate.operations.size() || is_exhausted()) continue;
         keep_latest(operations, candidate.operations);
         keep_latest(actions, candidate.actions);
-        for (std::uint64_t chance = 0; chance < kLeapSeeds; ++chance) {
-          candidate.seed = best_.plan.seed + chance;
-          if (attempt(candidate)) return true;
-        }
+        if (attempt_with_seeds(std::move(candidate), kLeapSeeds)) return true;
       }
+    }
+    return false;
+  }
+
+  // Some decisions are named by a log index, such as the faults of an outbox. Early operations may then be needed only to reach that
+  // index. Another seed can make the same decision at a lower one.
+  bool drop_earlier_half() {
+    if (!fails_on_its_way() || best_.plan.operations.size() < kHalvedOperationsMin) return false;
+    Plan candidate = best_.plan;
+    keep_latest(candidate.operations.size() / 2, candidate.operations);
+    // Operations that start at the same time all stay.
+    return candidate.operations.size() < best_.plan.operations.size() && attempt_with_seeds(std::move(candidate), kHalvingSeeds);
+  }
+
+  // Tries the candidate's own seed first, and then the following ones.
+  bool attempt_with_seeds(Plan candidate, std::uint64_t seeds) {
+    for (std::uint64_t tried = 0; tried < seeds; ++tried, ++candidate.seed) {
+      if (attempt(candidate)) return true;
     }
     return false;
   }

@@ -99,6 +99,25 @@ TEST_CASE("the number of runs is a bound") {
   CHECK_EQ(runner.runs, 10);
 }
 
+TEST_CASE("operations that only the original seed needs are removed") {
+  // Seed 1 needs all 17 operations to fail. Seed 20 needs only the last six.
+  struct NeedsIndex final : PlanRunner {
+    Result run(const Plan& plan, base::Duration /*until*/) override {
+      const auto late = std::count_if(plan.operations.begin(), plan.operations.end(), [](const Operation& one) { return one.number >= 11; });
+      const bool fails = (plan.seed == 1 && plan.operations.size() == 17) || (plan.seed == 20 && late == 6);
+      return {fails ? failure : Verdict(), std::chrono::milliseconds(500)};
+    }
+    std::vector<std::uint64_t> hits(const Plan& /*plan*/) override { return {}; }
+    const Verdict failure{VerdictKind::safety, "streams", "a cursor has a gap"};
+  } runner;
+  Plan plan;
+  plan.seed = 1;
+  plan.faults_until = std::chrono::milliseconds(18);
+  plan.duration = std::chrono::seconds(1);
+  for (std::uint32_t number = 0; number < 17; ++number) plan.operations.push_back({0, number, std::chrono::milliseconds(number), "get a"});
+  CHECK_EQ(shrink(plan, runner.failure, 2000, runner, nullptr).plan.operations.size(), 6);
+}
+
 TEST_CASE("two operations that can only go together are removed") {
   // Fails with operation 5, unless just one of the operations 1 and 9 is present.
   struct NeedsBalance final : PlanRunner {
