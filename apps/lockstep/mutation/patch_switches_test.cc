@@ -2,12 +2,14 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "apps/lockstep/mutation/mutations.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
+#include "apps/lockstep/mutation/strategies.h"
 
 namespace lockstep {
 
@@ -54,6 +56,13 @@ TEST_CASE("a patch that cannot be switched is rejected, and changes nothing") {
   CHECK_FALSE(add_hunk(file, 1, "-  return b;\n"));
   CHECK_FALSE(add_hunk(file, 1, "   return a;\n+}\n+void more() {\n"));
   CHECK_EQ(file.text(), std::string(kMutantInclude) + std::string(kPatchedSource));
+}
+
+TEST_CASE("the search runs the scenario of every planted bug") {
+  for (const Bug& bug : find_bugs(".", {})) {
+    CAPTURE(bug.name);
+    CHECK_GT(std::ranges::count(kStrategies, bug.scenario, &Strategy::scenario), 0);
+  }
 }
 
 // A patch can apply and still not fit behind a switch, which would stop `lockstep bugs` for all of them.

@@ -17,7 +17,7 @@ struct Strategy {
 
 inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
 
-inline constexpr std::array<Strategy, 26> kStrategies = {{
+inline constexpr std::array<Strategy, 27> kStrategies = {{
     {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
     {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
     {"focused", "cluster", kSimulatorProgram, "--scenario cluster --focused", 5},
@@ -42,6 +42,7 @@ inline constexpr std::array<Strategy, 26> kStrategies = {{
     {"seeds", "standby", kSimulatorProgram, "--scenario standby", 1},
     {"seeds", "archive", kSimulatorProgram, "--scenario archive", 1},
     {"seeds", "renewal", kSimulatorProgram, "--scenario renewal", 1},
+    {"seeds", "life", kSimulatorProgram, "--scenario life", 1},
     {"seeds", "service", "apps/examples/queue/jobs_sim", "", 2},
     {"sweep", "service", "apps/examples/queue/jobs_sim", "--sweep", 1},
 }};
