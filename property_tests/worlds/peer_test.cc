@@ -35,10 +35,19 @@ struct Ears final : replica::TransportListener {
   peer::testing::TestSink::Plan sink_plan;
 };
 
+// No case here tests a timeout. On a busy machine, preparing a large snapshot between two turns can outlast the default timeouts.
+peer::Options options_with_long_timeouts() {
+  peer::Options options;
+  options.connect_timeout = std::chrono::minutes(1);
+  options.silence_timeout = std::chrono::minutes(1);
+  options.snapshot_idle_timeout = std::chrono::minutes(1);
+  return options;
+}
+
 struct Peer {
   Peer(const io::World& world, const io::Address& address)
-      : server(std::make_unique<rpc::Server>(world, peer::server_options({}))),
-        transport(std::make_unique<peer::Transport>(world, peer::Options(), *server)), ears(world) {
+      : server(std::make_unique<rpc::Server>(world, peer::server_options(options_with_long_timeouts()))),
+        transport(std::make_unique<peer::Transport>(world, options_with_long_timeouts(), *server)), ears(world) {
     const base::Result<io::Address> listening = server->listen(address);
     REQUIRE(listening.has_value());
     port = listening->port;
