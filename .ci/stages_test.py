@@ -43,6 +43,10 @@ class Stages(unittest.TestCase):
         self.assertEqual([test.name for test in TESTS if test.is_slow and not stages.FULL.selects(test)], [])
         self.assertEqual([stage.name for stage in (*stages.ALL, *NIGHTLY) if stage.is_short], [])
 
+    def test_each_fast_simulation_has_a_short_form(self) -> None:
+        fixed = [test.name for test in TESTS if stages.FAST.selects(test) and '--seeds' in test.command]
+        self.assertEqual(fixed, [], 'Run these tests through `simulate`, or add them to the suite `slow`.')
+
     def test_other_compilers_leave_the_slow_suites_out(self) -> None:
         tests = [Test('base', ''), Test('sim_etcd', ''), Test('tidy', 'tree'), Test('clients', 'process'), Test('kill', 'process'),
                  Test('cluster', 'sim'), Test('rot', 'long')]

@@ -149,7 +149,8 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'life/seed-8258627013053-late-publication-after-a-partition',
     'life/seed-13244693408012-old-heartbeats-on-a-slow-link',
     'cluster/seed-9423772670957-hash-of-a-stale-page', 'repair/lease-under-a-corrupt-alarm']
-  test('replay ' + trace, lockstep_exe, suite: 'sim', args: ['replay', files('../../traces' / trace + '.trace.json')])
+  test('replay ' + trace, lockstep_exe, suite: trace.startswith('life/') ? ['sim', 'slow'] : 'sim',
+    args: ['replay', files('../../traces' / trace + '.trace.json')])
 endforeach
 # Up to a turn of it, and beyond its end.
 foreach turn : ['9000', '99999999']

@@ -15,6 +15,7 @@ from pathlib import Path
 
 import grpc
 from profiles_cluster import ProfilesCluster, Row, run, wait_until
+from forms import slow
 
 HERE = Path(__file__).resolve().parent
 
@@ -55,6 +56,7 @@ class ReleasesTest(unittest.TestCase):
         wait_until(lambda: 'code' not in cluster.call('Load', position=1000, value='first'), 'the first rows')
         return cluster
 
+    @slow  # type: ignore[misc]
     def test_five_releases_under_load(self) -> None:
         cluster = self.start(3)
         cluster.call('Send', count=1)

@@ -2,9 +2,9 @@
 profilesd_exe = executable('profilesd', 'profilesd.cc', dependencies: [features_dep, daemon_dep, without_lines])
 profiles_sim_exe = executable('profiles_sim', 'profiles_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
   override_options: light_optimization)
-profiles_life = ['sim', '--scenario', 'life', '--traces', meson.current_build_dir(), '--seeds']
-test('profiles_life', profiles_sim_exe, args: profiles_life + '1..8', suite: 'sim', timeout: 300)
-test('last_profiles_life', profiles_sim_exe, args: profiles_life + '1..8', env: ['PROFILES_LAST=1'], suite: ['sim', 'slow'], timeout: 300)
+profiles_life = [profiles_sim_exe, '8', '--scenario', 'life']
+test('profiles_life', simulate, args: profiles_life, suite: 'sim', timeout: 300)
+test('last_profiles_life', simulate, args: profiles_life, env: ['PROFILES_LAST=1'], suite: ['sim', 'slow'], timeout: 300)
 foreach name : [
   'seed-4437838492217-note-outlives-its-disk',
   'seed-4437838492017-skip-outlives-its-reason',

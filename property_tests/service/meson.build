@@ -11,11 +11,11 @@ features_sim_exe = executable('features_sim', 'features_sim.cc', dependencies: [
   override_options: light_optimization)
 accounts_sim_exe = executable('accounts_sim', 'accounts_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
   override_options: light_optimization)
-test('accounts_life', accounts_sim_exe, suite: 'sim', timeout: 300,
+test('accounts_life', accounts_sim_exe, suite: ['sim', 'slow'], timeout: 300,
   args: ['sim', '--scenario', 'life', '--seeds', '1..8', '--traces', meson.current_build_dir()])
 keys_sim_exe = executable('keys_sim', 'keys_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
   override_options: light_optimization)
-test('keys_life', keys_sim_exe, suite: 'sim', timeout: 300,
+test('keys_life', keys_sim_exe, suite: ['sim', 'slow'], timeout: 300,
   args: ['sim', '--scenario', 'life', '--seeds', '1..6', '--traces', meson.current_build_dir()])
 features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep, without_lines])
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
@@ -39,7 +39,7 @@ foreach name, program : {
   'seed-2848106298520-new-member-hides-its-version': accounts_sim_exe,
   'seed-2848106297959-backup-of-a-new-cluster': accounts_sim_exe,
 }
-  test('life_' + name, program, suite: 'sim', args: ['replay', files('../../traces/life' / name + '.trace.json')])
+  test('life_' + name, program, suite: ['sim', 'slow'], args: ['replay', files('../../traces/life' / name + '.trace.json')])
 endforeach
 test('features_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -45,7 +45,8 @@ def run(bug: str, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
 
 class PropertyTest(unittest.TestCase):
     def test_each_bug_has_a_short_counterexample(self) -> None:
-        for bug, (oracle, _) in BUGS.items():
+        step = 4 if 'SHORT_TESTS' in os.environ else 1
+        for bug, (oracle, _) in list(BUGS.items())[::step]:
             with self.subTest(bug):
                 done = run(bug, 'property')
                 text = done.stdout

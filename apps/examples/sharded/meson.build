@@ -6,6 +6,6 @@ sharded_dep = declare_dependency(link_with: static_library('sharded', sharded_pr
 shardd_exe = executable('shardd', 'main.cc', dependencies: [sharded_dep, daemon_dep, without_lines], override_options: light_optimization)
 shard_sim_exe = executable('shard_sim', 'sim_main.cc', dependencies: [sharded_dep, simulation_dep, without_lines], override_options: light_optimization)
 
-test('shard_sim', shard_sim_exe, suite: 'sim', timeout: 300, args: ['sim', '--seeds', '1..6', '--traces', meson.current_build_dir()])
+test('shard_sim', simulate, suite: 'sim', timeout: 300, args: [shard_sim_exe, '6'])
 test('sharding_page', bank_python, suite: 'process', timeout: 300,
   args: [files('page_test.py', '../../../docs/operating/sharding.md'), shardd_exe, lockstep_exe])

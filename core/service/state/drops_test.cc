@@ -55,7 +55,7 @@ struct RetiringCluster : FeaturesCluster {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(RetiringCluster, "a table is dropped only when no task may need it") {
+TEST_CASE_FIXTURE(RetiringCluster, "a table is dropped only when no task may need it" * doctest::test_suite("slow")) {
   REQUIRE_EQ(deploy([](Retiring& service) { service.drop("old", lockstep::since(4)); }), 3);
   CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="migrating",name="old"})"), 1);
   SUBCASE("the task ends") {
