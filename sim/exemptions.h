@@ -35,6 +35,7 @@ enum class Exemption : std::uint8_t {
   idle_beside_broken,
   idle_check_cancelled,
   caller_blamed_after_corruption,
+  proposal_lost_to_corruption,
 
   // Needless recovery and steady progress
   hindered_by_rates,
@@ -49,6 +50,7 @@ enum class Exemption : std::uint8_t {
   commit_waits_for_snapshot,
   snapshot_waits_for_others,
   founding_waits_for_all,
+  initial_check_waits_for_all,
 
   // Every node
   late_founder_upgraded,

@@ -114,6 +114,11 @@ void RecoveryWatch::on_down(std::uint32_t member) {
   if (course_.faults.node.half_open_per_million > 0) hindrances_.hinder_member(member, now() + kLongTimeoutsEndWithin);
 }
 
+void RecoveryWatch::on_broken(std::uint32_t member) {
+  needless_.on_fault();
+  hindrances_.hinder_member(member, Hindrances::kForever);
+}
+
 // A client notices a dead connection, or a machine without a member, only when it next uses that.
 void RecoveryWatch::on_waited(const ClientWait& wait) {
   if (course_.faults.node.half_open_per_million == 0 && course_.plan.spares == 0) steady_.on_waited(wait, now());

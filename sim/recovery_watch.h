@@ -32,7 +32,7 @@ class RecoveryWatch {
   void on_failed(std::uint32_t member, const base::Error& error);
   void on_down(std::uint32_t member);
   // Counts the member as hindered for the rest of the run.
-  void on_broken(std::uint32_t member) { hindrances_.hinder_member(member, Hindrances::kForever); }
+  void on_broken(std::uint32_t member);
   void on_waited(const ClientWait& wait);
   void after_turn();
   // Nothing is judged any more.

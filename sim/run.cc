@@ -492,7 +492,7 @@ class Engine final : private Truth, private Machines {
     for (const Member* const member : core()) {
       const std::string who = machines_of(plan_) == 1 ? "the member" : "member " + member->name();
       const Subject subject{{}, member->name(), {}};
-      oracles_->forwarding().judge(member->name());
+      oracles_->forwarding().judge(member->name(), faults_.peer_corrupt_per_million > 0 ? plan_.faults_until : base::Duration());
       if (member->is_late()) stuck(who + " is not ready, long after all faults have ended", subject);
       if (plan_.spares > 0 && !oracles_->configurations().is_member(member->name())) stuck(who + " was removed from the cluster, but is still running", subject);
     }

@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "core/base/hash.h"
+#include "sim/exemptions.h"
 #include "sim/report/words.h"
 
 namespace sim::inline lockstep_internal {
@@ -26,9 +27,10 @@ void ForwardingOracle::on_crash(std::string_view member) {
   std::erase_if(in_flight_, [member](const auto& one) { return one.second.from == member; });
 }
 
-void ForwardingOracle::judge(std::string_view member) {
+void ForwardingOracle::judge(std::string_view member, base::Duration corrupts_until) {
   for (const auto& [hash, proposal] : in_flight_) {
     if (proposal.from != member || truth_.now() - proposal.sent_at < kArrivesWithin) continue;
+    if (proposal.sent_at < corrupts_until && findings_.exempt(Exemption::proposal_lost_to_corruption)) continue;
     findings_.report(VerdictKind::liveness, kName,
                      "member " + proposal.from + " forwarded a proposal at " + seconds_text(proposal.sent_at) +
                          " that never arrived, although no connection to the leader broke",

@@ -1,7 +1,7 @@
 // sim/oracles/forwarding_oracle.h: checks that a follower's forwarded proposal reaches the leader.
 //
-// A proposal may only be lost if its connection breaks or the follower crashes. No proposal is sent twice, so the client waits for a whole
-// request timeout if the follower drops it.
+// A proposal may only be lost if its connection breaks, the network corrupts it, or the follower crashes. No proposal is sent twice, so the
+// client waits for a whole request timeout if the follower drops it.
 #pragma once
 
 #include <cstdint>
@@ -24,8 +24,9 @@ class ForwardingOracle final : public Oracle {
 
   void on_event(std::string_view member, const io::Event& event) override;
   void on_crash(std::string_view member) override;
-  // Call it at the end of a run, for each member that has recovered.
-  void judge(std::string_view member);
+  // Call it at the end of a run, for each member that has recovered. The network may have corrupted what members sent before
+  // `corrupts_until`.
+  void judge(std::string_view member, base::Duration corrupts_until);
 
  private:
   struct InFlight {

@@ -14,6 +14,8 @@ struct RecoveryRules {
   std::uint64_t retained_entries = 0;
   std::uint64_t retained_bytes = 0;
   bool judges_clients = true;  // false if a client may rightly wait for other clients
+  // How long a restarted member waits for the other members' hashes before it becomes ready. Zero if it does not compare them.
+  base::Duration initial_check_timeout{};
 };
 
 }  // namespace sim

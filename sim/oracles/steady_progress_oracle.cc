@@ -88,6 +88,9 @@ void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t lead
     if (now - since > kStallMax) report(member, "applied none of the committed entries", now - since);
   } else {
     if (now - since <= kStallMax) return;
+    const bool was_other_hindered = hindrances_.free_from(hindrances_.members()) > hindrances_.member_free_from(member);
+    if (was_other_hindered && now - since <= rules_.initial_check_timeout && findings_.exempt(Exemption::initial_check_waits_for_all))
+      return;
     // Before any member is ready, the leader of a new cluster waits for each founder's feature level (core/node/cluster/founding.h).
     if (std::ranges::none_of(hindrances_.members(), [this](std::uint32_t one) { return view_[one].is_ready; }))
       since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);

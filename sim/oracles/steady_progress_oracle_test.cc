@@ -55,6 +55,20 @@ TEST_CASE_FIXTURE(ScriptedCluster, "the first member to become ready may wait fo
   CHECK(has_found(SteadyProgressOracle::kName, "did not become ready"));
 }
 
+TEST_CASE_FIXTURE(ScriptedCluster, "the initial corruption check may wait for a hindered member") {
+  rules.initial_check_timeout = 7s;
+  crash(1);
+  start(1);
+  SUBCASE("until its timeout") {
+    pause(2, 60s);
+    wait(kReconnectedWithin + 7s);
+    CHECK(findings.is_clean());
+    wait(1s);
+  }
+  SUBCASE("but not for a free one") { wait(kReconnectedWithin + 1s); }
+  CHECK(has_found(SteadyProgressOracle::kName, "m2 did not become ready"));
+}
+
 TEST_CASE_FIXTURE(ScriptedCluster, "a member that waits for a founder has the usual time to apply a new entry") {
   for (const std::uint32_t member : {0U, 1U, 2U}) {
     crash(member);

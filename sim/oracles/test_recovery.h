@@ -67,7 +67,7 @@ struct ScriptedCluster {
     return findings.verdict().oracle == oracle && findings.verdict().message.find(words) != std::string::npos;
   }
 
-  const RecoveryRules rules{std::chrono::milliseconds(100), std::chrono::seconds(1), 50, 100'000};
+  RecoveryRules rules{std::chrono::milliseconds(100), std::chrono::seconds(1), 50, 100'000};
   base::Duration now{};
   Findings findings;
   Hindrances hindrances;

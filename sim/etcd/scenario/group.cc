@@ -80,6 +80,12 @@ class Group final : public NodeRun {
 
   Teller* teller() override { return &teller_; }
 
+  std::optional<RecoveryRules> recovery_rules() const override {
+    std::optional<RecoveryRules> rules = NodeRun::recovery_rules();
+    if (rules && config_.initial_corrupt_check) rules->initial_check_timeout = config_.request_timeout();
+    return rules;
+  }
+
   void at_end(Findings& findings) override {
     NodeRun::at_end(findings);
     if (application_ != nullptr) application_->at_end();
