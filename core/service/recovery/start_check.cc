@@ -7,6 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/service/leader/versions.h"
 #include "core/service/state/index_comparison.h"
+#include "io/slice.h"
 #include "io/work_list.h"
 
 namespace service::inline lockstep_internal {

@@ -6,6 +6,7 @@
 #include "core/node/forwarding/paths.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/maintenance/state_comparison.h"
+#include "core/node/parse.h"
 
 namespace service::inline lockstep_internal {
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/node/parse.h"
 #include "core/service/protocol.h"
 #include "core/service/recovery/recovery.h"
 
