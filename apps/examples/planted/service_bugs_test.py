@@ -13,6 +13,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / 'property_tests/interop'))
+from forms import IS_SHORT  # noqa: E402
+
 PROGRAM = Path(sys.argv[1]).resolve()
 OPERATIONS_MAX = 10
 # The oracle that must find each bug, and whether it needs the user's model or predicates.
@@ -45,7 +48,7 @@ def run(bug: str, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
 
 class PropertyTest(unittest.TestCase):
     def test_each_bug_has_a_short_counterexample(self) -> None:
-        step = 4 if 'SHORT_TESTS' in os.environ else 1
+        step = 4 if IS_SHORT else 1
         for bug, (oracle, _) in list(BUGS.items())[::step]:
             with self.subTest(bug):
                 done = run(bug, 'property')
