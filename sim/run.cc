@@ -162,6 +162,10 @@ class Engine final : private Truth, private Machines {
     files.push_back(tenant_->store_wal_file(generation));
     return std::all_of(files.begin(), files.end(), [&](const std::string& file) { return file.empty() || is_intact(member, file, 0, UINT64_MAX); });
   }
+  bool has_corrupted(std::string_view from, std::string_view to, base::Duration begin, base::Duration end) const override {
+    const io::sim::Fabric& network = sim_.network();
+    return network.has_corrupted(*network.find(from), *network.find(to), begin, end);
+  }
 
   bool spoils_disks() const {
     return self_repair_of(plan_) > 0 || std::any_of(plan_.actions.begin(), plan_.actions.end(), [](const Action& action) { return spoils_a_disk(action.kind); });
@@ -492,7 +496,7 @@ class Engine final : private Truth, private Machines {
     for (const Member* const member : core()) {
       const std::string who = machines_of(plan_) == 1 ? "the member" : "member " + member->name();
       const Subject subject{{}, member->name(), {}};
-      oracles_->forwarding().judge(member->name(), faults_.peer_corrupt_per_million > 0 ? plan_.faults_until : base::Duration());
+      oracles_->forwarding().judge(member->name());
       if (member->is_late()) stuck(who + " is not ready, long after all faults have ended", subject);
       if (plan_.spares > 0 && !oracles_->configurations().is_member(member->name())) stuck(who + " was removed from the cluster, but is still running", subject);
     }

@@ -312,6 +312,7 @@ void Connection::send(End& to, std::span<const std::byte> data) {
     byte = static_cast<char>(static_cast<unsigned char>(byte) ^ (1U << (draw & 7U)));
     data = base::as_bytes(changed);
     marks |= kCorrupted;
+    to.incoming.corrupted_at.push_back(sent_at.since_start());
   }
   if (data.size() > 1 && decisions.happens("net.split", identity, faults.split_per_million)) {
     const std::size_t cut = 1 + static_cast<std::size_t>(decisions.below("net.split_at", identity, data.size() - 1));

@@ -99,6 +99,11 @@ void Fabric::set_dialing(const Host& from, const Host& to, Dialing dialing) {
   link(from, to).dialing = dialing;
 }
 
+bool Fabric::has_corrupted(const Host& from, const Host& to, base::Duration begin, base::Duration end) const {
+  const auto found = links_.find({from.key(), to.key()});
+  return found != links_.end() && std::ranges::any_of(found->second.corrupted_at, [&](base::Duration at) { return begin <= at && at < end; });
+}
+
 void Fabric::reset_connections(const Host& one, const Host& other) {
   for (const std::shared_ptr<Connection>& connection : connections_of(one)) {
     for (const int end : {0, 1}) {

@@ -34,6 +34,7 @@ struct Link {
   LinkFaults faults;
   MillisecondOrdinal dials;
   VirtualTime busy_until;  // what was written has left by then, when the link has a rate
+  std::vector<base::Duration> corrupted_at;  // the time of each write that was corrupted, since the run began
 
   // When so many bytes that are ready then have left, and takes the link for that long.
   VirtualTime transmit(std::size_t size, VirtualTime ready_at);
@@ -58,6 +59,8 @@ class Fabric {
   void set_dialing(const Host& from, const Host& to, Dialing dialing);
   std::uint64_t blocked_dial_count() const { return blocked_dial_count_; }  // connections that did not come about for that
   bool is_cut(const Host& from, const Host& to) { return link(from, to).is_cut; }
+  // Returns whether the link corrupted a write in the period [begin, end), which counts from the start of the run.
+  bool has_corrupted(const Host& from, const Host& to, base::Duration begin, base::Duration end) const;
   void reset_connections(const Host& one, const Host& other);  // all open ones between the two
   // A narrow link keeps its pace for the bytes that it has taken, also when it is wide again. The last of them leave then.
   VirtualTime backlog_until() const;

@@ -300,6 +300,21 @@ TEST_CASE("drawn resets, stalls and changed bytes happen and are counted when th
   CHECK(pair.sim.run_until([&] { return pair.client.closed && pair.served().closed; }, 1s));
 }
 
+TEST_CASE("the network records which link corrupted a write, and when") {
+  Pair pair;
+  const Host& client = pair.client_node.host();
+  const Host& server = pair.server_node.host();
+  pair.client.send("intact");
+  pair.sim.run_for(1s);
+  const base::Duration at = pair.sim.now().since_start();
+  pair.to_server().corrupt_per_million = 1'000'000;
+  pair.client.send("corrupted");
+  CHECK(pair.sim.network().has_corrupted(client, server, at, at + 1ms));
+  CHECK_FALSE(pair.sim.network().has_corrupted(server, client, at, at + 1ms));
+  CHECK_FALSE(pair.sim.network().has_corrupted(client, server, 0s, at));
+  CHECK_FALSE(pair.sim.network().has_corrupted(client, server, at + 1ms, at + 1s));
+}
+
 TEST_CASE("a narrow link carries so many bytes a second, and its writer is held back") {
   Pair pair;
   pair.to_server().bytes_per_second = 1'000'000;

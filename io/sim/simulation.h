@@ -68,6 +68,7 @@ class Simulation final {
   const base::Hash128& digest() const { return universe_.turns.digest(); }
   const FaultCounters& counters() const { return universe_.counters; }
   Fabric& network() { return fabric_; }
+  const Fabric& network() const { return fabric_; }
 
   // Both directions between every pair of nodes in different groups; the others keep what they have.
   void partition(const std::vector<std::vector<Node*>>& groups);

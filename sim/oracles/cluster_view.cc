@@ -36,12 +36,19 @@ void ClusterView::on_event(std::uint32_t number, const io::Event& event, base::D
     member.applied_at = now;
   } else if (const auto* const recovered = std::get_if<io::Recovered>(&event)) {
     member.id = recovered->self;
+    member.is_first_start = !has_run_[number] && recovered->last.index == base::LogIndex();
+    has_run_[number] = true;
     member.dropped = recovered->first_kept.previous();
     member.last = recovered->last.index;
     member.committed = member.applied = recovered->store.applied;
     member.role_since = member.previous_role_since = now;
     member.commit_waits_since = member.applied_at = member.truncated_at = now;
   }
+}
+
+void ClusterView::on_down(std::uint32_t member) {
+  members_[member] = {};
+  has_run_[member] = true;
 }
 
 std::optional<std::uint32_t> ClusterView::leader() const {

@@ -30,11 +30,12 @@ class ClusterView {
     base::Duration applied_at{};
     base::Duration truncated_at{};
     bool is_ready = false;
+    bool is_first_start = false;  // neither an earlier process nor a restore can have left it a WAL
   };
 
   void on_event(std::uint32_t member, const io::Event& event, base::Duration now);
   void on_ready(std::uint32_t member) { members_[member].is_ready = true; }
-  void on_down(std::uint32_t member) { members_[member] = {}; }
+  void on_down(std::uint32_t member);
 
   const Member& operator[](std::uint32_t member) const { return members_[member]; }
   // The member that leads in the highest term that any member has reached.
@@ -46,6 +47,7 @@ class ClusterView {
 
  private:
   std::array<Member, kMembersMax> members_{};
+  std::array<bool, kMembersMax> has_run_{};
   base::Term highest_term_;
   base::Duration highest_term_since_{};
 };

@@ -24,9 +24,8 @@ class ForwardingOracle final : public Oracle {
 
   void on_event(std::string_view member, const io::Event& event) override;
   void on_crash(std::string_view member) override;
-  // Call it at the end of a run, for each member that has recovered. The network may have corrupted what members sent before
-  // `corrupts_until`.
-  void judge(std::string_view member, base::Duration corrupts_until);
+  // Call it at the end of a run, for each member that has recovered.
+  void judge(std::string_view member);
 
  private:
   struct InFlight {
@@ -35,8 +34,11 @@ class ForwardingOracle final : public Oracle {
     base::Duration sent_at{};
   };
 
+  bool may_be_corrupted(const InFlight& proposal) const;
+
   const Truth& truth_;
   Findings& findings_;
+  std::map<base::MemberId, std::string> names_;
   std::multimap<std::uint64_t, InFlight> in_flight_;  // by the hash of the command, which includes its request ID
 };
 

@@ -34,6 +34,10 @@ class Truth {
     static_cast<void>(member), static_cast<void>(generation);
     return true;
   }
+  // Returns whether the network corrupted bytes that one member sent to another in the period [begin, end).
+  virtual bool has_corrupted(std::string_view /*from*/, std::string_view /*to*/, base::Duration /*begin*/, base::Duration /*end*/) const {
+    return false;
+  }
 
  protected:
   ~Truth() = default;

@@ -89,8 +89,8 @@ void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t lead
   } else {
     if (now - since <= kStallMax) return;
     const bool was_other_hindered = hindrances_.free_from(hindrances_.members()) > hindrances_.member_free_from(member);
-    if (was_other_hindered && now - since <= rules_.initial_check_timeout && findings_.exempt(Exemption::initial_check_waits_for_all))
-      return;
+    const bool may_be_checking = !state.is_first_start && now - since <= rules_.initial_check_timeout;
+    if (may_be_checking && was_other_hindered && findings_.exempt(Exemption::initial_check_waits_for_all)) return;
     // Before any member is ready, the leader of a new cluster waits for each founder's feature level (core/node/cluster/founding.h).
     if (std::ranges::none_of(hindrances_.members(), [this](std::uint32_t one) { return view_[one].is_ready; }))
       since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);

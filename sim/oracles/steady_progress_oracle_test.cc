@@ -69,6 +69,16 @@ TEST_CASE_FIXTURE(ScriptedCluster, "the initial corruption check may wait for a 
   CHECK(has_found(SteadyProgressOracle::kName, "m2 did not become ready"));
 }
 
+TEST_CASE_FIXTURE(ScriptedCluster, "a new member has no initial corruption check to wait for") {
+  rules.initial_check_timeout = 7s;
+  hindrances.set_members({0, 1, 2, 3}, {});
+  start(3, 0);
+  replicate(3, 1);
+  pause(2, 60s);
+  wait(kReconnectedWithin + 3s);
+  CHECK(has_found(SteadyProgressOracle::kName, "m4 did not become ready"));
+}
+
 TEST_CASE_FIXTURE(ScriptedCluster, "a member that waits for a founder has the usual time to apply a new entry") {
   for (const std::uint32_t member : {0U, 1U, 2U}) {
     crash(member);

@@ -28,8 +28,8 @@ struct ScriptedCluster {
     needless.on_event(member, event, now);
     view.on_event(member, event, now);
   }
-  void start(std::uint32_t member) {
-    io::Recovered started = recovered(id(1, 1), 1);
+  void start(std::uint32_t member, std::uint64_t applied = 1) {
+    io::Recovered started = recovered(id(1, applied), applied);
     started.self = id_of(member);
     emit(member, started);
     hindrances.on_up(member, now);
