@@ -26,7 +26,7 @@ class Build:
     """A folder in the root of the tree. Several stages share one, and each builds only what it lacks."""
     folder: str
     compiler: str
-    options: tuple[str, ...] = ()  # of `meson setup`
+    options: tuple[str, ...] = ()  # the options for `meson setup`
     launcher: tuple[str, ...] = ()  # precedes every command, to provide another toolchain
     environment: tuple[str, ...] = ()  # NAME=VALUE, for the tests
     timeout_factor: int = 4  # timeouts are meant for tests that hang, not for a busy machine

@@ -18,9 +18,9 @@ enum class Count : std::uint8_t {
   failed_read_indexes,  // the leader changed before the response
   slow_read_indexes,    // retried or abandoned
   slow_applies,         // above the configured threshold
-  healthy_answers,      // of /health
+  healthy_answers,      // successful responses of /health
   unhealthy_answers,
-  promotions,  // of learners, decided by this member
+  promotions,  // the promotions of learners that this member has decided
 };
 inline constexpr std::size_t kCountCount = static_cast<std::size_t>(Count::promotions) + 1;
 
@@ -32,7 +32,7 @@ enum class Timed : std::uint8_t {
   store_backup,      // a snapshot for a client, from the request to the last byte
   snapshot_arrival,  // receiving a leader's snapshot, from its first byte until it is durable
   snapshot_sync,     // the final part of that, after the last byte
-  turn,              // of the loop
+  turn,              // one turn of the loop
 };
 inline constexpr std::size_t kTimedCount = static_cast<std::size_t>(Timed::turn) + 1;
 

@@ -9,7 +9,7 @@ namespace io::inline lockstep_internal {
 
 namespace {
 
-constexpr std::uint64_t kStreamBytesMax = 64U << 10U;  // of unread output, once half of the limit is in use
+constexpr std::uint64_t kStreamBytesMax = 64U << 10U;  // the limit for unread output, once half of the limit is in use
 constexpr std::uint64_t kStreamsMany = 1024;           // this many streams together can use half of the remaining memory
 constexpr std::uint64_t kConnectionBytesMin = 64U << 10U;
 constexpr std::uint64_t kConnectionsMany = 8;  // the same for connections

@@ -58,7 +58,7 @@ class Rows {
 
   bool has_lost_row = false;  // get() could not read one, and has returned an empty value
   bool tracks_scans = false;
-  Write* at = nullptr;  // of the running handler
+  Write* at = nullptr;  // the context of the running handler
 
  protected:
   ~Rows() = default;
@@ -92,7 +92,7 @@ struct Method {
   std::function<Outcome(Write& at, const google::protobuf::Message& request, std::string& response)> handler;
   // The handler of a cursor. Only run_cursor() (cursor.h) calls it.
   std::function<Outcome(Write& at, google::protobuf::Message& request, google::protobuf::Message& response)> cursor = {};
-  std::string position_field = "position";  // of a cursor
+  std::string position_field = "position";  // the field that holds a cursor's position
   bool is_stream = false;                   // in the .proto file
   bool sees_caller = true;
   bool allows_stale = false;
@@ -108,12 +108,12 @@ struct TableDefinition {
   bool has_tasks = false;
   bool is_internal = false;               // the library has named it
   const void* object = nullptr;           // the member of the service that declares it
-  std::vector<std::size_t> indexes = {};  // of this table: positions in Definition::indexes
+  std::vector<std::size_t> indexes = {};  // this table's indexes, as positions in Definition::indexes
   Shape (*key_shape)() = shape_of<void>;
-  Shape (*value_shape)() = shape_of<void>;  // of an outbox: that of its requests
+  Shape (*value_shape)() = shape_of<void>;  // for an outbox, the shape of its requests
   std::uint32_t dropped_since = kNoVersion;
   bool was_used_after_drop = false;       // in this process
-  const void* handler_address = nullptr;  // of timers, tasks or an outbox
+  const void* handler_address = nullptr;  // set for timers, tasks and outboxes
 };
 
 struct Drop {
@@ -159,7 +159,7 @@ struct MetricDefinition {
   std::string name;
   std::string help;
   std::vector<std::string> labels;
-  std::optional<std::vector<double>> bounds;  // of a histogram's buckets; nullopt for a counter
+  std::optional<std::vector<double>> bounds;  // the bounds of a histogram's buckets; nullopt for a counter
 };
 
 struct Gauge {
@@ -188,7 +188,7 @@ struct Definition {
   bool reads_may_throw = false;
   std::size_t condition_count = 0;
   Rows* rows = nullptr;                            // while a handler runs
-  FieldOrder field_order = FieldOrder::by_number;  // of rows, and of the responses to writes
+  FieldOrder field_order = FieldOrder::by_number;  // applies to rows, and to the responses to writes
 };
 
 Definition& definition_of(Service& service);

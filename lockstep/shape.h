@@ -35,15 +35,15 @@ struct Shape {
 
   Kind kind = Kind::nothing;
   bool is_signed = true;  // as it is stored; false only for some integers
-  unsigned bits = 64;     // of an integer or an enumeration
+  unsigned bits = 64;     // the width of an integer or an enumeration
   // The unit of a duration or a date. One of the two is 1.
   std::int64_t seconds_per_unit = 1;
   std::int64_t units_per_second = 1;
   const google::protobuf::EnumDescriptor* enumerators = nullptr;  // null unless a .proto file declares the enumeration
   const google::protobuf::Message* prototype = nullptr;
-  std::vector<Shape> elements = {};  // of a tuple
-  std::string_view name = {};        // of an element; only the library's own tuples have names
-  std::string number_type = {};      // of all that is stored as a number, as a schema names it: `uint32`, `duration(1/1000):int64`
+  std::vector<Shape> elements = {};  // the elements of a tuple
+  std::string_view name = {};        // an element's name; only the library's own tuples have names
+  std::string number_type = {};      // a schema's name for a type that is stored as a number: `uint32`, `duration(1/1000):int64`
 };
 
 template <std::integral T>

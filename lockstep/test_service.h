@@ -97,7 +97,7 @@ class [[nodiscard]] TestCall {
 template <typename Request>
 struct TestDelivery {
   Request request;
-  Delivery delivery;  // of its next attempt
+  Delivery delivery;  // describes its next attempt
 };
 
 template <typename S>

@@ -49,7 +49,7 @@ class AimedFaults {
 
   struct SecondFault {
     const Action* action = nullptr;
-    std::uint32_t occurrences = 0;  // of its event so far
+    std::uint32_t occurrences = 0;  // how often its event has occurred so far
   };
   std::multimap<std::string, SecondFault, std::less<>> second_faults_;  // by event
   std::vector<Due> due_second_faults_;

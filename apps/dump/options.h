@@ -27,7 +27,7 @@ struct Selection {
 };
 
 struct Options {
-  std::string path;                      // of a backup or a data directory; empty exactly if there is a cluster
+  std::string path;                      // the path of a backup or a data directory; empty exactly if there is a cluster
   std::optional<client::Setup> cluster;  // not connected yet
   DownloadOptions download;
   Selection selection;

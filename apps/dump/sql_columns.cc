@@ -186,7 +186,7 @@ class ColumnBinder {
   }
 
   const Database::Statement& insert_;
-  int position_ = 0;  // of the last parameter that was bound
+  int position_ = 0;  // the position of the last parameter that was bound
 };
 
 }  // namespace

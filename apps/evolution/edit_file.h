@@ -15,14 +15,14 @@
 namespace shell::evolution::inline lockstep_internal {
 
 struct EditLine {
-  std::size_t number = 0;  // of the line on which it begins
+  std::size_t number = 0;  // the number of the line on which it begins
   const service::TableInfo* table = nullptr;
   std::string key = {};
   // Both are encoded. nullopt stands for no row.
   std::optional<std::string> value = {};
   std::optional<std::string> expected = {};
   bool has_expectation = false;
-  bool accepts_loss = false;  // of what JSON cannot show
+  bool accepts_loss = false;  // the edit may drop what JSON cannot show
 };
 
 // `invalid` names the line. The results point into `catalog`.

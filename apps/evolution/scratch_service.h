@@ -40,7 +40,7 @@ class ScratchService final : private replica::StateMachineListener, private io::
 
   io::real::RealWorld world_;
   const std::unique_ptr<node::Application> application_;
-  std::optional<base::Status> status_;  // of the store; nullopt while it opens
+  std::optional<base::Status> status_;  // the result of opening the store; nullopt while it opens
   base::Instant now_;
 };
 

@@ -41,7 +41,7 @@ class BlockReader {
   std::string_view next();
   // Why reading stopped before the end of the file. Empty if it did not, or if only the last block is truncated, as after `kill -9`.
   const std::string& damage() const { return damage_; }
-  std::uint64_t offset() const { return offset_; }  // of the next block
+  std::uint64_t offset() const { return offset_; }  // where the next block begins
 
  private:
   Descriptor file_;

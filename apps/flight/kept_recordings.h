@@ -27,7 +27,7 @@ class KeptRecordings {
  public:
   struct Options {
     std::string shelf;
-    std::uint64_t bytes_max = UINT64_MAX;                              // of all recordings
+    std::uint64_t bytes_max = UINT64_MAX;                              // the size limit for all recordings together
     std::size_t renewals_max = 0;                                      // how many archives of renewals are kept
     std::function<void(const std::string& why)> on_current_lost = {};  // a job cannot save an old page; the member's write proceeds
     std::uint64_t free_bytes_min = kFreeBytesMin;

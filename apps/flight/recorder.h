@@ -19,7 +19,7 @@
 namespace flight::inline lockstep_internal {
 
 struct RecorderOptions {
-  std::uint64_t bytes_max = 0;  // of the input log, or with `renews` of all recordings; 0: recording is disabled
+  std::uint64_t bytes_max = 0;  // the size limit of the input log, or with `renews` of all recordings; 0: recording is disabled
   std::string data_directory;
   std::string shelf;
   Head head;                           // the recorder fills in the start time and the files

@@ -26,7 +26,7 @@ inline constexpr std::uint64_t kFreeBytesMin = 256U << 20U;
 class RecordingWriter final : public io::recording::Sink {
  public:
   struct Options {
-    std::string directory;  // of the recording
+    std::string directory;  // the directory that holds the recording
     std::uint64_t bytes_max = 0;
     std::function<void()> on_discarded;  // called on the writer's thread to delete the rest of the recording
     std::uint64_t unwritten_bytes_max = 64U << 20U;

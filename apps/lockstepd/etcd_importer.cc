@@ -145,7 +145,7 @@ class ImportRun final : private node::RestoreTimeouts, private io::Timer, privat
   io::real::RealWorld world_;
   base::Status status_;
   std::atomic<int> signal_ = 0;
-  std::atomic<int> percent_ = -1;  // of the rows; negative until the store is being written
+  std::atomic<int> percent_ = -1;  // the share of rows written; negative until the store is being written
 };
 
 base::Result<std::string> describe_files(const Options& options) {

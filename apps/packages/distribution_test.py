@@ -47,7 +47,7 @@ class BundledLibrariesTest(unittest.TestCase):
     def check_licences(self, share: Path, packages: set[str]) -> None:
         for package in packages | set(COMPILED_IN):
             self.assertGreater((share / 'doc' / package / 'copyright').stat().st_size, 0)
-        for name in ('Apache-2.0', 'GPL-3'):  # of OpenSSL and libstdc++, whose copyright files only refer to them
+        for name in ('Apache-2.0', 'GPL-3'):  # the copyright files of OpenSSL and libstdc++ only refer to these
             self.assertGreater((share / 'common-licenses' / name).stat().st_size, 0)
 
     def test_the_tarball_has_all_libraries_but_glibcs_and_their_licences(self) -> None:

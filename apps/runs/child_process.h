@@ -89,7 +89,7 @@ class ChildProcess {
   int fd_ = -1;  // -1 after the end of the lines
   StderrTap errors_;
   std::string buffered_;
-  std::optional<int> status_;  // of wait4()
+  std::optional<int> status_;  // the status that wait4() returned
   std::string hang_;           // empty unless the watchdog has killed it
   double cpu_seconds_ = 0;
 

@@ -47,7 +47,7 @@ class RunPool {
     std::unique_ptr<ChildProcess> child;
     bool is_finishing = false;
     bool has_reported_all = false;
-    double reported_cpu_seconds = 0;  // of this child
+    double reported_cpu_seconds = 0;  // the CPU time that this child has reported
   };
 
   void start_child(Slot& slot) const;

@@ -29,7 +29,7 @@ struct Settings;
 
 // The facts about the machine on which default settings depend.
 struct Host {
-  std::string address;             // of the interface with the default route; empty if there is none
+  std::string address;             // the address of the interface with the default route; empty if there is none
   std::uint64_t memory_bytes = 0;  // 0: unknown
 };
 

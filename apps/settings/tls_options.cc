@@ -19,7 +19,7 @@ using TlsSettings = io::real::tls::Settings;
 // The flag names for clients or for peers, and etcd's word for that side.
 struct Names {
   std::string_view side;
-  std::string_view prefix;  // of most flags
+  std::string_view prefix;  // the prefix of most flags
   std::string_view revocations;
   std::string_view host_names;
   std::string_view common_names;

@@ -256,7 +256,7 @@ base::Result<Document> parse_yaml(const std::string& text) {
   std::string repaired = text;
   bool has_replaced_text = false;
   std::optional<Document> document;
-  std::size_t error_line = 0;  // of the attempt that got furthest
+  std::size_t error_line = 0;  // the line of the error in the attempt that got furthest
   std::string error;
   for (bool has_changed = true; has_changed;) {
     YamlParser parser(repaired);

@@ -137,7 +137,7 @@ class DriveClient {
   sim::Alarms alarms_;
   const std::vector<io::Address> members_;
   service::Client client_;
-  std::map<std::uint32_t, sim::service::StreamReader> streams_;  // of the running action
+  std::map<std::uint32_t, sim::service::StreamReader> streams_;  // the streams of the running action
 };
 
 class Driver {

@@ -44,7 +44,7 @@ struct Event {
 struct History {
   static constexpr base::Duration kDurationMax = std::chrono::days(30);
 
-  std::string caller;                 // of all calls
+  std::string caller;                 // the identity that made all calls
   std::uint64_t earlier_entries = 0;  // the entries up to this index precede all calls
   std::vector<Event> events;          // by time; the entries begin at index 1, and have no gaps
   sim::service::Counts probes;        // that actions reached
@@ -73,7 +73,7 @@ class HistoryWriter {
   const sim::service::Definition& definition_;
   const History& history_;
   std::size_t written_count_ = 0;
-  std::map<std::uint32_t, const lockstep::detail::Method*> methods_;  // of each client's newest call
+  std::map<std::uint32_t, const lockstep::detail::Method*> methods_;  // the method of each client's newest call
 };
 
 // The error names the file and the line. The result points into `definition`.

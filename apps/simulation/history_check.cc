@@ -22,7 +22,7 @@ using sim::service::ServiceOracle;
 
 // The oracle's time at the start of the history. Earlier writes count as called at time zero, so their timers are never early.
 constexpr base::Duration kHistoryStart = std::chrono::years(10);
-constexpr std::int32_t kDriftPpm = 1000;  // of a member's clock against that of `drive`
+constexpr std::int32_t kDriftPpm = 1000;  // the drift of a member's clock against that of `drive`
 constexpr std::uint32_t kEarlierClient = UINT32_MAX;
 
 // The faults never end, because the checker does not know them. So it demands no progress.

@@ -25,7 +25,7 @@ class LogReader::Poller final : private rpc::ClientCall {
   std::string name() const { return io::to_text(address_); }
 
   bool has_result = false;
-  std::string failure;            // of the last poll
+  std::string failure;            // the error of the last poll
   base::LogIndex first_retained;  // zero after a failure
 
  private:

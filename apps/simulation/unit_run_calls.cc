@@ -156,7 +156,7 @@ class UnitRun::Source final : public lockstep::detail::StreamSource {
   const std::shared_ptr<UnitRun> test_;
   lockstep::Result<sim::service::Call> call_;  // or the error that has ended the stream
   bool has_ended_ = false;                     // with the status OK
-  std::optional<std::string> last_;            // of a live query
+  std::optional<std::string> last_;            // the last message of a live query
 };
 
 std::unique_ptr<lockstep::detail::StreamSource> UnitRun::open(std::string_view method, TestRequest request, const Message& response) {

@@ -28,13 +28,13 @@ namespace archive::inline lockstep_internal {
 
 struct ArchiverOptions {
   std::vector<io::Address> members;  // not empty
-  std::string user;                  // of etcd's authentication; empty: no login
+  std::string user;                  // the user name for etcd's authentication; empty: no login
   std::string password;
   std::string token;  // sent as it is, instead of a login
   WriterOptions files;
   base::Duration base_interval = std::chrono::hours(6);
   base::Duration poll_interval = std::chrono::milliseconds(100);
-  base::Duration timeout = std::chrono::seconds(3);  // of a connection attempt, a login or a poll
+  base::Duration timeout = std::chrono::seconds(3);  // the limit for a connection attempt, a login or a poll
   // A base is expensive for the member. So the delay after one that has failed doubles, up to this.
   base::Duration base_delay_max = std::chrono::minutes(10);
 };

@@ -44,7 +44,7 @@ class BaseDownload final : private rpc::ClientCall {
   BaseDownloadListener& listener_;
   bool has_begun_ = false;
   std::string piece_;
-  std::size_t queued_count_ = 0;                                         // of pieces
+  std::size_t queued_count_ = 0;                                         // the number of queued pieces
   const std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);  // for callbacks of work that outlives this
 };
 

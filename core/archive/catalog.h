@@ -23,7 +23,7 @@ base::Result<FileReader> open_listed(io::Disk& disk, const FileName& name);
 struct File {
   FileName name;
   Header header;    // empty if it cannot be read
-  Summary summary;  // of the batches before the first damage
+  Summary summary;  // summarises the batches before the first damage
   // Why the file is not whole. A sealed file's records are not checked for this.
   std::optional<base::Error> damage;
 };
@@ -84,7 +84,7 @@ class LogReader {
   std::optional<FileReader> reader_;
   Batch batch_;
   base::LogIndex first_;
-  base::LogIndex last_;  // of the batches so far
+  base::LogIndex last_;  // the last index in the batches so far
 };
 
 }  // namespace archive

@@ -44,8 +44,8 @@ struct FileName {
   enum class Kind : std::uint8_t { base, log, open_log };
   Kind kind = Kind::base;
   std::uint32_t history = 0;
-  base::LogIndex index;  // of a base's last entry, or of a log file's first
-  base::LogIndex last;   // of a sealed log file
+  base::LogIndex index;  // the index of a base's last entry, or of a log file's first
+  base::LogIndex last;   // the last index of a sealed log file
 };
 
 std::string to_text(const FileName& name);
@@ -86,7 +86,7 @@ class FileWriter {
   std::string name_;
   std::unique_ptr<io::PageFile> file_;
   std::uint64_t size_ = 0;
-  std::uint64_t checksum_ = 0;  // of the last record; it covers all earlier ones
+  std::uint64_t checksum_ = 0;  // the checksum of the last record; it covers all earlier ones
 };
 
 // Whatever the file contains, the result is records or an error that names the file.

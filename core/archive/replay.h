@@ -83,7 +83,7 @@ class Replay final : private replica::StateMachineListener, private io::Completi
   const LogEntry* entry_ = nullptr;
   std::map<base::LogIndex, std::string> hashes_;  // that members had after entries from `index_` on
   std::optional<base::Status> completed_;
-  std::optional<base::Error> failure_;  // of the scratch store
+  std::optional<base::Error> failure_;  // the error of the scratch store
 };
 
 // Reads a whole base, and returns its state hash.

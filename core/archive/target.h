@@ -33,7 +33,7 @@ struct Point {
   const History* history = nullptr;
   std::optional<base::LogIndex> index = {};  // nullopt: only the replay finds it, by the revision
   std::int64_t revision = 0;
-  base::WallTime complete_until = {};  // of a time: no later entry was committed before this
+  base::WallTime complete_until = {};  // set if the target is a time: no later entry was committed before this
 };
 base::Result<Point> find_point(io::Disk& archive, const std::vector<History>& histories, const Target& target);
 base::Result<std::unique_ptr<Replay>> replay_to(ReplayHost& host, const Point& point, Warnings& warnings);

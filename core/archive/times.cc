@@ -42,7 +42,7 @@ struct TimeSearch {
   const History* history = nullptr;
   base::WallTime time;
   bool trusts_archiver = false;
-  base::WallTime latest = {};          // of all reports so far
+  base::WallTime latest = {};          // the latest time in all reports so far
   AppliedState before = {};            // the latest state that had been reported by the time
   base::WallTime complete_until = {};  // until when no later entry was committed
   std::optional<Batch> after = {};     // the first report of a later state, without its entries

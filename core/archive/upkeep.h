@@ -52,7 +52,7 @@ class Upkeep {
   io::Disk& disk_;
   const base::Duration retention_;
   std::deque<FileName> unread_;
-  std::optional<FileReader> reader_;       // of the first of them
+  std::optional<FileReader> reader_;       // reads the first file in `unread_`
   std::optional<FileName> oldest_needed_;  // likewise, while older files wait for their removal
   std::map<std::string, std::string> damage_;
 };

@@ -36,9 +36,9 @@ struct Position {
   LogSource source;
   bool has_ended = false;       // the history cannot be continued
   base::LogIndex last;          // the next entry follows this one; 0: the history has no base yet
-  std::uint64_t last_hash = 0;  // of that entry; 0: unknown
+  std::uint64_t last_hash = 0;  // the hash of that entry; 0: unknown
   base::WallTime last_time;     // when the newest batch was received
-  Header base;                  // of the history's newest base; empty if it has none
+  Header base;                  // the header of the history's newest base; empty if it has none
   // An older base does not lead to `last`: a gap, an amendment or a damaged file lies between them.
   base::LogIndex base_needed_from;
   bool has_upkeep = false;  // Writer::continue_upkeep() has work

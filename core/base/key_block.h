@@ -35,7 +35,7 @@ class KeyBlock {
 
    private:
     const KeyBlock& block_;
-    std::size_t offset_ = 0;  // of the next entry
+    std::size_t offset_ = 0;  // the offset of the next entry
     std::string key_;
     std::string_view value_;
   };

@@ -71,7 +71,7 @@ class KeyMap {
   std::size_t block_keys_max_;
   Blocks blocks_;
   std::size_t size_ = 0;
-  std::size_t bytes_ = 0;  // of the blocks and their separators
+  std::size_t bytes_ = 0;  // the size of the blocks and their separators
 };
 
 // Fills a map without searching.
@@ -86,7 +86,7 @@ class KeyMap::Builder {
  private:
   KeyMap& map_;
   Blocks::iterator block_;  // the last one
-  std::string last_key_;    // of that block
+  std::string last_key_;    // the last key in `block_`
 };
 
 }  // namespace base

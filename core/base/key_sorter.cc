@@ -123,7 +123,7 @@ class RadixSort {
 
   std::vector<Group> groups_;  // that remain, the one with the lowest keys last
   std::vector<Item> copy_;
-  std::vector<std::string_view> values_;  // of one key
+  std::vector<std::string_view> values_;  // the values of one key
 };
 
 }  // namespace

@@ -36,7 +36,7 @@ class KeySorter {
   void end_batch();
 
   std::size_t batch_bytes_;
-  std::string batch_;            // of records
+  std::string batch_;            // the records of the current batch
   std::size_t count_ = 0;        // in the batch
   std::vector<SortedRun> runs_;  // the oldest first
 };

@@ -32,8 +32,8 @@ class SortedRun {
   std::list<std::string> chunks_;  // no entry spans two
   std::size_t size_ = 0;           // in bytes
   std::string key_;                // that was written or read last
-  std::size_t offset_ = 0;         // of the reader, in the first chunk
-  std::size_t value_bytes_ = 0;    // of the entry that is being read
+  std::size_t offset_ = 0;         // the reader's offset in the first chunk
+  std::size_t value_bytes_ = 0;    // the value's size in the entry that is being read
 };
 
 }  // namespace base

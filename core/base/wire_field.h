@@ -19,7 +19,7 @@ struct WireField {
   int number = 0;
   WireType type = WireType::varint;
   std::string_view whole = {};     // with its tag
-  std::string_view contents = {};  // of bytes or of a group
+  std::string_view contents = {};  // set for bytes and for a group
 };
 
 inline bool skip_bytes(std::string_view& in, std::size_t size) {

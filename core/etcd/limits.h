@@ -10,7 +10,7 @@ namespace etcd::inline lockstep_internal {
 
 struct Limits {
   // --- leases ---
-  std::uint64_t lease_revokes_per_scan = 500;  // of expired leases; scans run twice a second
+  std::uint64_t lease_revokes_per_scan = 500;  // limits the revocations of expired leases; scans run twice a second
   std::uint64_t lease_revokes_under_way = 16;  // proposed and not yet applied
   std::uint64_t lease_checkpoints_per_scan = 500;
   std::uint64_t lease_pile_up = 1000;                 // from this many leases on, a new leader spreads out their expiry

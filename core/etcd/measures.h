@@ -27,8 +27,8 @@ inline constexpr io::OwnTally kStreamFailures{0};  // `receive` or `send`, `watc
 
 // Durations, with etcd's buckets where it has the same metric (behaviour reference §12).
 inline constexpr io::OwnTimed kStoreDefragment{0, {std::chrono::milliseconds(100), 13}};  // at a client's request
-inline constexpr io::OwnTimed kHash{1, {std::chrono::milliseconds(10), 15}};              // of the whole store
-inline constexpr io::OwnTimed kHashAtRevision{2, {std::chrono::milliseconds(10), 15}};    // of its keys
+inline constexpr io::OwnTimed kHash{1, {std::chrono::milliseconds(10), 15}};              // hashing the whole store
+inline constexpr io::OwnTimed kHashAtRevision{2, {std::chrono::milliseconds(10), 15}};    // hashing its keys
 inline constexpr io::OwnTimed kRange{3, {std::chrono::microseconds(100), 20}};            // a Range, excluding the wait before it may read
 inline constexpr io::OwnTimed kFailedRange{4, {std::chrono::microseconds(100), 20}};
 inline constexpr io::OwnTimed kIndexCompaction{5, {std::chrono::microseconds(500), 14}};  // the turn that removes history from the index

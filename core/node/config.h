@@ -32,7 +32,7 @@ struct TracingConfig {
   io::Address collector{"localhost", 4317};
   std::string service_name = "etcd";
   std::string instance_id;
-  std::uint32_t samples_per_million = 0;  // of calls whose clients say nothing of traces
+  std::uint32_t samples_per_million = 0;  // the sampling rate for calls without a trace context
 };
 
 // Whether Server::plan_restart() may be called, and whether the other voters must then be a quorum.
@@ -70,8 +70,8 @@ struct Config {
   // The store's quota (request/quota.h). A negative value means no limit. With 0 the default applies, unless the store is already larger at
   // the start.
   std::int64_t quota_backend_bytes = 0;
-  std::uint64_t max_request_bytes = 1572864;  // of one proposal, its header included
-  std::uint64_t memory_limit_bytes = 0;       // of the whole member; what clients may have of it: server/client_memory.h. 0: unlimited
+  std::uint64_t max_request_bytes = 1572864;  // the size limit of one proposal, its header included
+  std::uint64_t memory_limit_bytes = 0;       // limits the whole member (server/client_memory.h has the clients' share); 0: unlimited
   std::uint32_t max_concurrent_streams = UINT32_MAX;
   base::Duration grpc_keepalive_min_time = std::chrono::seconds(5);
   base::Duration grpc_keepalive_interval = std::chrono::hours(2);
@@ -80,8 +80,8 @@ struct Config {
   std::shared_ptr<ProcessMonitor> process;  // for metrics; null: no process statistics
   bool times_calls = false;                 // --metrics=extensive: how long each kind of call takes
   std::shared_ptr<ProcessTools> tools;      // for the pages below /debug/ (debug/process_tools.h); null: there are none
-  base::Duration warning_apply_duration = std::chrono::milliseconds(100);          // of a read, or a write through the log
-  base::Duration warning_unary_request_duration = std::chrono::milliseconds(300);  // of any call with one answer
+  base::Duration warning_apply_duration = std::chrono::milliseconds(100);          // for a read, or a write through the log
+  base::Duration warning_unary_request_duration = std::chrono::milliseconds(300);  // for any call with one response
   TracingConfig tracing;
   bool has_profiles = false;                    // --enable-pprof, or --log-level debug
   bool has_log_api = false;                     // --enable-log-api (log/log_api.h)

@@ -30,7 +30,7 @@ struct RangeNode {
   std::string key;
   std::string end;
   std::uint64_t priority = 0;
-  std::size_t count = 0;  // of its users; never 0
+  std::size_t count = 0;  // the number of its users; never 0
   // Treap links; unused for a single key.
   std::unique_ptr<Node> left;
   std::unique_ptr<Node> right;

@@ -39,7 +39,7 @@ struct Tuning {
   std::uint64_t store_page_cache_bytes = 64U << 20U;
   std::uint64_t store_bulk_bytes_min = 512;
   std::uint64_t store_volume_bytes = 8U << 20U;
-  std::uint64_t store_scrub_bytes = 1U << 20U;  // of the store, read at a time to find what has rotted; 0: disabled
+  std::uint64_t store_scrub_bytes = 1U << 20U;  // the bytes that one step reads to find corruption; 0: disabled
   base::Duration store_scrub_delay = std::chrono::milliseconds(250);
   base::Duration store_scrub_rest = std::chrono::seconds(5);
   base::Duration state_check_interval = std::chrono::seconds(5);  // between comparisons of the members' states; 0: there are none
@@ -49,7 +49,7 @@ struct Tuning {
   bool limits_key_memory = false;                     // it suits only a store that frees a key's memory when the key is erased
   std::uint64_t large_answer_bytes = 4U << 20U;       // a larger response to a write is sent in parts
   std::uint64_t large_answer_part_bytes = 1U << 20U;  // the size of those parts
-  std::uint64_t held_call_bytes = 64U << 20U;         // of calls whose login is not applied yet
+  std::uint64_t held_call_bytes = 64U << 20U;         // the limit for calls whose login is not applied yet
   std::uint64_t waiting_clients = 256;                // per address, before the member serves. The oldest is dropped first
   std::uint64_t backup_untaken_seconds = 60;          // a backup is aborted when its client reads nothing for this long
   std::uint64_t readers_per_turn = 1000;              // replica::Options

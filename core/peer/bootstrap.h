@@ -41,7 +41,7 @@ class Bootstrap final : public PeerSightings, private rpc::UnaryHandler, private
   enum class Stage : std::uint8_t { idle, reading, checking, passed, running, stopped };
 
   void handle(rpc::UnaryCall& call, std::string_view request) override;
-  void complete(base::Status status) override;  // of reading, or of the check
+  void complete(base::Status status) override;  // the reading or the check has ended
 
   const io::World& world_;
   SeenPeers seen_;

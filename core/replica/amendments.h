@@ -28,7 +28,7 @@ class ApplyGate {
  public:
   struct Request {
     Command command;                               // the next one to apply
-    std::span<const std::string_view> amendments;  // of its entry, in the order of the log; all are committed
+    std::span<const std::string_view> amendments;  // its entry's amendments, in the order of the log; all are committed
     base::MemberId self;
     // No entry from this index on was in the WAL when the replica started, so no earlier process has applied one.
     base::LogIndex first_new;

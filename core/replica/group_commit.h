@@ -38,8 +38,8 @@ class GroupCommit {
  private:
   const base::Duration interval_max_;
   std::uint64_t in_flight_peak_ = 0;  // since the last batch
-  base::Instant appended_at_;         // of the last batch
-  base::Instant deadline_;            // of the next batch
+  base::Instant appended_at_;         // when the last batch was appended
+  base::Instant deadline_;            // when the next batch is due
 };
 
 }  // namespace replica

@@ -127,7 +127,7 @@ TEST_CASE("writes are not throttled for a follower that is stalled or far too sl
 
   Run unknown(1000);
   for (int i = 0; i < 50; ++i) {
-    unknown.recipient.reading()->progress.read_bytes += 100'000;  // of an unknown total
+    unknown.recipient.reading()->progress.read_bytes += 100'000;  // the total is unknown
     unknown.tick();
     CHECK_FALSE(unknown.pace);
   }

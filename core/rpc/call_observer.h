@@ -55,7 +55,7 @@ class CallObserver {
 // The state that a call keeps for its CallObserver.
 class ObservedCall {
  public:
-  static constexpr std::size_t kKeptBytes = 1024;  // of a request
+  static constexpr std::size_t kKeptBytes = 1024;  // how much of a request is kept
 
   // `watch` may be null.
   void begin(CallObserver* watch, const CallContext& call, std::string_view request, base::Instant now) {

@@ -38,7 +38,7 @@ class CompressionJob final : public base::ListNode<CompressionJob> {
  public:
   CompressionJob(Compression& compression, CompressionListener& listener, std::vector<std::string> parts, std::size_t size_max);
   ~CompressionJob();
-  std::size_t size() const { return size_; }  // of the input
+  std::size_t size() const { return size_; }  // returns the size of the input
 
  private:
   friend class Compression;

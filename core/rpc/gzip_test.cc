@@ -115,7 +115,7 @@ TEST_CASE("a turn decompresses a limited number of bytes in total, and no job st
     REQUIRE(turns < 10'000);
     sim.step();
   }
-  CHECK_GT(turns, 38 * 20);  // of a tenth of a megabyte each
+  CHECK_GT(turns, 38 * 20);  // each turn handles a tenth of a megabyte
   for (std::size_t i = 0; i < waiting.size(); ++i) {
     CAPTURE(i);
     if (i == 0 || i == 5) {

@@ -87,7 +87,7 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   std::vector<HttpHeader> common_headers_;  // added to every response
   CallCancelled* waiting_ = nullptr;        // the handler that holds the call
   HttpRoom* room_ = nullptr;                // that handler, while it waits for the client to read
-  std::string body_;                        // of the response
+  std::string body_;                        // the body of the response
   std::size_t taken_ = 0;                   // bytes of body_ that the session has read
   HttpBacklog backlog_;
 };

@@ -20,9 +20,9 @@ enum class CommandKind : std::uint8_t {
   call = 64,           // a write handler: `name` is its method, `payload` its request, and `number` its sequence in `session`, if any
   tick = 65,           // records the time, and fires up to `number` timers that are due
   open_session = 66,   // `session` is a random ID, and `number` the timeout in milliseconds
-  close_session = 67,  // of `session`
+  close_session = 67,  // closes `session`
   set_version = 68,    // all members run version `number` of the service `name`; `payload` names the hooks to run
-  outbox_result = 69,  // of the outbox `name`, from feature level 13 on
+  outbox_result = 69,  // a result of the outbox `name`, from feature level 13 on
   // These commands need feature level 14, and each is encoded as a CrashCommand. The first two amend the entry `number`
   // (core/replica/amendments.h).
   skip = 70,         // the handler of one step fails without running, and its crash is counted
@@ -69,7 +69,7 @@ struct Command {
   std::string_view name = {};
   std::string_view payload = {};  // last in the encoding, so the caller may append it instead
   Stamp stamp = {};
-  std::optional<std::uint32_t> fingerprint = {};  // of a call that may be retried, from feature level 12 on (fingerprint.h)
+  std::optional<std::uint32_t> fingerprint = {};  // set if the call may be retried, from feature level 12 on (fingerprint.h)
   std::optional<CallKey> key = {};                // only of a call without a session
 
   // What the attempts of one call have in common; 0 if it must not be retried.
@@ -112,7 +112,7 @@ struct CrashCommand {
   std::string_view handler;
   std::uint64_t step = 0;
   bool is_by_operator = false;
-  std::uint64_t id = 0;                 // of the crash, or of the retry
+  std::uint64_t id = 0;                 // the ID of the crash or of the retry
   std::set<std::uint64_t> builds = {};  // in which the handler has crashed
   // A count_crash command stores the request's hash in place of `entry`. Its `step` is the handler's role (crash/record.h).
   std::uint64_t request = 0;

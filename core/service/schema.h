@@ -31,7 +31,7 @@ class Schema {
 
   // The service's tables come first, then these.
   TableId own_table_count() const { return definition_.tables.size(); }
-  TableId deadlines() const { return own_table_count(); }             // of all timers: (deadline, table, key) -> nothing
+  TableId deadlines() const { return own_table_count(); }             // for all timers: (deadline, table, key) -> nothing
   TableId sessions() const { return own_table_count() + 1; }          // ID -> Session
   TableId session_timeouts() const { return own_table_count() + 2; }  // timers by ID
   TableId skipped() const { return own_table_count() + 3; }           // see state/crash_tables.h

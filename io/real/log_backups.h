@@ -14,8 +14,8 @@ namespace io::real::inline lockstep_internal {
 
 // The keys of --log-rotation-config-json.
 struct LogRotation {
-  std::uint64_t bytes_max = 100U << 20U;  // of the current file
-  std::uint64_t days_max = 0;             // of a backup; 0: no limit
+  std::uint64_t bytes_max = 100U << 20U;  // the size limit of the current file
+  std::uint64_t days_max = 0;             // the age limit of a backup; 0: no limit
   std::uint64_t backups_max = 0;          // 0: no limit
   bool uses_local_time = false;           // in file names
   bool compresses = false;

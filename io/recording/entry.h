@@ -19,7 +19,7 @@ enum class Entry : std::uint8_t {
   writable,
   closed,
   job_finished,  // the oldest job of a queue has finished, or an external call has returned
-  turn_length,   // of the last turn, for metrics
+  turn_length,   // the duration of the last turn, for metrics
   mark,          // the host program calls the member
   end,           // the process ends
 

@@ -48,7 +48,7 @@ class Log {
   Log& operator=(const Log&) = delete;
 
   bool is_playing() const { return sink_ == nullptr; }
-  Strand& strand() { return job_strand() != nullptr ? *job_strand() : loop_; }  // of this thread
+  Strand& strand() { return job_strand() != nullptr ? *job_strand() : loop_; }  // returns this thread's strand
   // Runs a job, whose records go to `strand`.
   void run_on(Strand& strand, const std::function<void()>& job);
 

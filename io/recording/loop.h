@@ -23,7 +23,7 @@ class Loop final : public io::Loop, private io::EndOfTurn {
   void on_next_turn(io::EndOfTurn& hook) override;
   void forget(io::EndOfTurn& hook) override;
 
-  base::Instant now() const { return now_; }       // of the turn
+  base::Instant now() const { return now_; }       // returns the time of the current turn
   bool is_in_turn() const { return is_in_turn_; }  // while recording
   // The inner world also charges kilobytes to the budget, for TLS. A replay charges the same amount.
   std::uint64_t paid();
@@ -46,7 +46,7 @@ class Loop final : public io::Loop, private io::EndOfTurn {
     const std::uint64_t number;
     io::EndOfTurn* hook = nullptr;  // null: free
   };
-  void on_end_of_turn() override;  // of the inner world
+  void on_end_of_turn() override;  // the inner world's turn has ended
   void open_turn();
   io::EndOfTurn& release(Later& later);
 

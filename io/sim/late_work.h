@@ -30,7 +30,7 @@ class LateWork {
   const std::uint64_t queue_;
   const std::uint64_t step_;
   MillisecondOrdinal ordinal_;
-  std::optional<VirtualTime> late_until_;  // of the step that is waiting
+  std::optional<VirtualTime> late_until_;  // the deadline of the step that is waiting
 };
 
 }  // namespace io::sim

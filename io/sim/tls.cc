@@ -164,7 +164,7 @@ class ModelSession final : public tls::Session {
   const std::string host_;
   bool has_begun_ = false;
   std::string input_;  // records
-  std::string plain_;  // of the last one, not read yet
+  std::string plain_;  // the unread plaintext of the last record
   io::Stream* wire_ = nullptr;
   Certificate peer_;
   bool is_verified_ = false;

@@ -28,10 +28,10 @@ from member import retry  # noqa: E402
 from servers import Server, field  # noqa: E402
 
 KV, LEASE, MAINTENANCE = '/etcdserverpb.KV/', '/etcdserverpb.Lease/', '/etcdserverpb.Maintenance/'
-FIRST, END = b'0', b':'  # of all keys but those of the small puts
+FIRST, END = b'0', b':'  # the range of all keys but those of the small puts
 EVERYTHING = field(1, FIRST) + field(2, END)
 THE_LEASE = 7
-OPERATIONS = 100  # of a transaction that fills
+OPERATIONS = 100  # the number of operations in a transaction that fills the store
 LEAST_SECONDS = 3
 
 

@@ -15,7 +15,7 @@
 namespace property_tests::differential {
 
 struct AuthCaller {
-  std::string header;       // of the metadata: `token` or `authorization`; empty: no credentials
+  std::string header;       // the metadata's key: `token` or `authorization`; empty: no credentials
   std::uint64_t login = 0;  // the step that returned the token; 0: it is `text`, which no server gave
   std::string text;         // before the token, or in its place
 };
@@ -41,7 +41,7 @@ AuthStep auth_step(std::string method, Request request) {
 struct AuthAnswer {
   rpc::Status status;
   std::string messages;
-  std::int64_t revision = 0;  // of the last header
+  std::int64_t revision = 0;  // the revision in the last header
 
   bool ok() const { return status.code == rpc::StatusCode::ok; }
   friend bool operator==(const AuthAnswer&, const AuthAnswer&) = default;

@@ -20,7 +20,7 @@ from member import retry
 from metric_shapes import Family, parse
 from metric_workload import FLAGS, TIMEOUT, Workload
 
-Check = Callable[[float, float], bool]  # of our value and etcd's
+Check = Callable[[float, float], bool]  # compares our value with etcd's
 
 
 def anything(ours: float, _theirs: float) -> bool:

@@ -38,7 +38,7 @@ class ScriptedMembers:
         self.session_timeout_ms = 600_000
         self.session_count = 0
         self.calls: list[str] = []  # the member's number, the method, and the session and sequence number
-        self.metadata: dict[str, str] = {}  # of the last call
+        self.metadata: dict[str, str] = {}  # the metadata of the last call
         self.origin = [('lockstep-origin', 'member')]
         self.open_streams = 0
         self.servers = [grpc.server(ThreadPoolExecutor(4), [self.handler(number)]) for number in range(2)]

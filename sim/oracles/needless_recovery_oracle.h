@@ -58,7 +58,7 @@ class NeedlessRecoveryOracle {
     base::Term term;
     base::LogIndex known;
     base::LogIndex known_next;                        // its acknowledgement may not have arrived yet
-    std::optional<base::Duration> snapshot_begun_at;  // of the last one, until it is current
+    std::optional<base::Duration> snapshot_begun_at;  // when the last snapshot began, until the follower is current
     std::optional<base::Duration> counted_at;
     MemberStats counters;
   };

@@ -21,7 +21,7 @@ enum class RoundFault : std::uint8_t {
   unheard_leader,  // the leader still receives old responses, and leads alongside its successor
   cut_leader,
   frozen,     // paused or suspended
-  crash,      // of the leader, of any member, or of all
+  crash,      // crashes the leader, any member, or all
   hand_over,  // the leader is shut down gracefully, perhaps right after another member
   slow_disk,
   starved_start,  // without descriptors, or on a full disk

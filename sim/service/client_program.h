@@ -32,7 +32,7 @@ struct ClientState {
   std::deque<Operation> lines;  // by time; parse_line() accepts each
   std::vector<Disturbance> disturbances;
   std::optional<OperationName> current;  // the newest call of the line that is running
-  std::uint32_t added_count = 0;         // of the numbers that the plan does not have
+  std::uint32_t added_count = 0;         // counts the call numbers that the plan does not have
   ClientMemory memory;
   std::uint64_t key_count = 0;
   Call last_with_key = {};  // without a key once a second request has used that
@@ -47,7 +47,7 @@ struct ClientContext {
   Machines* machines = nullptr;
   OperationListener* listener = nullptr;  // null unless the run is reported
   bool has_written_after_faults = false;
-  std::map<std::uint32_t, std::uint32_t> versions = {};  // of the last process on each machine
+  std::map<std::uint32_t, std::uint32_t> versions = {};  // the version of the last process on each machine
 };
 
 class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
@@ -86,7 +86,7 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   const io::World world_;
   ::service::Client client_;
   ClientStreams streams_;
-  std::unique_ptr<rpc::Channel> channel_;  // of a call for one member
+  std::unique_ptr<rpc::Channel> channel_;  // the channel for a call to one member
 };
 
 }  // namespace sim::service

@@ -68,7 +68,7 @@ struct Execution {
   std::vector<std::pair<std::string, std::string>> timers;  // the tables and keys that it has set or cancelled, even if in vain
   std::vector<std::string> notified;
   std::int64_t added_rows = 0;                      // minus the erased ones
-  std::int64_t added_bytes = 0;                     // of keys and values, likewise
+  std::int64_t added_bytes = 0;                     // the size of keys and values, likewise
   std::map<std::string, std::int64_t> added_tasks;  // by table, likewise
 };
 

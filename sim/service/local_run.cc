@@ -14,7 +14,7 @@ namespace sim::service::inline lockstep_internal {
 
 namespace {
 
-constexpr base::Duration kStepTimeMax = std::chrono::hours(24);  // of a sleep or a timeout
+constexpr base::Duration kStepTimeMax = std::chrono::hours(24);  // the limit for a sleep or a timeout
 // Timers that set themselves again could take any number of steps.
 constexpr int kTimersPerAdvanceMax = 1000;
 // A task's step or a delivery takes this long. Clients may act in between.

@@ -44,9 +44,9 @@ class LocalRun {
   struct Client {
     ClientMemory memory;
     std::unique_ptr<ActionRun> run;                // null: idle
-    std::map<std::uint32_t, StreamCheck> streams;  // of the running action
+    std::map<std::uint32_t, StreamCheck> streams;  // the streams of the running action
     std::optional<Call> waiting;
-    std::string condition;  // of `waiting`; empty: any change wakes it
+    std::string condition;  // what `waiting` waits for; empty: any change wakes it
     bool is_notified = false;
     lockstep::Time wakes_at;
   };

@@ -115,18 +115,18 @@ class ServiceOracle {
     base::Duration began{};
     base::LogIndex committed_before;
     std::uint32_t version_before = 0;
-    std::set<Answer> readable = {};                  // of a read: the reference's answers so far
-    std::optional<base::Duration> ready_since = {};  // of a call that may wait: its handler would not have waited since then
+    std::set<Answer> readable = {};                  // for a read, the reference's responses so far
+    std::optional<base::Duration> ready_since = {};  // for a call that may wait: since then, its handler would not have waited
     bool is_orphaned = false;                        // its member has restarted, and after a power loss the client may never learn that
   };
   // Entries do not name their calls, so the oracle matches them among the writes that have the same method, request, caller and key.
   using WriteKey = std::tuple<std::string, std::string, std::string, std::string>;
   struct EqualWrites {
-    std::multiset<base::Duration> began;         // of the calls that have no response
+    std::multiset<base::Duration> began;         // the start times of the calls that have no response
     std::map<base::LogIndex, Answer> unclaimed;  // executions that no response has matched; never more than `began`
     base::LogIndex without_session;              // the last entry that met an expired session
     OperationName newest;
-    std::optional<base::Duration> key_called_at;  // of the first call with this idempotency key
+    std::optional<base::Duration> key_called_at;  // the time of the first call with this idempotency key
     bool has_used_key = false;
   };
   struct Committed {

@@ -12,7 +12,7 @@ namespace sim::service::inline lockstep_internal {
 
 namespace {
 
-constexpr base::Duration kOutboxTimeMax = std::chrono::seconds(2);  // of timeouts and backoffs
+constexpr base::Duration kOutboxTimeMax = std::chrono::seconds(2);  // the limit for timeouts and backoffs
 constexpr std::uint64_t kUsualDelayUsMax = 10'000;
 constexpr std::uint64_t kLongDelayUsMax = 4'000'000;
 

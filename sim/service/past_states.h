@@ -13,7 +13,7 @@ namespace sim::service::inline lockstep_internal {
 
 // It only moves forward.
 struct PastState {
-  std::size_t index = 0;  // of its last entry
+  std::size_t index = 0;  // the index of its last entry
   Tables tables = {};
   Moment moment = {};
 };

@@ -140,9 +140,9 @@ class Reference {
     enum class Kind : std::uint8_t { call, timer, hook, result };
     Kind kind = Kind::call;
     const Call* call = nullptr;
-    std::string name = {};      // of the table, the hook or the outbox
-    std::string key = {};       // of the timer's or the request's row
-    std::string response = {};  // of a result
+    std::string name = {};      // the name of the table, the hook or the outbox
+    std::string key = {};       // the key of the timer's or the request's row
+    std::string response = {};  // set for a result
   };
 
   std::optional<Execution> run(lockstep::Service& service, Tables& tables, const Step& step);
@@ -182,7 +182,7 @@ class Reference {
   Tables tables_;
   Tables model_tables_;
   std::map<std::uint32_t, Call> waiting_;  // by client
-  KeyMemory keys_;                         // of perform_once()
+  KeyMemory keys_;                         // the idempotency keys of perform_once()
 
   StepListener listener_;
   std::optional<int> last_descriptions_left_;  // during finish(), whose many steps would hide those of the run

@@ -66,10 +66,10 @@ class Replay {
     Answer answer = {};  // if it was executed, or if its key has decided it
     std::vector<Timer> fired = {};
     std::optional<Result> result = {};
-    std::optional<bool> is_edited = {};  // of an edit: it has changed its rows
+    std::optional<bool> is_edited = {};  // set for an edit: whether it has changed its rows
     std::uint64_t write_count = 0;       // lockstep::Write::index after the entry
     std::vector<WorkEvent> work = {};
-    Changes changes = {};      // of all tables, also the framework's. Rows of sessions and keys have no values
+    Changes changes = {};      // covers all tables, also the framework's. Rows of sessions and keys have no values
     std::string problem = {};  // not empty: no correct cluster commits this entry
   };
 
@@ -184,7 +184,7 @@ class Replay {
   const Definition& definition_;
   Reference& reference_;
   base::EntryId entry_;                      // the newest
-  Effect effect_;                            // of that entry
+  Effect effect_;                            // the effect of `entry_`
   std::optional<base::Instant> last_stamp_;  // in its term
   std::uint32_t first_version_ = 0;
   std::uint32_t version_ = 0;
@@ -202,8 +202,8 @@ class Replay {
   bool is_founded_ = false;
   std::map<std::uint64_t, Failed> failed_;  // by ID
   std::set<std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>> skipped_rows_;
-  std::vector<::service::CrashCommand> skips_;         // of the newest entry
-  std::map<std::uint64_t, std::string> skipped_keys_;  // of its timers, by step
+  std::vector<::service::CrashCommand> skips_;         // the skips of the newest entry
+  std::map<std::uint64_t, std::string> skipped_keys_;  // the keys of its timers, by step
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;
   std::map<std::string, std::map<std::uint64_t, Crash>> crashes_;  // by handler and ID
 };

@@ -222,7 +222,7 @@ class RestoredService final : public Restoration {
   Findings& findings_;
   bool is_held_ = false;
   mutable RestoredHandlers handlers_;
-  std::map<base::LogIndex, Changes> changes_;  // of the restored cluster's entries
+  std::map<base::LogIndex, Changes> changes_;  // the changes of the restored cluster's entries
   RestoredCluster cluster_{*this, backup_.applied.value()};
 };
 

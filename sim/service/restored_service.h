@@ -14,7 +14,7 @@ namespace sim::service::inline lockstep_internal {
 struct ServiceBackup {
   const Plan& plan;
   const Workload& workload;
-  const ServiceOracle& oracle;  // of the cluster that it comes from
+  const ServiceOracle& oracle;  // the oracle of the cluster that it comes from
   const std::string& bytes;
   base::LogIndex applied;
   std::uint64_t version = 0;

@@ -98,7 +98,7 @@ void draw_service_life(Decisions& decisions, const DrawWorkload& workload, Plan&
 struct ScenarioKind {
   std::string_view name;
   void (*draw)(Decisions& decisions, const DrawWorkload& workload, Plan& plan);
-  std::uint64_t share;  // of the seeds of `mixed`
+  std::uint64_t share;  // its share of the seeds of `mixed`
   bool has_other_clients;
 };
 constexpr std::array kScenarioKinds = {

@@ -13,12 +13,12 @@
 
 namespace sim::service::inline lockstep_internal {
 
-inline constexpr std::string_view kStreamWindowSize = "stream_window_bytes";  // of the clients
+inline constexpr std::string_view kStreamWindowSize = "stream_window_bytes";  // the window of the clients
 inline constexpr std::string_view kOutboxInFlightSize = "outbox_in_flight_max";
 inline constexpr std::string_view kOutboxFaultsSize = "outbox_fault_percent";
-inline constexpr std::string_view kWrongBuildsSize = "wrong_build_percent";  // of the starts
+inline constexpr std::string_view kWrongBuildsSize = "wrong_build_percent";  // a share of the starts
 
-inline constexpr std::string_view kKeysSize = "idempotency_key_percent";  // of the writes
+inline constexpr std::string_view kKeysSize = "idempotency_key_percent";  // a share of the writes
 
 struct Settings {
   ::service::Options options;                     // that all members share

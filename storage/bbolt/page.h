@@ -20,14 +20,14 @@ namespace bbolt::inline lockstep_internal {
 
 inline constexpr std::size_t kPageBytes = 4096;  // for files written here; other files state theirs in the meta page
 inline constexpr std::size_t kHeaderBytes = 16;
-inline constexpr std::size_t kElementBytes = 16;  // of leaves and branches alike
+inline constexpr std::size_t kElementBytes = 16;  // the size of an element, in leaves and branches alike
 inline constexpr std::size_t kMetaBytes = 64;     // after the header
 inline constexpr std::size_t kBucketBytes = 16;   // before an inline page
 inline constexpr std::size_t kMetaCount = 2;      // pages 0 and 1
 
 inline constexpr std::uint64_t kNoFreelist = ~std::uint64_t{0};
-inline constexpr std::uint32_t kBucketFlag = 1;            // of a leaf element: its value is a bucket
-inline constexpr std::size_t kElementCountMax = 65534;     // of a page that is written here
+inline constexpr std::uint32_t kBucketFlag = 1;            // marks a leaf element whose value is a bucket
+inline constexpr std::size_t kElementCountMax = 65534;     // the limit for a page that is written here
 inline constexpr std::uint16_t kCountIsElsewhere = 65535;  // in a freelist: the first number is the real count
 inline constexpr std::size_t kKeyBytesMax = 32768;
 inline constexpr std::size_t kValueBytesMax = (std::size_t{1} << 31U) - 2;
@@ -37,7 +37,7 @@ enum class PageKind : std::uint16_t { branch = 1, leaf = 2, meta = 4, freelist =
 struct PageHeader {
   std::uint64_t number = 0;  // 0 in an inline page
   std::uint16_t kind = 0;    // a PageKind, unless the file is corrupt
-  std::uint16_t count = 0;   // of its elements
+  std::uint16_t count = 0;   // the number of its elements
   std::uint32_t overflow = 0;
 };
 

@@ -16,8 +16,8 @@ namespace bbolt::testing::inline lockstep_internal {
 
 struct Shape {
   std::size_t page_bytes = kPageBytes;
-  std::size_t records_max = 4;   // of a leaf
-  std::size_t children_max = 3;  // of a branch
+  std::size_t records_max = 4;   // the limit for a leaf
+  std::size_t children_max = 3;  // the limit for a branch
   bool is_inline = false;        // store single-leaf buckets inline in the root tree
   bool has_freelist = false;
   std::uint64_t transaction = 8;
@@ -67,7 +67,7 @@ class TestFile {
     std::string key;
     std::string value;
     std::uint32_t flags = 0;
-    std::uint64_t child = 0;  // of a branch
+    std::uint64_t child = 0;  // set in a branch
   };
 
   static std::string body_of_leaf(const std::vector<Item>& items) {

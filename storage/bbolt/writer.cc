@@ -84,7 +84,7 @@ std::uint64_t TreeWriter::write(const Node& node, bool is_leaf) {
   std::string elements;
   if (!sink_.is_counting()) {
     elements.reserve(count * kElementBytes);
-    std::size_t position = count * kElementBytes;  // of the key, relative to its element
+    std::size_t position = count * kElementBytes;  // the position of the key, relative to its element
     for (std::size_t i = 0; i < count; ++i) {
       LeafElement element = node.elements[i];
       element.position = static_cast<std::uint32_t>(position);

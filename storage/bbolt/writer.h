@@ -20,7 +20,7 @@ namespace bbolt::inline lockstep_internal {
 
 struct FileShape {
   std::uint64_t root = 0;        // page of the tree of buckets
-  std::uint64_t page_count = 0;  // of the whole file
+  std::uint64_t page_count = 0;  // the number of pages in the whole file
 
   std::uint64_t bytes() const { return page_count * kPageBytes; }
   friend bool operator==(const FileShape&, const FileShape&) = default;

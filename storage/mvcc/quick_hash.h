@@ -34,7 +34,7 @@ class QuickHash {
   const Revision revision_;
   const std::optional<Revision> compacted_;
   Revision marker_;
-  Revision live_at_;                     // of the compacted rows, those count that are current at this revision
+  Revision live_at_;                     // a compacted row counts if it is current at this revision
   std::optional<std::string> next_key_;  // nullopt: they are all in kept_
   bool has_live_key_;
   RowRuns kept_;

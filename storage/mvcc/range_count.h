@@ -41,7 +41,7 @@ class RangeCount {
 
  private:
   RecentCounts::Count wanted_;
-  std::optional<std::uint64_t> remembered_;  // of a longer range; if set, the keys before wanted_.key are counted
+  std::optional<std::uint64_t> remembered_;  // the count of a longer range; if set, the keys before wanted_.key are counted
   std::string next_;
   std::uint64_t counted_ = 0;
 };

@@ -15,7 +15,7 @@ namespace sqlite::format::inline lockstep_internal {
 using Bytes = std::span<const char>;
 
 inline constexpr std::size_t kUsable = kPageContentBytes;
-inline constexpr char kInnerPage = 0x05;  // of a table, §1.6
+inline constexpr char kInnerPage = 0x05;  // the type of a table's inner page, §1.6
 inline constexpr char kLeafPage = 0x0d;
 inline constexpr std::size_t kPagesPerPointerMap = kUsable / 5 + 1;  // including the map, §1.8
 

@@ -42,7 +42,7 @@ class RecentRows {
   };
 
   const std::size_t place_count_;
-  const std::uint64_t bytes_max_;  // of values
+  const std::uint64_t bytes_max_;  // the size limit for values
   std::uint64_t bytes_ = 0;
   std::uint64_t turn_ = 1;
   std::uint64_t highest_id_ = 0;  // that was ever cached

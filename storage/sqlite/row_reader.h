@@ -50,9 +50,9 @@ class RowReader final : public Rows {
   bool has_values_ = false;
   base::EntryId applied_;
   base::Hash128 state_;
-  base::Hash128 expected_sum_;             // of all rows
-  std::optional<base::Hash128> pass_sum_;  // of this bucket's rows so far, unless one was left out
-  std::map<Bucket, base::Hash128> sums_;   // of the buckets that were read whole
+  base::Hash128 expected_sum_;             // the expected sum of all rows
+  std::optional<base::Hash128> pass_sum_;  // the sum of this bucket's rows so far, unless one was left out
+  std::map<Bucket, base::Hash128> sums_;   // the sums of the buckets that were read whole
   bool have_passes_differed_ = false;
   std::uint64_t read_bytes_ = 0;
 };

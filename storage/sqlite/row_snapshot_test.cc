@@ -146,7 +146,7 @@ TEST_CASE("a snapshot that is read too slowly is aborted, and the store's -wal s
     REQUIRE_FALSE(refused.has_value());
     CHECK(refused.error().code == base::Code::overloaded);
     put_some(member, 501, 10);
-    CHECK(member.run_until_durable());  // of a checkpoint that covers everything
+    CHECK(member.run_until_durable());  // waits for a checkpoint that covers everything
     member.close();
     snapshot->reset();  // which may be later
   }

@@ -14,7 +14,7 @@ struct Sizes;
 
 // The sizes that a job measured when it ended.
 struct Space {
-  std::uint64_t free_bytes = 0;  // of the disk
+  std::uint64_t free_bytes = 0;  // the free space of the disk
   std::uint64_t db_bytes = 0;    // the current file sizes
   std::uint64_t wal_bytes = 0;
 };

@@ -19,10 +19,10 @@ namespace sqlite::inline lockstep_internal {
 struct BulkReference {
   static constexpr std::size_t kChecksumBytes = 20;  // `hash` and `crc`, which come first
 
-  base::Hash128 hash;        // of the whole row
+  base::Hash128 hash;        // the hash of the whole row
   std::uint32_t crc = 0;     // CRC-32C of the whole value
   std::uint64_t volume = 0;  // from 1
-  std::uint64_t offset = 0;  // of the bulk in the volume
+  std::uint64_t offset = 0;  // the offset of the bulk in the volume
   std::uint64_t size = 0;
   std::string_view head;  // the outline before the bulk
   std::string_view tail;  // and after it; a parsed reference has the two next to each other

@@ -65,7 +65,7 @@ class Archive {
   Housekeeping& housekeeping_;
   std::optional<base::LogIndex> behind_;  // nullopt: no follower needs any
   std::deque<ClosedSegment> kept_;
-  std::uint64_t bytes_ = 0;  // of their files
+  std::uint64_t bytes_ = 0;  // the total size of their files
   std::uint64_t bytes_max_;
   base::LogIndex lost_through_;
   ReadJob reading_{*this};

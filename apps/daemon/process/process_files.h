@@ -21,7 +21,7 @@ class ProcessFiles final : public node::ProcessMonitor {
  private:
   const std::string root_;
   const std::string data_directory_;
-  std::optional<double> boot_time_;  // of the machine; cached
+  std::optional<double> boot_time_;  // the time at which the machine booted; cached
 };
 
 }  // namespace shell

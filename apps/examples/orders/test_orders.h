@@ -13,7 +13,7 @@ namespace shop {
 
 struct TestOrders {
   long http_status = 200;
-  std::vector<std::string> payment_keys;  // of all attempts
+  std::vector<std::string> payment_keys;  // the idempotency keys of all attempts
 
   lockstep::TestService<Orders> test{[this] {
     const auto post = [this](const std::string& key, const std::string& /*form*/) {

@@ -13,7 +13,7 @@ namespace lockstep {
 namespace {
 
 constexpr std::size_t kClientLanesMax = 6;
-constexpr std::int64_t kUnknownDelay = 1'000;         // of a message whose other end has no recording
+constexpr std::int64_t kUnknownDelay = 1'000;         // the delay of a message whose other end has no recording
 constexpr std::int64_t kUnderWayMax = 1'000'000'000;  // an unread message older than this counts as lost
 
 // Returns the pairs {sent, read} for the messages from `from` to `to`. Both sides number the messages of a connection in the same way. If

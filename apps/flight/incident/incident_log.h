@@ -29,7 +29,7 @@ struct Note {
   std::uint64_t index = 0;
   std::uint64_t other = 0;  // a member
   std::string text{};
-  std::string path{};   // of a call
+  std::string path{};   // the method's path, if the note describes a call
   std::string bytes{};  // the request, or the start of the response
   std::uint64_t turn = 0;
   std::int64_t at = 0;  // nanoseconds since 1970, by the member's clock at its start

@@ -21,7 +21,7 @@ class JobThreads final : public io::recording::JobStacks {
 
  private:
   struct Runner {
-    std::uint64_t strand = io::recording::kLoopStrand;  // of its job; kLoopStrand while idle
+    std::uint64_t strand = io::recording::kLoopStrand;  // the strand of its job; kLoopStrand while idle
     std::function<void()> job;
     std::condition_variable has_baton;
   };

@@ -30,7 +30,7 @@ struct Played {
   std::int64_t nanoseconds = 0;  // from the start of the process to that turn
   std::string standing;          // the member's Raft state, as lines of text
   std::string state;             // the hash of its state machine
-  std::string last_lines;        // of its log
+  std::string last_lines;        // the end of the member's log output
   std::string findings;          // from the ReplayListener
 
   bool is_faithful() const { return end == End::recorded || end == End::early; }

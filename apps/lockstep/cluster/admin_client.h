@@ -58,7 +58,7 @@ class AdminClient final : private rpc::ChannelListener {
   const ClientOptions& options_;
   const base::Duration timeout_;
   const base::Instant began_ = now();
-  std::optional<std::uint64_t> cluster_;  // of the first endpoint that responded
+  std::optional<std::uint64_t> cluster_;  // the cluster ID of the first endpoint that responded
   rpc::CallOptions call_options_;
   bool is_connected_ = false;  // the current endpoint has completed the HTTP/2 handshake
   std::optional<rpc::Channel> channel_;

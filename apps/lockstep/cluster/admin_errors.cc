@@ -9,7 +9,7 @@ namespace lockstep {
 namespace {
 
 struct KnownFailure {
-  std::string_view part;  // of the message. The messages are the same in all releases of etcd, but their codes are not.
+  std::string_view part;  // a part of the message. The messages are the same in all releases of etcd, but their codes are not.
   Failure kind;
   std::string_view advice;
 };

@@ -90,7 +90,7 @@ struct ClusterFacts {
   std::vector<MemberFacts> members;  // as listed by the member that has applied most; empty if none responds
   bool is_closed_standby = false;    // only the named endpoints were examined
   bool has_list = true;              // false: MemberList was denied, so `members` are the given endpoints
-  std::vector<ProbeResult> answers;  // of all endpoints
+  std::vector<ProbeResult> answers;  // the results for all endpoints
   std::int64_t now = 0;              // seconds since 1970
   std::vector<io::real::tls::Validity> own_certificates;
   bool shows_certificate = false;  // this tool presents a client certificate

@@ -270,7 +270,7 @@ void judge_no_response(const ClusterFacts& facts, Findings& findings) {
 
 // Returns whether the endpoints serve different services.
 bool judge_services(const ClusterFacts& facts, Findings& findings) {
-  std::map<std::string, std::vector<std::string>> urls;  // of each service
+  std::map<std::string, std::vector<std::string>> urls;  // the URLs of each service
   for (const ProbeResult& answer : facts.answers) {
     const std::string name = answer.service ? answer.service->name : "etcd";
     if (answer.failure.empty() && !name.empty()) urls[name].push_back(answer.url);
@@ -289,7 +289,7 @@ bool judge_services(const ClusterFacts& facts, Findings& findings) {
 }
 
 void judge_clusters(const ClusterFacts& facts, Findings& findings) {
-  std::map<std::uint64_t, std::vector<std::string>> urls;  // of each cluster
+  std::map<std::uint64_t, std::vector<std::string>> urls;  // the URLs of each cluster
   for (const ProbeResult& answer : facts.answers) {
     if (answer.failure.empty()) urls[answer.status.cluster].push_back(answer.url);
   }

@@ -26,7 +26,7 @@ void judge_speed(const ClusterFacts& facts, Findings& findings);         // disk
 void judge_certificates(const ClusterFacts& facts, Findings& findings);  // expiry
 void judge_listeners(const ClusterFacts& facts, Findings& findings);     // access control
 void judge_standby(const ClusterFacts& facts, Findings& findings);       // lag, agreement with the source, promotion
-void judge_crashes(const ClusterFacts& facts, Findings& findings);       // of a service's handlers
+void judge_crashes(const ClusterFacts& facts, Findings& findings);       // judges crashed handlers of a service
 void judge_work(const ClusterFacts& facts, Findings& findings);          // a service's hooks, fills, timers, tasks and outboxes
 
 // Helpers for the rules.
@@ -35,7 +35,7 @@ void judge_work(const ClusterFacts& facts, Findings& findings);          // a se
 // `endpoints`, lockstep gets all members that respond, and etcdctl the first.
 std::string command(const ClusterFacts& facts, std::string_view words, std::string_view endpoints = {});
 std::string show_status(const ClusterFacts& facts);    // the command that shows the status of all members
-std::string all_endpoints(const ClusterFacts& facts);  // of the members that respond
+std::string all_endpoints(const ClusterFacts& facts);  // returns the endpoints of the members that respond
 std::string joined(const std::vector<std::string>& texts, std::string_view between = ", ");
 bool is_on_this_machine(std::string_view url);
 // Whether the server is lockstepd or a service, rather than etcd.

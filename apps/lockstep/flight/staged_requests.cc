@@ -210,8 +210,8 @@ class RequestStager {
   const bool spells_keys_in_hex_;
   bool has_met_odd_key_ = false;
   StagedRequests staged_;
-  base::Duration at_{};                                                   // of the request that is being staged
-  CallName call_;                                                         // of the same request
+  base::Duration at_{};                                                   // the time of the request that is being staged
+  CallName call_;                                                         // the name of the same request
   std::int64_t revision_ = 1;                                             // the newest that a client received
   std::map<std::pair<Role, std::uint64_t>, sim::OperationName> clients_;  // with the next number of each
   std::vector<bool> is_busy_ = std::vector<bool>(kKvClients);

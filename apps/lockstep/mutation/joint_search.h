@@ -27,7 +27,7 @@ namespace lockstep {
 
 struct JointOptions {
   runs::Seeds seeds;
-  double cpu_seconds_max = 0;  // of the batches in which one bug is switched on
+  double cpu_seconds_max = 0;  // the CPU limit for the batches in which one bug is switched on
   unsigned jobs = 1;
   bool uses_only_sweep = false;
   std::filesystem::path state_file = {};  // to continue from and to save to; empty: none
@@ -85,13 +85,13 @@ class JointSearch {
 
   const std::filesystem::path build_;
   const std::filesystem::path scratch_;
-  const std::filesystem::path traces_;  // of the runs that found a bug
+  const std::filesystem::path traces_;  // the traces of the runs that found a bug
   const JointOptions options_;
   std::vector<Search> searches_;
   Rivals rivals_;
   std::map<const Strategy*, Progress> progress_;
   std::uint64_t batches_ = 0;
-  double cpu_seconds_ = 0;  // of all batches and isolations
+  double cpu_seconds_ = 0;  // the CPU time of all batches and isolations
   ProcessPool pool_{options_.jobs};
   Found found_;
   base::Status status_;

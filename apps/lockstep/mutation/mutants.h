@@ -34,7 +34,7 @@ struct Examined {
   std::string what;
   std::string code;
   std::string simulator;   // the oracle and the strategy
-  double cpu_seconds = 0;  // of the simulator
+  double cpu_seconds = 0;  // the CPU time that the simulator used
   std::string unit_tests;  // the first that failed
   // Why the search missed it. `needs a situation`: it gave the original value in every run. `needs an oracle`: it changed a run, which
   // passed. `equivalent`: it may have given another value, but changed no run and failed no unit test.

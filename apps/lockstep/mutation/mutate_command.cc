@@ -49,7 +49,7 @@ std::vector<std::string> unit_tests_of(const fs::path& build, const std::string&
 }
 
 struct Numbered {
-  unsigned number = 0;  // of its switch
+  unsigned number = 0;  // the number of its switch
   Mutant mutant;
   std::vector<std::string> unit_tests;
 };

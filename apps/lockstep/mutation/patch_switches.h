@@ -41,7 +41,7 @@ class SwitchedFile {
     std::string text;
   };
   struct Body {
-    std::size_t end = 0;                          // of its closing brace
+    std::size_t end = 0;                          // the position of its closing brace
     std::map<unsigned, std::vector<Edit>> edits;  // by switch
   };
 
@@ -52,7 +52,7 @@ class SwitchedFile {
 
   const std::string source_;
   const std::string code_;              // without comments and texts
-  std::map<std::size_t, Body> bodies_;  // of functions, by the position after the opening brace
+  std::map<std::size_t, Body> bodies_;  // the function bodies, by the position after the opening brace
   std::vector<Edit> declarations_;
 };
 

@@ -21,7 +21,7 @@
 namespace lockstep {
 
 struct Suspect {
-  unsigned number = 0;  // of its switch
+  unsigned number = 0;  // the number of its switch
   Search search;        // an empty scenario stands for all
   bool has_changed_a_run = false;
 };
@@ -74,7 +74,7 @@ class SwitchSearch {
 
   const std::filesystem::path build_;
   const std::filesystem::path scratch_;
-  const std::filesystem::path traces_;  // of the runs that found a bug
+  const std::filesystem::path traces_;  // the traces of the runs that found a bug
   const SearchOptions options_;
   ProcessPool pool_{options_.jobs};
   std::map<const Strategy*, std::uint64_t> used_seeds_;

@@ -47,7 +47,7 @@ struct StateFacts {
   std::vector<std::string> alarms;  // `NOSPACE 8e9e05c52164694d`
   std::string cluster_version;      // empty: not decided
   std::uint64_t feature_level = 0;
-  std::int64_t bytes = 0;  // of the database, as etcd reports it
+  std::int64_t bytes = 0;  // the size of the database, as etcd reports it
   std::int64_t bytes_in_use = 0;
   std::map<std::string, std::string> names;  // the published names of the members, by id
   std::vector<std::string> client_urls;      // the published URLs of this member

@@ -45,7 +45,7 @@ struct ReplayOptions {
   bool has_log = false;
   bool is_json = false;
   std::uint64_t until_turn = 0;  // 0: to the end
-  std::string page;              // of `report`
+  std::string page;              // the HTML file that `report` writes
 };
 
 int refuse_replay(const std::string& text) {

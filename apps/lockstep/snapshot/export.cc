@@ -37,7 +37,7 @@ namespace lockstep {
 namespace {
 
 struct Exported {
-  base::EntryId last;  // of the member's log
+  base::EntryId last;  // the last entry of the member's log
   std::int64_t revision = 0;
   Skipped skipped;
   std::vector<std::string> unreadable_files;

@@ -23,7 +23,7 @@ class SnapshotChecksum {
   base::Status check() const;
 
  private:
-  node::Sha256 sum_;  // of all bytes but last_
+  node::Sha256 sum_;  // the hash of all bytes but last_
   std::string last_;  // kChecksumBytes at most
   std::uint64_t bytes_ = 0;
 };

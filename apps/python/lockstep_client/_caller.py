@@ -35,7 +35,7 @@ class _Session:
     id: str
     timeout: float
     opened_at: float
-    sequence: int = 0  # of the latest call
+    sequence: int = 0  # the sequence number of the latest call
 
 
 @dataclass
@@ -87,7 +87,7 @@ class Caller:
         self._connection: Connection | None = None  # to the current member
         self._has_responded = False  # on that connection
         self._silence = 0.0  # how long calls have waited for this member since its last response
-        self._position = ''  # of the last response that had one
+        self._position = ''  # the position of the last response that had one
         self._session: _Session | None = None
 
     def call(self, path: str, request: bytes, deadline: float) -> bytes:

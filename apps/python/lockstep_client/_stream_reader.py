@@ -56,7 +56,7 @@ class StreamReader:
         self._free_slots = threading.Semaphore(_UNREAD_MAX)
         self._closed = threading.Event()
         self._call: Any = None  # grpcio's
-        self._last_message: bytes | None = None  # of a live query
+        self._last_message: bytes | None = None  # kept only for a live query
         self._history = ''  # the last member's `lockstep-position`
         self._heard_at = 0.0
         self._is_silent = False  # The watchdog has cancelled the call.

@@ -19,7 +19,7 @@ struct ShardResults {
 struct MergedFinding {
   std::string id;
   Finding finding;                  // with the failures of all shards
-  std::filesystem::path directory;  // of the shard whose example it shows
+  std::filesystem::path directory;  // the directory of the shard whose example it shows
   // Which of its files the page can link to; write_merged() sets them.
   bool has_trace = false;
   bool has_small_trace = false;

@@ -21,7 +21,7 @@ namespace runs::campaign::inline lockstep_internal {
 // These limits apply to all processes of a shard together. 0 means no limit.
 struct Budget {
   double wall_seconds = 0;
-  double cpu_seconds = 0;  // of the searches, without replays and examinations
+  double cpu_seconds = 0;  // the CPU time for the searches, without replays and examinations
   std::uint64_t runs = 0;
 };
 

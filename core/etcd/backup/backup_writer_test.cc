@@ -256,7 +256,7 @@ TEST_CASE("a backup is of one instant, however slowly it is made, and its keys h
   const base::Result<Backup> backup = backup_of(machine, 10'000, write_some);
   REQUIRE(backup.has_value());
   const Buckets buckets = Walk(backup->file).read();
-  base::Crc32c hash;  // of a store that was never compacted
+  base::Crc32c hash;  // the hash of a store that was never compacted
   hash.add("key");
   for (const auto& [key, value] : buckets.at("key")) {
     hash.add(key);

@@ -35,7 +35,7 @@ class LeaseOrder {
 
   std::size_t at_once_;
   std::vector<StoredLease> leases_;    // by id, once they are gathered
-  std::size_t next_ = 0;               // of leases_
+  std::size_t next_ = 0;               // the next index into `leases_`
   std::optional<std::uint64_t> last_;  // that was given
   bool has_more_ = true;               // behind leases_
 };

@@ -27,7 +27,7 @@ struct BackupMoment {
   std::optional<mvcc::Revision> cleared;  // StateMachine::cleared()
 };
 
-enum class WithValues : bool { no, yes };  // of the bucket `key`
+enum class WithValues : bool { no, yes };  // applies to the bucket `key`
 
 class BackupRecords {
  public:
@@ -46,7 +46,7 @@ class BackupRecords {
   std::size_t bytes() const;
 
  private:
-  struct Source;  // of one bucket
+  struct Source;  // yields the records of one bucket
   static const Source kSources[];
 
   using Next = base::Result<bool> (BackupRecords::*)(sqlite::Rows& rows, RecordSink& sink);
@@ -59,11 +59,11 @@ class BackupRecords {
   const BackupMoment moment_;
   std::optional<SmallBuckets> small_;  // from the first record on
   WithValues with_values_ = WithValues::no;
-  std::size_t source_ = 0;       // of kSources
+  std::size_t source_ = 0;       // an index into kSources
   bool has_begun_ = false;       // the sink knows the bucket
-  std::size_t next_record_ = 0;  // of a small one
+  std::size_t next_record_ = 0;  // the next record of a small bucket
   LeaseOrder leases_;
-  std::string key_;  // of the last row of `key`
+  std::string key_;  // the key of the last row in the bucket `key`
   std::string value_;
 };
 

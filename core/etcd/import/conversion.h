@@ -21,7 +21,7 @@ base::Result<DatabaseDigest> read_digest(io::Disk& disk, const EtcdDirectory& di
 base::Status check_import_space(const ImportDisks& disks, const node::RowTotals& totals, const ServerConfig& config);
 
 struct ImportEstimate {
-  std::uint64_t revision = 0;  // of the database
+  std::uint64_t revision = 0;  // the revision of the database
   std::uint64_t command_count = 0;
   std::uint64_t bytes_needed = 0;
 };

@@ -84,7 +84,7 @@ class DatabaseDigest::RowHasher final : public node::RowConsumer {
 
 namespace {
 
-constexpr int kWantedMax = 256;  // of one report
+constexpr int kWantedMax = 256;  // the limit for one report
 
 bool changes_leases(CommandKind kind) { return kind == CommandKind::lease_grant || kind == CommandKind::lease_revoke; }
 

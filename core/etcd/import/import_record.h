@@ -20,7 +20,7 @@ inline constexpr std::string_view kBeforeImport = "before-import";
 // The member whose data the cluster takes.
 struct ImportSource {
   base::MemberId member;
-  base::EntryId last;  // of the most up-to-date etcd log of any voter, which is the source's unless that voter's database was rejected
+  base::EntryId last;  // the end of the most up-to-date etcd log of any voter: the source's, unless that voter's database was rejected
   friend bool operator==(const ImportSource&, const ImportSource&) = default;
 };
 

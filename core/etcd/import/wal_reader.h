@@ -53,7 +53,7 @@ class EtcdWalReader {
 
   const base::EntryId start_;
   const base::LogIndex applied_;
-  std::optional<base::Crc32c> crc_;  // of the data of all records so far; the first record supplies it
+  std::optional<base::Crc32c> crc_;  // covers the data of all records so far; the first record supplies it
   EtcdLog log_;
 };
 

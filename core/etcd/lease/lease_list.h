@@ -53,7 +53,7 @@ class LeaseList final : private LeaseFollower, private node::Sliced, private rpc
   std::optional<LeaseId> next_;     // while collecting: the scan resumes at this ID
   std::set<LeaseId> newer_;         // granted since the start, so the scan skips them
   std::vector<Due> heap_;           // collected, and not encoded yet
-  std::vector<std::string> parts_;  // of the answer
+  std::vector<std::string> parts_;  // the parts of the response
   Refusal refused_;
   std::uint64_t users_revision_ = 0;       // the auth revision at the start
   std::optional<node::Credential> asker_;  // the caller, as authenticated at the start; nullopt: it may see all leases

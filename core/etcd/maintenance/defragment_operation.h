@@ -36,7 +36,7 @@ class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWai
   node::Pool<DefragmentOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   base::Instant began_at_;
-  std::uint64_t bytes_before_ = 0;  // of the store
+  std::uint64_t bytes_before_ = 0;  // the store's size before the defragmentation
 };
 
 }  // namespace etcd

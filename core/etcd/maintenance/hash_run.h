@@ -53,7 +53,7 @@ class HashRun final : private node::Sliced {
   HashRunListener& listener_;
   std::int64_t revision_ = 0;
   base::Instant began_at_;
-  base::StoreGeneration generation_;  // of the store that is read
+  base::StoreGeneration generation_;  // the generation of the store that is read
   std::optional<mvcc::HashScan> scan_;
   std::optional<mvcc::QuickHash> quick_;  // if a compaction overtakes it, scan_ takes over
 };

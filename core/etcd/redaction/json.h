@@ -26,7 +26,7 @@ class JsonRedactor final : public io::Redactor {
   bool is_lost_ = false;
   bool is_in_string_ = false;
   bool is_behind_backslash_ = false;
-  unsigned digits_left_ = 0;  // of a \u
+  unsigned digits_left_ = 0;  // the digits that a \u escape still lacks
   Holds holds_ = Holds::nothing;
   std::string name_;  // the beginning of the last string, in lower case
 };

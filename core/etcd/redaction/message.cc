@@ -11,7 +11,7 @@ namespace etcd::redaction::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kFramesMax = 256;         // protobuf refuses less
-constexpr std::uint64_t kBytesBeforeUser = 17;  // of a command record
+constexpr std::uint64_t kBytesBeforeUser = 17;  // the bytes before the user in a command record
 
 struct FieldRule {
   Schema inner = Schema::none;

@@ -78,7 +78,7 @@ class FieldRedactor final : public MessagesRedactor {
   std::uint64_t field_ = 0;
   std::uint64_t number_ = 0;  // as far as it is read
   unsigned shift_ = 0;
-  std::uint64_t left_ = 0;  // of Stage::bytes, as are the next two
+  std::uint64_t left_ = 0;  // the bytes left in Stage::bytes; the next two fields belong to that stage too
   Fill fill_ = Fill::none;
   Stage next_ = Stage::tag;
 };

@@ -37,7 +37,7 @@ class PacketRedactor final : public MessagesRedactor {
   FieldRedactor message_;
   SnapshotRedactor snapshot_;
   Stage stage_ = Stage::seal;
-  std::uint64_t left_ = 0;        // of the checksum
+  std::uint64_t left_ = 0;        // the bytes of the checksum that are still to come
   io::Redactor* body_ = nullptr;  // null: it stays as it is
   bool is_in_parts_ = false;
 };

@@ -30,7 +30,7 @@ class AuthRows {
   base::Status add_user(std::string_view name, std::string_view value);
   base::Status check_record(std::string_view kind, std::string_view name, std::string_view value);
 
-  std::uint64_t field_count_ = 0;  // of all users and roles
+  std::uint64_t field_count_ = 0;  // the number of fields in all users and roles
   bool is_enabled_ = false;
   std::uint64_t revision_ = 1;
   std::vector<authpb::Role> roles_;

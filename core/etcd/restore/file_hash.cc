@@ -27,7 +27,7 @@ class LiveKeys {
 
   base::Status add(const RevisionKey& at, std::string_view value) {
     newest_ = at.main;
-    base::Hash128 key;  // of the empty record that a bump of the revision leaves; etcd takes it for a key without a name
+    base::Hash128 key;  // identifies the empty record that a bump of the revision leaves; etcd takes it for a key without a name
     if (!value.empty()) {
       const base::Result<mvcc::Record> record = mvcc::decode(value);
       if (!record) return base::fail(record.error());

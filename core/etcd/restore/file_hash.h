@@ -12,10 +12,10 @@ namespace etcd::inline lockstep_internal {
 
 struct FileStatus {
   std::uint32_t hash = 0;       // over all buckets
-  std::int64_t revision = 0;    // of the last record
+  std::int64_t revision = 0;    // the revision of the last record
   std::uint64_t key_count = 0;  // alive at the end
   std::uint64_t bytes = 0;      // without a checksum
-  std::string version;          // of the storage format; empty before 3.6
+  std::string version;          // the version of the storage format; empty before 3.6
 };
 // Looks at every page, too: `damaged` when two trees share one, or one in use is said to be free.
 base::Result<FileStatus> status_of(const BackupFile& file);

@@ -44,11 +44,11 @@ class KeyRows {
 
   const LeaseIds& leases_;
   node::RowConsumer& taker_;
-  std::int64_t newest_ = 1;  // of an empty store
+  std::int64_t newest_ = 1;  // an empty store is at revision 1
   std::int64_t last_sub_ = -1;
-  std::int64_t last_main_ = 1;  // of a row
+  std::int64_t last_main_ = 1;  // the main revision of the last row
   std::uint64_t last_id_ = 0;
-  std::size_t zero_key_bytes_ = 0;  // of the longest key of zeros alone
+  std::size_t zero_key_bytes_ = 0;  // the length of the longest key that has only zero bytes
   Attached without_lease_;
 };
 

@@ -22,7 +22,7 @@ namespace etcd::inline lockstep_internal {
 
 namespace {
 
-constexpr std::int64_t kRevisionMax = std::numeric_limits<std::int64_t>::max() / 2;  // of a restored store, which is to go on
+constexpr std::int64_t kRevisionMax = std::numeric_limits<std::int64_t>::max() / 2;  // leaves a restored store room for writes
 
 // What a backup has besides its keys, which are many.
 struct SmallThings {

@@ -311,7 +311,7 @@ TEST_CASE("whatever a member accepts survives a restart, a raft snapshot and a r
     run.check_state();
     accepted.merge(run.accepted);
   }
-  CHECK(accepted.size() >= 40);  // of 49: the requests are not all refused
+  CHECK(accepted.size() >= 40);  // there are 49 requests, and the member must not refuse them all
 }
 
 }  // namespace

@@ -50,11 +50,11 @@ class ChangeStream {
   std::deque<std::string> responses_;
   std::size_t buffered_bytes_ = 0;
   std::size_t offset_ = 0;              // in the first response, which is read field by field since it may be large
-  std::string other_fields_;            // of that response: all but its events
+  std::string other_fields_;            // all fields of that response but its events
   bool is_compaction_checked_ = false;  // for that response
   const std::int64_t first_revision_;   // the standby has it already
   std::string overlap_;                 // the last record of that revision, until it is checked
-  std::int64_t main_;                   // of the last event
+  std::int64_t main_;                   // the main revision of the last event
   std::int64_t sub_ = 0;
   bool has_passed_overlap_ = false;
   std::size_t step_bytes_ = 0;

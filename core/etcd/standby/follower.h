@@ -85,7 +85,7 @@ class Follower final : public node::BackgroundTask, private io::EndOfTurn, priva
   std::int64_t revision_ = 0;
   LinkMemory memory_;
   std::size_t endpoint_ = 0;
-  std::string problem_;  // of the last session, for the next one to report
+  std::string problem_;  // the error of the last session, for the next one to report
   Slot<SourceLink> link_;
   Slot<SilenceCheck> silence_;
 };

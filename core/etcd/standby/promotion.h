@@ -15,7 +15,7 @@ namespace etcd::inline lockstep_internal {
 struct PromotionOptions {
   enum class Goal : std::uint8_t { promote, force, abort };
   Goal goal = Goal::promote;
-  std::vector<io::Address> endpoints;  // of the standby; at least one
+  std::vector<io::Address> endpoints;  // the standby's endpoints; at least one
   std::string user;
   std::string password;
   base::Duration timeout = std::chrono::minutes(1);  // for each phase
@@ -62,9 +62,9 @@ class Promotion final : private io::Timer {
   PromotionListener& listener_;
   std::optional<Connection> standby_;
   std::size_t endpoint_ = 0;
-  std::string error_;  // of the last request
+  std::string error_;  // the error of the last request
   standby::State state_;
-  std::uint64_t fence_ = 0;  // of the promotion that this run drives; 0 until the first response
+  std::uint64_t fence_ = 0;  // the fence of the promotion that this run drives; 0 until the first response
   base::Instant deadline_;
   Switch switch_ = Switch::due;
   bool has_requested_fence_ = false;

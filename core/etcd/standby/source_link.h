@@ -106,8 +106,8 @@ class SourceLink {
   std::optional<ChangeStream> changes_;
   std::optional<SnapshotCopy> copy_;
   std::optional<mvcc::QuickHash> hash_;
-  bool awaits_hash_ = false;    // of the source
-  base::Duration hash_time_{};  // of the source's last hash, unless a round has ended since
+  bool awaits_hash_ = false;    // the source has not sent its hash yet
+  base::Duration hash_time_{};  // the duration of the source's last hash, unless a round has ended since
   std::list<MajorityCheck> checks_;
   bool is_confirmed_ = false;          // the session may take data from its member
   bool is_second_look_ = false;        // an earlier session has seen another history, and this one began by confirming its member's hash
@@ -121,7 +121,7 @@ class SourceLink {
   bool is_resting_ = false;
   standby::Phase phase_ = standby::NONE;
   std::uint64_t fence_ = 0;
-  std::int64_t revision_ = 0;  // of the source
+  std::int64_t revision_ = 0;  // the revision of the source
   ReleaseBugs bugs_;
   bool has_own_nospace_ = false;  // the source has a NOSPACE alarm with the number of the fence
   bool is_fenced_ = false;

@@ -28,7 +28,7 @@ struct Entry {
   const CommandView& command;
   base::EntryId id;
   const Author author;
-  const Header& header;  // of the response, except for its revision
+  const Header& header;  // the header of the response, except for its revision
   std::string* answer;
   EntryRun& run;
 

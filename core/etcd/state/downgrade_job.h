@@ -36,7 +36,7 @@ class DowngradeJob {
  private:
   sqlite::Backend& backend_;
   std::optional<node::Version> target_;
-  base::Hash128 hash_;  // of the row, while there is one
+  base::Hash128 hash_;  // the hash of the row, while there is one
   base::Status status_;
 };
 

@@ -43,7 +43,7 @@ class Standby {
  private:
   sqlite::Backend& backend_;
   standby::State state_;
-  std::optional<base::Hash128> hash_;  // of the row, if there is one
+  std::optional<base::Hash128> hash_;  // the hash of the row, if there is one
   base::Status status_;
 };
 

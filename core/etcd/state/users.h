@@ -135,7 +135,7 @@ class Users {
   std::map<std::string, Role, std::less<>> roles_;
   std::set<std::uint64_t> rows_;
   std::string erased_role_;
-  std::vector<AuthRow> erased_rows_;        // of the role being deleted
+  std::vector<AuthRow> erased_rows_;        // the rows of the role being deleted
   std::vector<std::string> changed_users_;  // users who had that role
   bool is_damaged_ = false;
 

@@ -41,7 +41,7 @@ class BusyGroups {
   void age(base::Instant now);
 
   std::uint32_t until_next_ = 1;
-  std::uint64_t state_ = 0;  // of the random interval generator
+  std::uint64_t state_ = 0;  // the state of the random interval generator
   std::array<Level, kGroupLevels> levels_;
   Requests total_;
   base::Instant halved_at_;

@@ -19,7 +19,7 @@ using etcdserverpb::RangeRequest;
 using etcdserverpb::RequestOp;
 using etcdserverpb::TxnRequest;
 
-constexpr int kShownDepthMax = 8;  // of nested transactions
+constexpr int kShownDepthMax = 8;  // the limit for nested transactions
 
 // Fields with other values than their defaults, with a space between them.
 class Fields {

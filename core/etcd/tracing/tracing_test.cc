@@ -109,7 +109,7 @@ TEST_CASE("a traced call has a span, and an inner span with its keys and steps")
   REQUIRE(traced.put("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00").ok());
   REQUIRE(traced.server.sim.run_until([&] { return collector.requests > 0; }, 30s));
   traced.server.sim.run_for(10s);
-  REQUIRE_EQ(collector.spans.size(), 2);  // of the first call alone
+  REQUIRE_EQ(collector.spans.size(), 2);  // only the first call has spans
   CHECK(collector.who == std::map<std::string, std::string>{{"service.name", "etcd"}, {"service.instance.id", "m1"}});
   const lockstep::records::Span* const call = collector.find("etcdserverpb.KV/Put");
   const lockstep::records::Span* const put = collector.find("put");

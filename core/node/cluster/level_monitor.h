@@ -47,7 +47,7 @@ class LevelMonitor final : public Agreement {
   const AgreedLevel level_;
   const LevelMonitor* const first_;
   std::uint64_t futile_poll_count_ = 0;         // those that have found a member without a higher level
-  std::optional<std::uint64_t> awaited_polls_;  // of `first_`, while all members support a higher level
+  std::optional<std::uint64_t> awaited_polls_;  // the poll count of `first_` to wait for, while all members support a higher level
 };
 
 }  // namespace node

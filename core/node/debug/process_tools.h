@@ -21,7 +21,7 @@ class ProcessTools {
 
   virtual std::vector<std::string> command_line() const = 0;
   virtual std::uint64_t heap_bytes() const = 0;  // in memory, and of no file
-  virtual std::string turn_lengths() const = 0;  // of the loop (io/real/turn_lengths.h)
+  virtual std::string turn_lengths() const = 0;  // describes the lengths of the loop's turns (io/real/turn_lengths.h)
 
   // From here on it is noted what each thread does, in steps of its CPU time. An error: it cannot be now.
   virtual base::Status begin_profile() = 0;

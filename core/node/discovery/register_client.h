@@ -25,11 +25,11 @@
 namespace node::inline lockstep_internal {
 
 struct RegisterConfig {
-  std::string token;                   // of the cluster that begins, and part of the ids of its members
+  std::string token;                   // the token of the new cluster, which is also part of its members' IDs
   std::vector<io::Address> endpoints;  // at least one
   base::Duration dial_timeout = std::chrono::seconds(2);
   base::Duration request_timeout = std::chrono::seconds(5);
-  base::Duration keepalive_time = std::chrono::seconds(2);  // of silence, while it waits for others
+  base::Duration keepalive_time = std::chrono::seconds(2);  // the silence before a ping, while it waits for others
   base::Duration keepalive_timeout = std::chrono::seconds(6);
   base::Duration longest_rest = std::chrono::seconds(256);  // the maximum backoff after a round in which no endpoint responds
   std::string user = {};                                    // empty: do not authenticate

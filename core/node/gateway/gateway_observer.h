@@ -13,7 +13,7 @@ class GatewayObserver {
   struct Call {
     std::uint64_t connection = 0;
     std::uint32_t stream = 0;  // identifies the call on its connection
-    std::string_view path;     // of the gRPC method
+    std::string_view path;     // the path of the gRPC method
   };
 
   // Returns what identifies the call in the other methods.

@@ -64,7 +64,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   rpc::CallCounts* counts_ = nullptr;
   std::string_view rpc_path_;
   rpc::CallCancelled* service_ = nullptr;  // that keeps the call
-  io::MemoryWaiter* builder_ = nullptr;    // of a large response
+  io::MemoryWaiter* builder_ = nullptr;    // builds a large response
 };
 
 }  // namespace node

@@ -31,7 +31,7 @@ class JsonGateway final : public rpc::HttpHandler, private WebSocketCall::Gatewa
     GatewayMethod method;
     rpc::UnaryHandler* unary = nullptr;
     rpc::StreamHandler* stream = nullptr;
-    rpc::CallCounts* counts = nullptr;  // of either
+    rpc::CallCounts* counts = nullptr;  // the counters of whichever handler is set
   };
   void handle(rpc::HttpCall& call) override;
   JsonStream* open_stream(rpc::HttpCall& call) override;

@@ -61,7 +61,7 @@ class LargeJsonQueue::Job final : public WorkerTask {
  private:
   LargeJsonQueue* queue_;  // null: destroyed
   const GatewayStyle style_;
-  const google::protobuf::Descriptor& type_;  // of generated code
+  const google::protobuf::Descriptor& type_;  // the descriptor of a generated message
   JsonInput::Text text_;
   bool has_value_ = false;  // otherwise only blanks were left
   base::Result<std::string> request_;

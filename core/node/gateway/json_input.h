@@ -40,7 +40,7 @@ class LargeJsonQueue {
   OffLoop& off_loop_;
   base::IntrusiveList<JsonInput> waiting_;
   Job* job_ = nullptr;          // null: the worker has none
-  JsonInput* owner_ = nullptr;  // of that job; null: it has stopped
+  JsonInput* owner_ = nullptr;  // the owner of that job; null: it has stopped
 };
 
 class JsonInput final : public base::ListNode<JsonInput>, private Sliced {
@@ -89,7 +89,7 @@ class JsonInput final : public base::ListNode<JsonInput>, private Sliced {
   io::MemoryLedger* memory_ = nullptr;
   const google::protobuf::Descriptor* type_ = nullptr;
   std::deque<Text> texts_;
-  std::size_t counted_bytes_ = 0;  // of all texts
+  std::size_t counted_bytes_ = 0;  // the size of all texts
   bool has_last_ = false;
   bool is_paused_ = false;
   bool is_with_worker_ = false;  // the first text is, or waits for it

@@ -6,7 +6,7 @@
 namespace node::inline lockstep_internal {
 
 std::optional<std::string> whole_number(std::string_view number) {
-  constexpr std::ptrdiff_t kDigitsMax = 20;  // of 2^64
+  constexpr std::ptrdiff_t kDigitsMax = 20;  // 2^64 has this many digits
   const bool is_negative = number.starts_with('-');
   if (is_negative) number.remove_prefix(1);
   const std::size_t e = std::min(number.find_first_of("eE"), number.size());
@@ -19,7 +19,7 @@ std::optional<std::string> whole_number(std::string_view number) {
   digits += fraction;
   if (digits.find_first_not_of('0') == std::string::npos) return "0";
 
-  int shift = 0;  // of the point, to the right
+  int shift = 0;  // how far the decimal point moves to the right
   if (!exponent.empty() && std::from_chars(exponent.data(), exponent.data() + exponent.size(), shift).ec != std::errc())
     return std::nullopt;
   // Where the digits end that count, from the front.

@@ -34,7 +34,7 @@ class JsonOutput::Conversion final : public WorkerTask {
 
  private:
   JsonOutput* output_;
-  const google::protobuf::Descriptor& type_;  // of generated code
+  const google::protobuf::Descriptor& type_;  // the descriptor of a generated message
   const std::string message_;
   base::Result<std::string> json_;
 };

@@ -78,10 +78,10 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   rpc::HttpCall* call_ = nullptr;  // null: stopped
   const google::protobuf::Descriptor* type_ = nullptr;
   bool is_stream_ = false;
-  std::string suffix_;                               // of each message
+  std::string suffix_;                               // follows each message
   std::map<std::string_view, std::string> headers_;  // the names are literals
   std::deque<std::vector<std::string>> messages_;
-  rpc::HttpBacklog backlog_;  // of them
+  rpc::HttpBacklog backlog_;  // the backlog of `messages_`
   std::optional<rpc::Status> status_;
   bool has_begun_ = false;  // the response of HTTP
   bool waits_for_client_ = false;

@@ -73,7 +73,7 @@ bool is_type_key(std::string_view text) {
 // Returns why protobuf must not parse the text, or an empty string. Protobuf 3.21 does not limit the nesting of lists. It also keeps all
 // that precedes the "@type" of an Any in a form that is many times larger, once more for each Any around it.
 std::string check_json_cost(std::string_view json) {
-  std::vector<std::size_t> openings;  // of the objects and lists that are open
+  std::vector<std::size_t> openings;  // the positions of the objects and lists that are open
   std::size_t reread_bytes = 0;
   for (std::size_t at = 0; at < json.size(); ++at) {
     const char c = json[at];

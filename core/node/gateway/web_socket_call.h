@@ -79,7 +79,7 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
   JsonStream* stream_ = nullptr;  // that hears the messages; null: the first one is the request
   bool is_asked_ = false;
   rpc::CallCancelled* answering_ = nullptr;  // who is at work on the answer
-  std::size_t frame_bytes_left_ = 0;         // of the frame that is being sent; no other frame can be sent meanwhile
+  std::size_t frame_bytes_left_ = 0;         // the rest of the frame that is being sent; no other frame can be sent meanwhile
   std::string pong_;                         // the frame that answers the last ping, if it has to wait for that
 };
 

@@ -32,7 +32,7 @@ class CorruptAlarm {
 
   Context& context_;
   std::set<base::MemberId> wanted_;
-  Reconciler reconciler_{context_, [this](const Reconciler::Result& result) { result ? on_raised() : stop(); }};  // of the first
+  Reconciler reconciler_{context_, [this](const Reconciler::Result& result) { result ? on_raised() : stop(); }};  // for wanted_'s first
 };
 
 }  // namespace node

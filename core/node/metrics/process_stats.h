@@ -7,7 +7,7 @@
 namespace node::inline lockstep_internal {
 
 struct ProcessStats {
-  double cpu_seconds = 0;  // of all threads, in user mode and in the kernel
+  double cpu_seconds = 0;  // the CPU time of all threads, in user mode and in the kernel
   std::uint64_t descriptors = 0;
   std::uint64_t descriptors_max = 0;
   std::uint64_t resident_bytes = 0;
@@ -18,12 +18,12 @@ struct ProcessStats {
   std::uint64_t threads = 0;
   std::uint64_t processors = 0;  // that the process may run on
   double began = 0;              // seconds since 1970
-  std::uint64_t disk_bytes = 0;  // of the data or WAL disk, whichever has less free space; 0: unknown
+  std::uint64_t disk_bytes = 0;  // the size of the data or WAL disk, whichever has less free space; 0: unknown
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t tape_bytes_max = 0;    // the flight recording's size limit; 0: the recorder is off
   std::uint64_t tape_free_bytes = 0;   // 0: it has stopped
-  std::uint64_t recordings_bytes = 0;  // of the disk, for all flight recordings
-  std::uint64_t renewals = 0;          // of the flight recording, under this process ID
+  std::uint64_t recordings_bytes = 0;  // the disk space that all flight recordings use
+  std::uint64_t renewals = 0;          // how often the flight recording was renewed under this process ID
 };
 
 // The release of Lockstep that the process runs.

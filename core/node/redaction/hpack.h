@@ -30,7 +30,7 @@ class HeaderRedactor final : public io::Redactor {
   enum class Name : std::uint8_t { secret, path, other };
   struct Field {
     Name name = Name::secret;  // also of an index that the table does not have
-    Body body = {};            // of a path
+    Body body = {};            // set if the field is a path
   };
   enum class Stage : std::uint8_t { field, string_head, number, string };
   enum class Number : std::uint8_t { index, name_index, table_size, length };
@@ -63,7 +63,7 @@ class HeaderRedactor final : public io::Redactor {
 
   Stage stage_ = Stage::field;
   Number reading_ = Number::index;
-  std::uint64_t number_ = 0;  // of a string, what is left of it
+  std::uint64_t number_ = 0;  // within a string, the number of its bytes that are left
   unsigned shift_ = 0;
   Field field_;
   QueryRedactor query_;

@@ -22,7 +22,7 @@ class WebSocketRedactor final : public io::Redactor {
 
   Redaction& redaction_;
   std::unique_ptr<io::Redactor> message_;  // may be null
-  std::string head_;                       // of the frame; its last four bytes are the mask
+  std::string head_;                       // the frame's header; its last four bytes are the mask
   std::uint64_t left_ = 0;
   std::uint64_t done_ = 0;
 };
@@ -42,7 +42,7 @@ class Http1Redactor final : public io::Redactor {
   Redaction& redaction_;
   Placeholder& placeholder_;
   Stage stage_ = Stage::request_line;
-  std::string name_;  // of the header, once its colon has come; in lower case
+  std::string name_;  // the header's name in lower case, once its colon has arrived
   std::string line_;  // its beginning, or that of the header's value; of a cookie, that of the last one
   std::uint64_t left_ = 0;
   bool is_chunked_ = false;

@@ -31,7 +31,7 @@ class Http2Redactor final : public io::Redactor {
   Redaction& redaction_;
   const bool is_of_caller_ = true;
   HeaderRedactor headers_;
-  std::map<std::uint32_t, std::unique_ptr<io::Redactor>> bodies_;  // of those streams that need one
+  std::map<std::uint32_t, std::unique_ptr<io::Redactor>> bodies_;  // for the streams that need a redactor
   std::uint32_t newest_stream_ = 0;
   bool has_no_body_ = false;  // the request whose headers are coming
 
@@ -41,7 +41,7 @@ class Http2Redactor final : public io::Redactor {
   std::uint8_t type_ = 0;
   std::uint8_t flags_ = 0;
   std::uint32_t stream_ = 0;
-  io::Redactor* target_ = nullptr;  // of the payload; null: it stays as it is
+  io::Redactor* target_ = nullptr;  // redacts the payload; null: it stays as it is
   std::uint64_t before_ = 0;        // bytes that are left of the frame: before the payload, of it, and behind it
   std::uint64_t payload_ = 0;
   std::uint64_t behind_ = 0;

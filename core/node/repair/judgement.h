@@ -35,7 +35,7 @@ struct SurveyResult {
   std::string obstacle;                      // for the operator: why there is no sound quorum
   etcdserverpb::MemberListResponse members;  // the leader's list, or the newest one of another sound member; may be empty
   const etcdserverpb::Member* find(base::MemberId member) const;
-  base::MemberId listed_id;  // of the damaged member; none if the list does not have it
+  base::MemberId listed_id;  // the ID of the damaged member; none if the list does not have it
   std::set<base::MemberId> successors;
   std::set<base::MemberId> removed;
   // A sound leader that has no alarm, and from whose state no sound voter is known to differ. It may lack a sound quorum.

@@ -112,7 +112,7 @@ class SelfRepair final : public Repairs, private replica::RepairListener, privat
   peer::Member& member_;
   const Machine& machine_;
   Context* running_ = nullptr;
-  std::optional<base::Error> damage_;  // of the store
+  std::optional<base::Error> damage_;  // the damage that was found in the store
   std::string_view refusal_;           // why that is not repaired
   bool is_fence_durable_ = false;
   io::Completion* stopped_ = nullptr;

@@ -41,7 +41,7 @@ class Successors final : private peer::PeerQuestionListener, private PeerRoundLi
 
   Context& context_;
   std::map<base::MemberId, Silence> silences_;
-  base::MemberId old_id_;  // of the request that is being confirmed
+  base::MemberId old_id_;  // the old ID in the request that is being confirmed
   base::MemberId new_id_;
   std::unique_ptr<peer::PeerQuestion> confirmation_;
   base::LogIndex goal_;  // the commit index when the round began

@@ -48,8 +48,8 @@ struct Context : MemberParts {
   bool is_learner = false;                    // this member has no vote
   bool is_stopping = false;                   // what would take long should not begin, or go on
   bool is_stopped = false;                    // the replica takes no request any more
-  std::uint64_t growing_bytes = 0;            // of commands on their way that add data (log_write.h)
-  std::uint64_t held_bytes = 0;               // of calls that wait for a login to be applied (held_call.h)
+  std::uint64_t growing_bytes = 0;            // the size of the commands in flight that add data (log_write.h)
+  std::uint64_t held_bytes = 0;               // the size of the calls that wait for a login to be applied (held_call.h)
   Quota* quota = nullptr;                     // null: there is none, not even a default
   bool is_serving = false;                    // the client listeners have been opened
   Repairs* repairs = nullptr;                 // null only in tests

@@ -67,7 +67,7 @@ void Quota::on_group() {
 
 std::uint64_t Quota::key_memory_max() const {
   constexpr std::uint64_t kKeyMemoryMin = 8U << 20U;  // a smaller limit is meant for clients alone
-  constexpr std::uint64_t kOwnMemory = 160U << 20U;   // of a member under load, without its keys
+  constexpr std::uint64_t kOwnMemory = 160U << 20U;   // the memory that a member under load needs without its keys
   const std::uint64_t limit = context_.config.memory_limit_bytes;
   if (limit == 0 || !context_.tuning.limits_key_memory) return INT64_MAX;
   const std::uint64_t other_memory = std::clamp(kOwnMemory, limit / 4, limit / 4 * 3);

@@ -71,7 +71,7 @@ class Quota final : private io::EndOfTurn, private io::Timer {
 
   Context& context_;
   std::int64_t bytes_ = 0;
-  base::StoreGeneration generation_;  // of the store for which the quota was chosen
+  base::StoreGeneration generation_;  // the generation of the store for which the quota was chosen
   bool limits_keys_ = true;           // false: they exceeded their limit before it applied
   std::int64_t checked_size_ = 0;     // the bytes in use at the last check
   base::IntrusiveList<QuotaWait> waiting_;

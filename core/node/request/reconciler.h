@@ -71,7 +71,7 @@ class Reconciler final : private io::Timer, private LeaderWait {
   std::size_t attempt_count_ = 0;
   bool is_pending_ = false;
   std::string repeated_;      // the pending command, if it is repeated
-  base::Duration timeout_{};  // of its current attempt
+  base::Duration timeout_{};  // the timeout of its current attempt
 };
 
 }  // namespace node

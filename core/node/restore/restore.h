@@ -50,7 +50,7 @@ using BackupRows = std::function<base::Status(RowConsumer&)>;
 struct RowTotals {
   base::Hash128 hash;
   std::uint64_t count = 0;
-  std::uint64_t bytes = 0;  // of the values
+  std::uint64_t bytes = 0;  // the total size of the values
 };
 
 // Fails for each backup whose content restore_rows() rejects, and writes nothing.

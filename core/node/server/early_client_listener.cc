@@ -75,7 +75,7 @@ class EarlyClientListener::Place final : private io::ListenHandler, private io::
   const std::size_t waiting_max_;
   std::unique_ptr<io::Listener> listener_;
   std::vector<std::unique_ptr<Waiting>> waiting_;  // oldest first
-  io::ListenHandler* handler_ = nullptr;           // of the server that has taken over
+  io::ListenHandler* handler_ = nullptr;           // the handler of the server that has taken over
 };
 
 class EarlyClientListener::TakenPlace final : public io::Listener {

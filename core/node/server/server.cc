@@ -99,7 +99,7 @@ class Server::Impl final : private io::EndOfTurn,
   void on_removed_elsewhere() override { fail_removed(); }
   void on_read_failed(const base::Error& error) override;
   void on_damage_reported(bool is_confirmed) override;
-  void complete(base::Status status) override;  // of the initial check
+  void complete(base::Status status) override;  // the initial check has ended
   void on_founded() override;
   void on_publication_allowed() override;
   void on_foreign_history(const base::Error& why) override { fail(why); }

@@ -48,7 +48,7 @@ class Store : private io::Completion, protected sqlite::RowVisitor {
   virtual base::Status adopt();
 
  private:
-  void complete(base::Status status) override;  // of opening the backend
+  void complete(base::Status status) override;  // opening the backend has ended
 
   sqlite::Backend backend_;
   Members members_{backend_};

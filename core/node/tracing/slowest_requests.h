@@ -32,7 +32,7 @@ class SlowestRequests {
   static constexpr base::Duration kLeast = std::chrono::milliseconds(1);  // a request up to this long is never slow
   static constexpr base::Duration kPart = std::chrono::minutes(10);
   static constexpr std::size_t kParts = 6;
-  static constexpr std::size_t kTextBytesMax = 300;  // of each text
+  static constexpr std::size_t kTextBytesMax = 300;  // the size limit of each text
 
   // Only a request that takes longer than this can be kept.
   base::Duration bound(base::Instant now) {

@@ -23,7 +23,7 @@ bool is_zero(std::string_view bytes) { return bytes.find_first_not_of('\0') == s
 
 std::optional<TraceParent> parse_trace_parent(std::string_view text) {
   constexpr std::uint8_t kNoVersion = 0xff;
-  constexpr std::uint8_t kFlagsMax = 3;  // of version 0
+  constexpr std::uint8_t kFlagsMax = 3;  // the highest flags that version 0 defines
   const std::string version = take_hex(text, 2);
   TraceParent parent{take_hex(text, 32), take_hex(text, 16)};
   const std::string flags = take_hex(text, 2);

@@ -16,7 +16,7 @@ TEST_CASE("traceparent is parsed as the W3C recommendation specifies") {
   CHECK(parent->span_id == std::string("\x00\xf0\x67\xaa\x0b\xa9\x02\xb7", 8));
   CHECK(parent->is_sampled());
   CHECK_FALSE(parse_trace_parent("00-" + trace + "-" + span + "-00")->is_sampled());
-  CHECK(parse_trace_parent("01-" + trace + "-" + span + "-01-more")->is_sampled());  // of a later version
+  CHECK(parse_trace_parent("01-" + trace + "-" + span + "-01-more")->is_sampled());  // a later version
   const std::string refused[] = {
       "",
       "00",

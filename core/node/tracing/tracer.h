@@ -48,9 +48,9 @@ class Tracer {
   const RequestDescriber& describer_;
   const replica::Timeline& log_;
   const std::uint64_t bound_;  // the sampling rate times 2^63
-  std::uint64_t state_;        // of the generator
+  std::uint64_t state_;        // the state of the random generator
   SpanExporter exporter_;
-  lockstep::records::ScopeSpans spans_;  // of one call; reused, so that its fields keep their memory
+  lockstep::records::ScopeSpans spans_;  // the spans of one call; reused, so that its fields keep their memory
 };
 
 }  // namespace node

@@ -19,7 +19,7 @@ bool looks_like_backup(base::Source& source);
 struct BackupSummary {
   std::string service;  // its full name: letters, digits, `_` and `.`
   std::uint64_t version = 0;
-  std::uint64_t row_count = 0;  // of the store, so it includes sessions, timers and superseded rows that are not yet deleted
+  std::uint64_t row_count = 0;  // the store's rows, including sessions, timers and superseded rows that are not yet deleted
   std::uint64_t file_bytes = 0;
   base::LogIndex applied = {};  // the last log entry whose changes it has
   bool is_held = false;         // Header::is_held

@@ -73,7 +73,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
     std::string id;
     base::Duration timeout{};
     base::Instant opened_at;
-    std::uint64_t sequence = 0;  // of the current call
+    std::uint64_t sequence = 0;  // the sequence number of the current call
   };
 
   enum class Step : std::uint8_t { close_session, open_session, request, stale_read };
@@ -115,7 +115,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   base::Duration silence_{};               // how long calls have waited for this member since its last response
   ClientMetadata metadata_;
   ErrorOrigin origin_;
-  std::string position_;  // of the last response that had one
+  std::string position_;  // the position of the last response that had one
   std::optional<Session> session_;
   std::optional<Call> call_;
 };

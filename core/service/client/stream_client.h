@@ -87,7 +87,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   const std::unique_ptr<google::protobuf::Message> response_;  // reused
   std::string position_field_;                                 // empty unless the member has said that this is a cursor
   std::string history_;                                        // the last member's kPositionHeader
-  std::optional<base::Hash128> last_hash_;                     // of a live query's last message
+  std::optional<base::Hash128> last_hash_;                     // the hash of a live query's last message
   std::deque<std::string> messages_;
   std::size_t buffered_bytes_ = 0;
   std::optional<rpc::Status> status_;

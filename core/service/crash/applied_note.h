@@ -38,7 +38,7 @@ class AppliedNote {
   struct Slot {
     AppliedState state;
     std::uint64_t sequence = 0;  // 0: empty
-    std::uint64_t checksum = 0;  // of all that precedes it
+    std::uint64_t checksum = 0;  // covers all bytes that precede it
   };
   static std::uint64_t checksum_of(const Slot& slot);
   std::size_t newer() const { return slots_[1].sequence > slots_[0].sequence ? 1 : 0; }

@@ -83,7 +83,7 @@ class CrashGate final : public replica::ApplyGate {
   const std::uint64_t build_;
   bool is_loaded_ = false;
   bool has_lost_row_ = false;         // the previous process
-  std::vector<CrashRecord> records_;  // of entries, sorted
+  std::vector<CrashRecord> records_;  // the records for log entries, sorted
   std::vector<CrashRecord> uncounted_;
   // No earlier process of this member has completed an entry from here on.
   base::LogIndex never_completed_from_ = CrashRecord::kNoPromise;

@@ -25,7 +25,7 @@ struct ReportedMember {
 };
 
 struct CrashFacts {
-  lockstep::CrashReport::Record record;  // of the judging member, which has reached the entry
+  lockstep::CrashReport::Record record;  // the record of the judging member, which has reached the entry
   std::vector<ReportedMember> members;   // all voters and learners, the judging one too
   bool has_feature_level = false;        // before the entry
   bool has_membership_change = false;    // after the entry, so `members` may lack one that has run it
@@ -39,7 +39,7 @@ struct CrashJudgement {
     wait,  // not even the operator can skip the entry now
   };
   Kind kind = Kind::wait;
-  bool is_by_operator = false;                 // of a skip
+  bool is_by_operator = false;                 // an operator has ordered the skip
   std::vector<base::MemberId> voters_past_it;  // they have applied the entry, and are sources
   std::string reason;                          // for the operator; empty for a skip
 };

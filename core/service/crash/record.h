@@ -22,9 +22,9 @@ inline constexpr std::string_view kCrashesDirectory = "crashes";
 
 // Handlers of different roles may have the same name. The numbers are stored.
 enum class HandlerRole : std::uint8_t {
-  unknown = 0,  // of a crash from before feature level 16, which counts for all roles
+  unknown = 0,  // a crash from before feature level 16, which counts for all roles
   method = 1,
-  uncalled = 2,  // of a timer, a task, a version, or an outbox's result
+  uncalled = 2,  // the handler of a timer, a task, a version, or an outbox's result
   delivery = 3,
   gauge = 4,
   lost_row = 5,  // only in a record, whose `request_id` is the generation of the damaged store. The handler is not to blame
@@ -38,7 +38,7 @@ struct CrashRecord {
   static constexpr base::LogIndex kNoPromise{UINT64_MAX};
 
   base::LogIndex entry;          // 0: the handler ran outside the log, like a read
-  std::uint64_t request_id = 0;  // of the entry's command; it tells the entry from one of another history
+  std::uint64_t request_id = 0;  // the request ID in the entry's command; it tells the entry from one of another history
   std::uint64_t step = 0;        // the position of the handler in an entry that runs several
   base::LogIndex never_completed_from = kNoPromise;
   std::uint64_t build = 0;    // a hash of node::Config::build

@@ -36,8 +36,8 @@ using StoredMessage = std::map<int, StoredField>;  // by number
 struct StoredTable {
   TableKind kind = TableKind::unknown;  // unknown: no recorded build has declared it
   std::string key = {};
-  std::string value = {};     // of an outbox: its request
-  std::string response = {};  // of an outbox
+  std::string value = {};     // for an outbox, this describes its request
+  std::string response = {};  // set only for an outbox
 
   // These fields are used only for an index.
   std::string table = {};
@@ -59,13 +59,13 @@ struct StoredMethod {
 };
 
 struct StoredBuild {
-  std::uint64_t hash = 0;  // of the schema that it declares
+  std::uint64_t hash = 0;  // the hash of the schema that it declares
   std::uint32_t version = 1;
 };
 
 struct StoredSchema {
   std::string service;
-  std::uint32_t version = 1;         // of the build or of the cluster
+  std::uint32_t version = 1;         // the version of the build or of the cluster
   std::uint32_t oldest_version = 1;  // above `version` only while a new cluster runs its hooks
   std::uint64_t generation = 0;      // counts the merges
 

@@ -17,7 +17,7 @@ using lockstep::detail::Shape;
 struct Datum {
   const Shape* shape = nullptr;
   std::uint64_t number = 0;  // a signed number has the same bits
-  std::string bytes = {};    // of a string, or of a message, which is not checked yet
+  std::string bytes = {};    // the bytes of a string, or of a message that is not checked yet
 
   std::int64_t signed_number() const { return static_cast<std::int64_t>(number); }
 };

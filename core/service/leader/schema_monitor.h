@@ -30,7 +30,7 @@ class SchemaMonitor final : public node::Agreement {
   void on_agreed() override;
 
   const CallContext& context_;
-  std::uint64_t version_before_ = 0;  // of the last proposal
+  std::uint64_t version_before_ = 0;  // the version at the time of the last proposal
 };
 
 }  // namespace service

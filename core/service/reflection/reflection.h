@@ -50,7 +50,7 @@ class Reflection final : private rpc::StreamHandler {
   // These three are empty until the first call.
   google::protobuf::DescriptorPool standard_pool_;
   std::vector<std::string> services_;
-  std::vector<const google::protobuf::FileDescriptor*> files_;  // of the services, with all dependencies
+  std::vector<const google::protobuf::FileDescriptor*> files_;  // the services' files, with all dependencies
   std::map<std::uint64_t, std::unique_ptr<Stream>> streams_;
   std::uint64_t opened_count_ = 0;
 };

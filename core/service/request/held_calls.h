@@ -53,7 +53,7 @@ class HeldCalls final : private io::Timer, private replica::ReadWait {
   const Waiters& waiters_;
   base::IntrusiveList<HeldCall> watched_;
   base::IntrusiveList<HeldCall> ending_;
-  rpc::Status status_;        // of those in `ending_`
+  rpc::Status status_;        // the status for the calls in `ending_`
   int unanswered_looks_ = 0;  // since the member last caught up with a read index
 };
 

@@ -78,7 +78,7 @@ class LiveQuery final : private node::Sliced, private Waiter {
   base::IntrusiveList<LiveStream> joining_;
   base::IntrusiveList<LiveStream> due_;
   base::IntrusiveList<LiveStream> current_;
-  std::optional<base::Hash128> hash_;  // of the response that all current streams have
+  std::optional<base::Hash128> hash_;  // the hash of the response that all current streams have
   // While streams wait to send the result, these fields hold the response, or null and the error.
   rpc::SharedBytes response_;
   rpc::Status error_;

@@ -104,7 +104,7 @@ class Waiters final : private io::EndOfTurn {
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;
   std::string key_;                      // the wake key that has changed
-  base::Duration entry_cost_{};          // of finding and waking the waiters of this entry's changes
+  base::Duration entry_cost_{};          // the cost of finding and waking the waiters of this entry's changes
   std::optional<std::string> swept_to_;  // notify_all() continues with the lines from this name on
   bool sweeps_again_ = false;            // and then begins anew
 };

@@ -71,7 +71,7 @@ class WriteCall final : private node::LogWrite,
   std::string caller_;
   std::string command_;
   std::uint64_t session_ = 0;
-  std::optional<base::Instant> too_old_at_;  // of a call with an idempotency key
+  std::optional<base::Instant> too_old_at_;  // set for a call with an idempotency key
   bool may_wait_ = false;
   bool was_withdrawn_ = false;  // a withdrawn proposal may still take effect
 };

@@ -27,7 +27,7 @@ class HandlerReports {
  private:
   struct Series {
     double sum = 0;
-    std::vector<std::uint64_t> buckets;  // of a histogram; the last one is for values above all bounds
+    std::vector<std::uint64_t> buckets;  // a histogram's counts; the last one is for values above all bounds
   };
   using SeriesByLabels = std::map<std::vector<std::string>, Series>;
 

@@ -20,13 +20,13 @@ struct Header {
   static constexpr sqlite::Bucket kBucket = sqlite::Bucket::compaction;  // lockstepd rejects this row, and with it the store
   static constexpr std::uint64_t kRow = 0;
 
-  std::string name;           // of the service; empty until the cluster has set its version
+  std::string name;           // the service's name; empty until the cluster has set its version
   std::uint64_t version = 0;  // that all members run
   std::uint64_t next_row = 1;
   std::uint64_t write_count = 0;  // lockstep::Write::index; the log index would restart after a restore
   std::uint64_t changes = 0;      // a hash of all changes, which puts erased rows into the state hash
   lockstep::Time now;
-  std::optional<base::Instant> last_stamp;  // of the current leader's newest entry
+  std::optional<base::Instant> last_stamp;  // the stamp of the current leader's newest entry
 
   bool is_held = false;        // a restore has held the timers, tasks and outboxes, and no operator has released them yet
   bool has_kept_work = false;  // a timer is parked, or the list of failed work is not empty

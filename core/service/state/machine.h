@@ -213,7 +213,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   const node::Level understood_;
   MachineListener* listener_ = nullptr;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
-  lockstep::detail::Effects effects_;                                 // of the running handler
+  lockstep::detail::Effects effects_;                                 // the effects of the running handler
   ReadSet reads_;                                                     // likewise, if it may wait
   HandlerReports reports_;
   base::Term led_term_;
@@ -226,7 +226,7 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   std::shared_ptr<HandlerWatch> watch_;
   std::optional<WatchedHandler> watched_;  // the running handler
   ChangeObserver on_change_;
-  std::size_t storing_bytes_ = 0;  // of the large write that the watch knows; 0: none
+  std::size_t storing_bytes_ = 0;  // the size of the large write that the watch knows; 0: none
   WorkObserver* work_observer_ = nullptr;
   CrashGate crash_gate_;
   BuildCheck build_check_;
@@ -234,10 +234,10 @@ class Machine final : public node::Machine, private node::CommitWait, private Ro
   const replica::Command* applying_command_ = nullptr;  // null: handlers run outside the log
   std::uint64_t step_ = 0;                              // the position of the running handler in that command
   struct SkippedStep {
-    std::string key;  // of a timer
+    std::string key;  // set for a timer
     Crash crash;
   };
-  std::map<std::uint64_t, SkippedStep> skipped_steps_;  // of that command
+  std::map<std::uint64_t, SkippedStep> skipped_steps_;  // the skipped steps of that command
   bool lacked_memory_ = false;                          // the last handler outside the log
 };
 

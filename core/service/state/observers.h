@@ -16,15 +16,15 @@ namespace service::inline lockstep_internal {
 
 struct RunningHandler {
   std::string_view kind;  // `write`, `read`, `timer` and so on
-  std::string_view name;  // of the method, table, hook or gauge
+  std::string_view name;  // the name of the method, table, hook or gauge
   std::string_view caller = {};
   base::LogIndex entry = {};                                  // 0: it runs outside the log
-  std::string_view key = {};                                  // of a timer or a task
+  std::string_view key = {};                                  // set for a timer or a task
   std::string (*key_text)(std::string_view bytes) = nullptr;  // null: it has no key
   bool may_block = false;                                     // it runs on a thread of its own
   std::optional<CrashRecord> record = {};                     // to write if the process dies here
   HandlerRole role = HandlerRole::uncalled;
-  std::string_view request = {};  // of a method
+  std::string_view request = {};  // set for a method
   bool sees_caller = true;
 };
 

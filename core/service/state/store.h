@@ -57,7 +57,7 @@ class Store final : public node::Store {
   std::optional<StoredSchema> stored_;
   RowCheck row_check_;
   Header header_;
-  std::optional<base::Hash128> header_hash_;  // of the row, if there is one
+  std::optional<base::Hash128> header_hash_;  // the hash of the row, if there is one
   Tables tables_;
   KeyIndex key_index_;
   bool has_foreign_rows_ = false;

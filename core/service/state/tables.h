@@ -136,7 +136,7 @@ class Tables {
   std::vector<Table> tables_;
   base::KeySorter loaded_;  // while the store opens; each key begins with its table's ID as a varint
   std::string loaded_key_;
-  std::uint64_t row_count_ = 0;  // of all tables
+  std::uint64_t row_count_ = 0;  // the number of rows in all tables
   std::uint64_t next_row_ = 1;
   std::vector<Change> changes_;                             // the one at position i has the row ID next_row_ + i
   absl::btree_map<std::uint64_t, std::size_t> large_rows_;  // the sizes of the large rows in the store, by ID

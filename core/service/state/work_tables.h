@@ -23,21 +23,21 @@
 namespace service::inline lockstep_internal {
 
 inline constexpr std::size_t kFailedWorkMax = 1000;
-inline constexpr std::size_t kFailedWorkBytesMax = 256U << 10U;  // of one's inputs
+inline constexpr std::size_t kFailedWorkBytesMax = 256U << 10U;  // the size limit for the inputs of one failure
 
 // These numbers are part of the stored format.
 enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
 enum class FailureCause : std::uint8_t {
   error = 1,
   crash = 2,
-  wait = 3,  // of a hook: for an index, or for an earlier hook
+  wait = 3,  // a hook waits for an index, or for an earlier hook
 };
 
 struct Work {
   WorkKind kind = WorkKind::hook;
   std::string handler;
-  std::string key = {};       // of a timer, or a result's lockstep::Delivery::key
-  std::string request = {};   // of a result
+  std::string key = {};       // a timer's key, or a result's lockstep::Delivery::key
+  std::string request = {};   // set for a result
   std::string response = {};  // likewise
 };
 

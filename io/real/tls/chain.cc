@@ -236,7 +236,7 @@ class PathBuilder {
   std::vector<const ChainCertificate*> path_;  // the leaf first
   int attempts_ = 0;
   std::size_t comparisons_left_ = kNameComparisonsMax;
-  std::optional<Rejection> rejection_;  // of the last issuer or path that failed despite good signatures
+  std::optional<Rejection> rejection_;  // the rejection of the last issuer or path that failed despite good signatures
   std::string hint_;                    // why the first candidate was not the issuer
 };
 

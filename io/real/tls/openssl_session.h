@@ -32,8 +32,8 @@ class OpensslSession final : public io::tls::Session {
   bool is_verified() const override { return is_verified_; }
   std::string server_name() const override;
 
-  std::vector<std::string> serials() const;  // of all certificates that the other side has sent
-  std::vector<Validity> validities() const;  // of the same certificates, the leaf first
+  std::vector<std::string> serials() const;  // returns one for each certificate that the peer has sent
+  std::vector<Validity> validities() const;  // returns them for the same certificates, the leaf first
 
   // OpenSSL's callback for verifying the remote side's certificate.
   static int verify(X509_STORE_CTX* store, void* argument);

@@ -11,7 +11,7 @@
 namespace sim::etcd {
 namespace {
 
-constexpr std::uint64_t kFirstId = 101;  // of the member on machine 0
+constexpr std::uint64_t kFirstId = 101;  // the ID of the member on machine 0
 
 struct CheckedMachines final : Machines {
   bool is_idle(std::uint32_t) const override { return false; }

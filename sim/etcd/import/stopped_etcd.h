@@ -37,8 +37,8 @@ inline constexpr std::uint64_t kDivergenceCount = 4;
 struct DivergedMember {
   std::uint32_t member = 0;
   EtcdDivergence kind = EtcdDivergence::none;
-  std::string path;          // of its current database
-  std::uint64_t offset = 0;  // of the affected value in that file, unless the write is lost
+  std::string path;          // the path of its current database
+  std::uint64_t offset = 0;  // the offset of the affected value in that file, unless the write is lost
   bool is_outvoted = false;  // a majority of the voters have applied the write, so the import must succeed
 };
 

@@ -160,7 +160,7 @@ class JsonRequestLine final : public RequestLine, private io::StreamHandler, pri
   bool is_connected_ = false;
   bool is_closed_ = false;
   rpc::ClientCall* call_ = nullptr;                             // null while no request is in flight
-  const google::protobuf::MethodDescriptor* method_ = nullptr;  // of the latest request
+  const google::protobuf::MethodDescriptor* method_ = nullptr;  // the method of the latest request
   std::string output_;
   std::string held_body_;  // held until the member sends 100 Continue
   std::string input_;

@@ -27,7 +27,7 @@ using KeySet = std::set<std::string, std::less<>>;
 using KeysOfLease = std::function<KeySet(std::int64_t lease)>;
 
 struct ModelUser {
-  std::string hash;  // of the password
+  std::string hash;  // the hash of the password
   bool has_no_password = false;
   std::set<std::string> roles;
   friend bool operator==(const ModelUser&, const ModelUser&) = default;

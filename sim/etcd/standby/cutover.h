@@ -31,7 +31,7 @@ enum class Divergence : std::uint8_t {
 
 // What makes this run's source or promotion difficult. A SourceFront plays the first four.
 struct SourceTraits {
-  Divergence divergence = Divergence::none;  // of kDivergedMember
+  Divergence divergence = Divergence::none;  // how kDivergedMember differs
   bool has_balancer = false;                 // the first endpoint of --standby-source spreads the calls over the members
   bool has_tokens = false;                   // they expire during the first copy
   bool is_old_release = false;               // it has the bugs of etcd 3.5.15
@@ -59,7 +59,7 @@ struct Cutover {
   const SourceTraits traits;
   const bool has_secure_link;
   Machines* machines = nullptr;
-  std::map<std::uint32_t, io::sim::Node*> nodes = {};  // of the members that have started
+  std::map<std::uint32_t, io::sim::Node*> nodes = {};  // the nodes of the members that have started
   StandbyOracle oracle{findings, traits.is_old_release};
   SecondFaults second_faults{*this};
 

@@ -35,7 +35,7 @@ class RoamingClient : public io::sim::Program, protected io::Timer, protected rp
 
   io::sim::Node& node_;
   Cutover& cutover_;
-  std::uint32_t number_ = 0;  // of the call
+  std::uint32_t number_ = 0;  // the number of the call
   std::uint32_t member_ = 0;
   std::optional<rpc::Channel> channel_;
 };

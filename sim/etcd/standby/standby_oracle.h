@@ -45,7 +45,7 @@ class StandbyOracle {
   const bool is_etcd_3_5_;
   bool holds_fence_ = false;                     // such a source would now enforce its CORRUPT alarms
   ClusterView source_;                           // the newest
-  std::map<std::int64_t, std::string> keys_;     // of the source, by revision
+  std::map<std::int64_t, std::string> keys_;     // the source's keys, by revision
   std::map<std::uint64_t, std::string> users_;   // by auth revision
   std::map<std::uint64_t, ClusterView> fenced_;  // the source when each CORRUPT alarm was first raised
   std::optional<ClusterView> promoted_;

@@ -23,7 +23,7 @@ struct StateEntry {
 
 struct ExpectedResponse {
   std::vector<::etcd::ErrorId> errors;  // any one of them; empty: success
-  std::string message;                  // of a put, a delete or a transaction, as comparable() gives it
+  std::string message;                  // the response to a put, a delete or a transaction, as comparable() gives it
 };
 
 struct StateReference {

@@ -25,7 +25,7 @@ std::string respelt_value(std::string_view name, std::string text, unsigned spel
     std::ranges::replace(text, '+', '-');
     std::ranges::replace(text, '/', '_');
   }
-  constexpr std::size_t kExactDigits = 15;  // of a double
+  constexpr std::size_t kExactDigits = 15;  // a double holds this many digits exactly
   const bool is_number = !is_bytes && !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
   if (!is_number || (spelling & kBareNumbers) == 0) return '"' + text + '"';
   if (text.size() > kExactDigits || text.back() % 2 != 0) return text;

@@ -165,7 +165,7 @@ std::string ArchiveOracle::check_points(archive::ReplayHost& host, const std::ve
                                         const archive::History& history) {
   std::string wrong;
   for (const archive::Range& range : ranges_of(history)) {
-    std::vector<std::int64_t> revisions;  // of each point
+    std::vector<std::int64_t> revisions;  // the revision of each point
     const base::Result<base::LogIndex> last = verify_range(host, history, range, [&](archive::Replay& replay) {
       if (wrong.empty()) wrong = check_state(replay);
       revisions.push_back(replay.machine().revision());

@@ -78,7 +78,7 @@ class ArchiveOracle {
   const std::uint64_t seed_;
   const MakeApplication make_;
   Findings& findings_;
-  std::vector<base::WallTime> committed_at_;  // of log index 1 and up
+  std::vector<base::WallTime> committed_at_;  // the commit times of log index 1 and up
   std::vector<base::Hash128> states_;         // likewise
   std::map<std::string, std::uint64_t> sealed_hashes_;
   std::uint64_t draw_count_ = 0;

@@ -24,8 +24,8 @@ struct ArchiveLine {
   enum class Kind : std::uint8_t { start, kill, power, pause, full, errors, ahead, behind, replace };
   Kind kind = Kind::start;
   base::Duration at{};
-  base::Duration lasting{};               // of a fault
-  archive::ArchiverOptions options = {};  // of `start`, without the members
+  base::Duration lasting{};               // the duration of a fault
+  archive::ArchiverOptions options = {};  // the options of `start`, without the members
 };
 
 // Returns nullopt for a line of another kind.

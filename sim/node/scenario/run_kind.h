@@ -27,10 +27,10 @@ inline constexpr std::uint32_t kOperationsPerSlowRun = 600;
 inline constexpr base::Duration kLastRequestsAfter = std::chrono::seconds(10);
 
 struct WorkloadTimes {
-  base::Duration
-      until{};  // of what is drawn: when the faults end, or later; but then leadership is not moved, perhaps to a member that is broken for good
-  base::Duration
-      last{};  // of the last operations, which are the same in all runs but for a compaction in some of the seeds that compact at all
+  // Drawn operations end with the faults, or later. If later, they do not move the leadership, whose target may be broken for good.
+  base::Duration until{};
+  // The time of the last operations, which are the same in all runs, except for a compaction in some seeds.
+  base::Duration last{};
   std::vector<Period> periods = {};  // in which clients ask; none: they follow their habits
   base::Duration volleys_every{};    // all clients ask within two milliseconds, this often; zero: at any time
 };

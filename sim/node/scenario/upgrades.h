@@ -44,7 +44,7 @@ struct Levels {
 };
 
 struct Build {
-  std::uint32_t level = 1;  // of Levels
+  std::uint32_t level = 1;  // a level of `Levels`
   node::Level feature_level{};
 };
 

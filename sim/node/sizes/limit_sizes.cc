@@ -11,8 +11,8 @@ using io::sim::Decisions;
 using io::sim::Identity;
 using node::Tuning;
 
-constexpr std::uint32_t kLimitedPerMillion = 500'000;  // of the seeds
-constexpr std::uint32_t kOfThemPerMillion = 600'000;   // of the limits
+constexpr std::uint32_t kLimitedPerMillion = 500'000;  // the share of the seeds
+constexpr std::uint32_t kOfThemPerMillion = 600'000;   // the share of the limits
 
 // The value is drawn from [first, last).
 struct LimitRange {

@@ -37,7 +37,7 @@ struct TracedCall {
 // A method whose calls have a child span.
 struct TracedOperation {
   std::string method;  // its path, without the first slash
-  std::string name;    // of the child span
+  std::string name;    // the name of the child span
   bool is_write;       // every such call is a write
 };
 
