@@ -24,7 +24,7 @@ class Processes(unittest.TestCase):
         self.assertEqual(process.run(['sh', '-c', 'echo "$A"; exit 3'], self.log, environment={'A': 'b'}), 3)
         self.assertEqual(self.log.read_text(encoding='utf-8'), 'b\n')
 
-    def test_who_is_stopped_may_end_in_good_order(self) -> None:
+    def test_a_stopped_program_may_shut_down_gracefully(self) -> None:
         # SIGTERM waits until the program is ready for it, so its time may be over from the start.
         blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
         self.addCleanup(signal.pthread_sigmask, signal.SIG_SETMASK, blocked)

@@ -75,7 +75,7 @@ class SourceTest(unittest.TestCase):
         self.assertLess(run('ninja', '-C', 'build', '-n', 'seatsd', cwd=project).count('] Compiling'), COMPILATIONS_MAX)
         self.assertEqual(run('meson', 'introspect', 'build', '--tests', cwd=project).strip(), '[]')
         run('ninja', '-C', 'build', cwd=project)
-        self.sit(project / 'build/seatsd')
+        self.take_a_seat(project / 'build/seatsd')
         self.assertIn('5 runs of seats: 5 pass', run('build/seats_sim', 'sim', '--seeds', '1..5', cwd=project))
 
     def test_a_new_project_has_the_framework_as_a_subproject(self) -> None:
@@ -86,7 +86,7 @@ class SourceTest(unittest.TestCase):
         self.assertNotRegex(run('ninja', '-C', 'build', cwd=project), '(core|sim)/etcd')
         check_new_project(self, project, lambda *words: list(words))
 
-    def sit(self, program: Path) -> None:
+    def take_a_seat(self, program: Path) -> None:
         port = member.free_port()
         command = [str(program), '1', f'127.0.0.1:{port}', f'1=127.0.0.1:{member.free_port()}', str(self.folder / 'data')]
         self.enterContext(member.ServerProcess(command))

@@ -76,11 +76,11 @@ int epoll_ctl(int epoll, int operation, int fd, epoll_event* event) noexcept {
 }
 
 int getaddrinfo(const char* host, const char* service, const addrinfo* hints, addrinfo** result) {
-  using Look = int (*)(const char*, const char*, const addrinfo*, addrinfo**);
-  static const auto look = reinterpret_cast<Look>(::dlsym(RTLD_NEXT, "getaddrinfo"));
-  if (host == nullptr || std::string_view(host) != "several.test") return look(host, service, hints, result);
+  using Resolver = int (*)(const char*, const char*, const addrinfo*, addrinfo**);
+  static const auto resolve = reinterpret_cast<Resolver>(::dlsym(RTLD_NEXT, "getaddrinfo"));
+  if (host == nullptr || std::string_view(host) != "several.test") return resolve(host, service, hints, result);
   for (const std::string& address : io::real::test_system().addresses) {
-    if (const int failed = look(address.c_str(), service, hints, result); failed != 0) return failed;
+    if (const int failed = resolve(address.c_str(), service, hints, result); failed != 0) return failed;
     while (*result != nullptr) result = &(*result)->ai_next;
   }
   return 0;

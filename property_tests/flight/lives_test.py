@@ -37,12 +37,12 @@ class Troubled(Cluster):  # type: ignore[misc]
                                                               '--auto-compaction-mode', 'periodic', '--auto-compaction-retention', '1s'])
         self.root, self.chance = directory, chance
 
-    def shelf(self, name: str) -> Path:
+    def recordings(self, name: str) -> Path:
         return self.root / ('elsewhere' if name == SMALL else f'{name}/flight')
 
     def command(self, name: str) -> list[str]:
         return ['env', f'LD_PRELOAD={TROUBLES}', f'LOCKSTEP_TROUBLES={self.root / name}', *super().command(name),
-                '--flight-recorder-dir', str(self.shelf(name))]
+                '--flight-recorder-dir', str(self.recordings(name))]
 
     def linger(self) -> None:
         time.sleep(self.chance.uniform(0.2, 0.7))
@@ -58,7 +58,7 @@ class Troubled(Cluster):  # type: ignore[misc]
     def load(self, name: str, *what: str) -> contextlib.AbstractContextManager[None]:
         return self.running(LOCKSTEP, 'bench', *what, '--endpoint', self.client_url(name), '--seconds', '60', '--key-space', '2000')
 
-    def trouble(self, kind: str, name: str, undo: contextlib.ExitStack) -> None:
+    def inject_fault(self, kind: str, name: str, undo: contextlib.ExitStack) -> None:
         if kind == 'kill -9':
             self.kill(name)
         elif kind == 'SIGSTOP':
@@ -89,7 +89,7 @@ class Troubled(Cluster):  # type: ignore[misc]
                   self.load(self.chance.choice(self.names), self.chance.choice(['watch', 'txn']), '--clients', '4', '--rate', '200')):
                 self.linger()
                 with contextlib.ExitStack() as undo:
-                    self.trouble(kind, victim, undo)
+                    self.inject_fault(kind, victim, undo)
                     undo.enter_context(start_etcdctl(self.client_url(victim), *chore))
                     self.linger()
                 self.linger()
@@ -140,7 +140,7 @@ class Lives(FlightTest):
                     if kind != 'full disk' or may_mount:
                         cluster.live(kind)
                         for name in cluster.names:
-                            self.judge(cluster.shelf(name) / 'current', kind, counts)
+                            self.judge(cluster.recordings(name) / 'current', kind, counts)
         print(dict(sorted(counts.items())))
         self.assertEqual(counts['not replayed'], 0)
 

@@ -152,7 +152,7 @@ class Crashes(FlightTest):
 
 class TheMemberComesFirst(FlightTest):
     @slow  # type: ignore[misc]
-    def test_it_goes_on_when_the_tape_is_full(self) -> None:
+    def test_the_member_continues_when_the_recording_is_full(self) -> None:
         with self.member('--flight-recorder-bytes', '1048576') as member:
             self.assert_done('flight', 'save', self.data, '-o', self.scratch / 'saved')
             self.assertRegex(http(f'{member.client_url}/metrics'), r'\nlockstep_flight_recorder_free_bytes [1-9]')
@@ -165,7 +165,7 @@ class TheMemberComesFirst(FlightTest):
         self.assert_replays(self.scratch / 'saved', 'saved')
 
     @slow  # type: ignore[misc]
-    def test_it_goes_on_when_the_disk_of_the_tape_hangs(self) -> None:
+    def test_the_member_continues_when_the_disk_of_the_recording_hangs(self) -> None:
         with self.member(is_planted=True) as member:
             (self.scratch / 'tape-hangs').touch()
             bench(member.client_port, 'put', 900, '--value-bytes', '100000')

@@ -59,7 +59,7 @@ class BenchUsersTest(unittest.TestCase):
         done = self.bench('lease', '--leases', '300', '--clients', '20', '--user', 'root', '--password', 'a:b')
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_nobody_and_a_stranger_are_told_so(self) -> None:
+    def test_missing_and_wrong_credentials_are_reported(self) -> None:
         done = self.bench('put', '--operations', '10')
         self.assertEqual(done.returncode, 1)
         self.assertIn('user name is empty', done.stdout + done.stderr)

@@ -82,7 +82,7 @@ class DnsTest(unittest.TestCase):
                 self.assertEqual(cluster.processes['m0'].wait(PATIENCE), 1)
                 self.assertIn(why, cluster.last_words('m0'))
 
-    def test_a_silent_name_server_keeps_nobody_from_stopping(self) -> None:
+    def test_a_silent_name_server_does_not_block_a_shutdown(self) -> None:
         self.names.silent = {f'_etcd-server-ssl._tcp.{DOMAIN}'}
         self.addCleanup(self.names.silent.clear)
         self.names.asked.clear()
@@ -93,7 +93,7 @@ class DnsTest(unittest.TestCase):
         self.assertEqual(cluster.processes['m0'].wait(PATIENCE), -signal.SIGTERM)
         self.assertLess(time.monotonic() - begin, 0.9)  # the resolver gives up after a second
 
-    def test_a_restart_asks_nobody(self) -> None:
+    def test_a_restart_needs_no_srv_records(self) -> None:
         cluster = self.cluster(PROGRAMS[0], 'etcd-server', 1)
         self.has_met(cluster)
         cluster.kill('m0')

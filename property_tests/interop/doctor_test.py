@@ -214,18 +214,18 @@ class Incidents(DoctorTest):
         certificate, key = self.authority.issue('server', days=days)
         return self.start(1, '--cert-file', certificate, '--key-file', key, schemes=('https', 'http'))
 
-    def wait_for_door(self, cluster: Cluster) -> list[dict[str, Any]]:
+    def wait_for_listener(self, cluster: Cluster) -> list[dict[str, Any]]:
         """The findings, once a member responds or refuses the connection."""
         return self.wait_for_findings(lambda wrong: not wrong or wrong[0]['cause'] not in ('nobody-answers', 'no-leader'), 'the listener',
                                       'https://' + self.one(cluster), '--cacert', self.authority.path('crt'))
 
     def test_a_certificate_ends_soon(self) -> None:
-        wrong = self.wait_for_door(self.secure((-300, 5)))
+        wrong = self.wait_for_listener(self.secure((-300, 5)))
         self.assertEqual((wrong[0]['cause'], wrong[0]['members']), ('certificate-ends', ['m0']))
         self.assertRegex(wrong[0]['what'], 'expires in [45] days')
 
     def test_a_certificate_has_ended(self) -> None:
-        self.assertEqual(self.wait_for_door(self.secure((-300, -1)))[0]['cause'], 'certificate-ended')
+        self.assertEqual(self.wait_for_listener(self.secure((-300, -1)))[0]['cause'], 'certificate-ended')
 
     def test_a_learner_is_forgotten(self) -> None:
         cluster = self.start_ready(1)

@@ -77,7 +77,7 @@ class Doors(unittest.TestCase):
         self.assertEqual(texts[0], texts[1])
         return texts[0]
 
-    def test_pages_calls_and_metrics_have_doors_of_their_own(self) -> None:
+    def test_http_grpc_and_metrics_have_their_own_listeners(self) -> None:
         """With and without TLS."""
         cert, key = Authority(self.path('ca')).issue('server')
         for number, (server, scheme) in enumerate((server, scheme) for server in SERVERS for scheme in ('http', 'https')):
@@ -86,7 +86,7 @@ class Doors(unittest.TestCase):
                 flags = [f'--listen-client-http-urls={scheme}://127.0.0.1:{pages}', f'--listen-metrics-urls={scheme}://127.0.0.1:{metrics}',
                          '--cert-file', cert, '--key-file', key]
 
-                def door(port: int, is_secure: bool = scheme == 'https') -> http.client.HTTPConnection:
+                def connect(port: int, is_secure: bool = scheme == 'https') -> http.client.HTTPConnection:
                     if not is_secure:
                         return at(port)
                     trusting = ssl.create_default_context(cafile=self.path('ca', 'ca.crt'))
@@ -95,15 +95,15 @@ class Doors(unittest.TestCase):
                 with Member(server, self.path(f'data{number}'), flags) as member:
                     etcdctl(member.client_url, 'put', 'a', '1')
                     self.assertEqual(ask(at(member.client_port), '/health')[0], 0)
-                    self.assertEqual(ask(door(pages), '/health')[0], 200)
-                    self.assertIn('"count":"1"', ask(door(pages), '/v3/kv/range', 'POST', '{"key":"YQ=="}')[1].replace(' ', ''))
+                    self.assertEqual(ask(connect(pages), '/health')[0], 200)
+                    self.assertIn('"count":"1"', ask(connect(pages), '/v3/kv/range', 'POST', '{"key":"YQ=="}')[1].replace(' ', ''))
                     for path in ALL_METRICS:
-                        self.assertEqual(ask(door(metrics), path)[0], 200, path)
-                    self.assertEqual(ask(door(metrics), '/version')[0], 404)
-                    self.assertEqual(ask(door(metrics), '/v3/kv/range', 'POST', '{}')[0], 404)
-                    self.assertEqual(ask(door(metrics), '/health', 'OPTIONS')[0], 405)
+                        self.assertEqual(ask(connect(metrics), path)[0], 200, path)
+                    self.assertEqual(ask(connect(metrics), '/version')[0], 404)
+                    self.assertEqual(ask(connect(metrics), '/v3/kv/range', 'POST', '{}')[0], 404)
+                    self.assertEqual(ask(connect(metrics), '/health', 'OPTIONS')[0], 405)
 
-    def test_who_watches_a_server_comes_from_where_his_certificate_says(self) -> None:
+    def test_a_metrics_client_must_connect_from_an_address_in_its_certificate(self) -> None:
         """Clients may come from anywhere."""
         authority = Authority(self.path('ca'))
         here, elsewhere = authority.issue('here'), authority.issue('elsewhere', 'IP:10.1.1.1')
@@ -122,7 +122,7 @@ class Doors(unittest.TestCase):
                             statuses.append(ask(door, '/health')[0])
                     self.assertEqual(statuses, [200, 200, 200, 0])
 
-    def test_who_may_ask_is_decided_before_any_page(self) -> None:
+    def test_host_and_origin_are_checked_before_any_endpoint(self) -> None:
         """In the same order."""
         origin = 'http://a.example:80'
         paths = ('/version', '/v3/kv/range', '/v3beta/kv/range', '/nowhere')

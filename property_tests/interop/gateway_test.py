@@ -149,12 +149,12 @@ class WebSocket:
         self.file.close()
         self.stream.close()
 
-    def say(self, message: str) -> None:
+    def send_message(self, message: str) -> None:
         mask = b'\x01\x02\x03\x04'
         masked = bytes(byte ^ mask[i % 4] for i, byte in enumerate(message.encode()))
         self.stream.sendall(bytes((0x81, 0x80 | len(masked))) + mask + masked)
 
-    def hear(self) -> Any:
+    def receive_message(self) -> Any:
         """The next message; None when there is no other."""
         head = self.file.read(2)
         if len(head) < 2 or head[0] != 0x81:
@@ -187,7 +187,7 @@ class Gateway(unittest.TestCase):
                     self.assertEqual(seen[0], seen[1])
                     self.assertEqual(answers[0][2].get('Content-Type'), answers[1][2].get('Content-Type'))
 
-    def test_a_watcher_is_told_line_by_line(self) -> None:
+    def test_a_watcher_receives_one_response_per_line(self) -> None:
         """While others write."""
         for member in self.members:
             with socket.create_connection(('127.0.0.1', member.client_port), SECONDS_MAX) as stream:
@@ -214,19 +214,19 @@ class Gateway(unittest.TestCase):
                 self.assertIn('s3pPLMBiTxaQ9kYGzzhZRbK+xOo=', watch.head)
                 self.assertIn('bearer\r\n', watch.head.lower())
                 for key in 'ab':
-                    watch.say(json.dumps({'create_request': {'key': text(key)}}))
-                    heard.append(watch.hear())
+                    watch.send_message(json.dumps({'create_request': {'key': text(key)}}))
+                    heard.append(watch.receive_message())
                 ask(member.client_url, '/v3/kv/put', PUT)
-                heard.append(watch.hear())
+                heard.append(watch.receive_message())
             told.append(heard)
         self.assertEqual(told[0][2]['result']['events'][0]['kv']['value'], text('1'))
         self.assertEqual(told[0], told[-1])
         # etcd waits for the end of what the client says, which is the end of the WebSocket, and so never answers these.
         for path, body in (('/v3/kv/range', '{"key":"YQ=="}'), ('/v3/kv/range', '{}'), ('/v3/nothing', '{}')):
             with WebSocket(self.members[0].client_port, path) as question:
-                question.say(body)
-                self.assertEqual(question.hear(), plain(ask(self.members[0].client_url, path, body)[1]))
-                self.assertIsNone(question.hear())
+                question.send_message(body)
+                self.assertEqual(question.receive_message(), plain(ask(self.members[0].client_url, path, body)[1]))
+                self.assertIsNone(question.receive_message())
 
     def test_probes_have_the_same_form(self) -> None:
         """Whose lines come in any order."""

@@ -130,7 +130,7 @@ class Outputs(Case):
                 self.assertEqual((done.returncode, done.stderr), (1, f'lockstepd: {says}\n'))
 
     @slow
-    def test_a_reader_who_takes_nothing_holds_nobody_up(self) -> None:
+    def test_an_unread_log_does_not_block_requests(self) -> None:
         log = self.path('member.log')
         member = self.member('--log-level=debug', '--log-outputs', f'stderr,{log}')
         with subprocess.Popen(member.command(), stderr=subprocess.PIPE, env=environment()) as process:  # its output is never read
@@ -161,7 +161,7 @@ class Levels(Case):
             changes = wait_until(lambda: [line for line in member.log() if line['msg'] == 'log level changed'][1:], 'the change back')
             self.assertEqual((changes[0]['from'], changes[0]['to']), ('debug', 'info'))
 
-    def test_nobody_changes_it_by_an_open_page(self) -> None:
+    def test_an_unauthenticated_request_cannot_change_the_log_level(self) -> None:
         with self.member() as member:
             with self.assertRaises(urllib.error.HTTPError) as refused:
                 get(member.client_url + '/debug/log-level', data=b'{"level":"debug"}', method='PUT')

@@ -27,7 +27,7 @@ class OneWayTest(unittest.TestCase):
         self.folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.folder, True)
 
-    def says(self, name: str, words: str) -> bool:
+    def has_logged(self, name: str, words: str) -> bool:
         with open(os.path.join(self.folder, name + '.log'), encoding='utf-8', errors='replace') as log:
             return words in log.read()
 
@@ -58,10 +58,11 @@ class OneWayTest(unittest.TestCase):
                 lease = etcdctl(endpoint[name], 'lease', 'grant', '60').split()[1]
                 self.assertIn('keepalived', etcdctl(endpoint[name], 'lease', 'keep-alive', '--once', lease))
                 self.assertIn('remaining', etcdctl(endpoint[name], 'lease', 'timetolive', lease))
-            wait_until(lambda: self.says('m0', 'is unreachable at its peer URL'), 'the warning of the other members')
-            wait_until(lambda: self.says(MOVED, 'no peer can connect to this member'), 'its own warning')
+            wait_until(lambda: self.has_logged('m0', 'is unreachable at its peer URL'), 'the warning of the other members')
+            wait_until(lambda: self.has_logged(MOVED, 'no peer can connect to this member'), 'its own warning')
             etcdctl(endpoint['m0'], 'member', 'update', moved, f'--peer-urls=http://127.0.0.1:{cluster.peer_ports[MOVED]}')
-            wait_until(lambda: self.says('m0', 'all running members can reach each other at their peer URLs'), 'the use of the new URL')
+            wait_until(lambda: self.has_logged('m0', 'all running members can reach each other at their peer URLs'),
+                       'the use of the new URL')
             for name in cluster.names:
                 self.assertEqual(etcdctl(endpoint[name], 'get', 'a', '--print-value-only'), '1\n')
 

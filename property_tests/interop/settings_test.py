@@ -118,7 +118,7 @@ class Case(unittest.TestCase):
 
 
 class AsInEtcd(Case):
-    def meaning(self, flag: str) -> dict[str, str] | None:
+    def parsed_settings(self, flag: str) -> dict[str, str] | None:
         found: dict[str, str]
         if IS_ETCD:
             with self.started([flag], 'starting an etcd server') as log:
@@ -138,10 +138,10 @@ class AsInEtcd(Case):
             with self.subTest(text):
                 self.renew()
                 expected = None if values is None else DEFAULTS | {name: str(value) for name, value in values.items()}
-                self.assertEqual(self.meaning(self.file(text)), expected)
+                self.assertEqual(self.parsed_settings(self.file(text)), expected)
 
     def test_comma_behind_json(self) -> None:
-        self.assertEqual(self.meaning(self.write(json.dumps(self.base() | {TOKEN: 'a'}) + ',')), DEFAULTS | {TOKEN: 'a'})
+        self.assertEqual(self.parsed_settings(self.write(json.dumps(self.base() | {TOKEN: 'a'}) + ',')), DEFAULTS | {TOKEN: 'a'})
 
     def test_merged_tls_settings_and_a_name_with_a_comma(self) -> None:
         authority = Authority(os.path.join(self.folder, 'tls'))

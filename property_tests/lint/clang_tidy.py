@@ -71,7 +71,7 @@ def check(root: str, build: str, paths: list[str]) -> list[str]:
     """What clang-tidy says of them."""
     generate_headers(build)
     with tempfile.TemporaryDirectory() as folder:
-        def look(number: int, target: Target, members: list[str]) -> str:
+        def run_clang_tidy(number: int, target: Target, members: list[str]) -> str:
             whole = os.path.join(folder, f'{number}.cc')
             with open(whole, 'w', encoding='utf-8') as file:
                 file.writelines(f'#include "{os.path.join(root, path)}"\n' for path in members)
@@ -83,8 +83,9 @@ def check(root: str, build: str, paths: list[str]) -> list[str]:
             return done.stdout + (done.stderr if done.returncode != 0 and not done.stdout else '')
 
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            said = pool.map(lambda numbered: look(numbered[0], *numbered[1]), enumerate(together(paths, read_targets(root, build)).items()))
-            return [text.replace(root + os.sep, '') for text in said if text]
+            groups = together(paths, read_targets(root, build))
+            outputs = pool.map(run_clang_tidy, range(len(groups)), groups.keys(), groups.values())
+            return [text.replace(root + os.sep, '') for text in outputs if text]
 
 
 def compile_alone(root: str, build: str, paths: list[str]) -> list[str]:

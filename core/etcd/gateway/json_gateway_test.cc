@@ -30,7 +30,7 @@ struct WebCall {
     return peer.received.substr(9, 4) + body();
   }
   std::string body() const { return peer.received.substr(std::min(peer.received.find("\r\n\r\n"), peer.received.size() - 4) + 4); }
-  bool comes(std::string_view text) {
+  bool receives(std::string_view text) {
     return server.sim.run_until([&] { return peer.received.find(text) != std::string::npos; }, 30s);
   }
 
@@ -91,14 +91,14 @@ TEST_CASE("watchers and renewals are streams of lines") {
   TestServer server;
   server.start();
   WebCall watch(server, "watch", R"({"create_request":{"key":"Zm9v"}})");
-  REQUIRE(watch.comes("\"created\":true}}\n"));
+  REQUIRE(watch.receives("\"created\":true}}\n"));
   REQUIRE(server.put("foo", "bar").ok());
-  REQUIRE(watch.comes(R"("events":[{"kv":{"key":"Zm9v","create_revision":"2","mod_revision":"2","version":"1","value":"YmFy"}}]}})"));
+  REQUIRE(watch.receives(R"("events":[{"kv":{"key":"Zm9v","create_revision":"2","mod_revision":"2","version":"1","value":"YmFy"}}]}})"));
   CHECK_NE(watch.peer.received.find("Transfer-Encoding: chunked"), std::string::npos);
   const std::string large(300'000, 'v');
   REQUIRE(server.put("foo", large).ok());
   REQUIRE(server.put("foo", "last").ok());
-  REQUIRE(watch.comes(R"("value":"bGFzdA==")"));
+  REQUIRE(watch.receives(R"("value":"bGFzdA==")"));
   CHECK_GT(watch.peer.received.size(), 400'000);
 
   CHECK_EQ(post(server, "lease/grant", R"({"ID":"7","TTL":20})").substr(0, 4), "200 ");
@@ -119,7 +119,7 @@ TEST_CASE("who stops listening leaves no watcher behind, and no place in a queue
   const std::string key = held.substr(held.find("\"key\":\""));
   {
     WebCall watch(server, "watch", R"({"create_request":{"key":"Zm9v"}})");
-    REQUIRE(watch.comes("\"created\":true}}\n"));
+    REQUIRE(watch.receives("\"created\":true}}\n"));
     WebCall waiting(server, "lock/lock", R"({"name":"Zm9v"})");
     REQUIRE(server.sim.run_until([&] { return server.get("foo/", "foo0").body.kvs_size() == 2; }, 30s));
     watch.peer.stream->finish();
@@ -182,17 +182,17 @@ TEST_CASE("a WebSocket client can send requests while it receives events") {
   TestServer server;
   server.start();
   Socket watch(server, "watch");
-  REQUIRE(watch.comes("\r\n\r\n"));
+  REQUIRE(watch.receives("\r\n\r\n"));
   CHECK(watch.peer.received.starts_with("HTTP/1.1 101 Switching Protocols\r\n"));
   CHECK_NE(watch.peer.received.find("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"), std::string::npos);  // RFC 6455 §1.3
   watch.send_frame(R"({"create_request":{"key":"Zm9v"}})");
-  REQUIRE(watch.comes("\"created\":true}}"));
+  REQUIRE(watch.receives("\"created\":true}}"));
   REQUIRE(server.put("foo", "bar").ok());
-  REQUIRE(watch.comes(R"("value":"YmFy")"));
+  REQUIRE(watch.receives(R"("value":"YmFy")"));
   watch.send_frame(R"({"create_request":{"key":"YQ==","watch_id":"7"}})");
-  REQUIRE(watch.comes("\"watch_id\":\"7\",\"created\":true}}"));
+  REQUIRE(watch.receives("\"watch_id\":\"7\",\"created\":true}}"));
   watch.send_frame("hello", 0x89);
-  REQUIRE(watch.comes("\x8A\x05hello"));
+  REQUIRE(watch.receives("\x8A\x05hello"));
   watch.send_frame("", 0x88);
   CHECK(watch.is_over());
   CHECK(watch.peer.received.ends_with(std::string_view("\x88\x02\x03\xE8", 4)));
@@ -204,12 +204,12 @@ TEST_CASE("a question by WebSocket is its first message, and has one answer") {
   server.start();
   Socket put(server, "kv/put");
   put.send_frame(R"({"key":"YQ==","value":"YQ=="})");
-  REQUIRE(put.comes("\"revision\":\"2\""));
+  REQUIRE(put.receives("\"revision\":\"2\""));
   CHECK(put.is_over());
   CHECK(put.peer.received.ends_with(std::string_view("\x88\x02\x03\xE8", 4)));  // or a browser calls it a failure
   Socket unknown(server, "kv/nothing");
   unknown.send_frame("{}");
-  REQUIRE(unknown.comes(R"({"code":5,"message":"Not Found"})"));
+  REQUIRE(unknown.receives(R"({"code":5,"message":"Not Found"})"));
   Socket nonsense(server, "watch");
   nonsense.send_frame("value=");
   nonsense.send_frame("x", 0x83);
@@ -228,14 +228,14 @@ TEST_CASE("the token of a page comes as a sub-protocol or as a cookie") {
   const std::string root = auth.enable();
   Socket nobody(auth.server, "kv/put");
   nobody.send_frame(R"({"key":"YQ=="})");
-  REQUIRE(nobody.comes("user name is empty"));
+  REQUIRE(nobody.receives("user name is empty"));
   Socket by_protocol(auth.server, "kv/put", "Sec-WebSocket-Protocol: Bearer, " + root + "\r\n");
   by_protocol.send_frame(R"({"key":"YQ=="})");
-  REQUIRE(by_protocol.comes("\"revision\":"));
+  REQUIRE(by_protocol.receives("\"revision\":"));
   CHECK_NE(by_protocol.peer.received.find("Sec-WebSocket-Protocol: Bearer\r\n"), std::string::npos);
   Socket by_cookie(auth.server, "kv/put", "Cookie: a=b; token=" + root + "\r\n");
   by_cookie.send_frame(R"({"key":"YQ=="})");
-  CHECK(by_cookie.comes("\"revision\":"));
+  CHECK(by_cookie.receives("\"revision\":"));
 }
 
 TEST_CASE("a transaction may be as deep in JSON as --max-txn-ops allows") {
@@ -256,20 +256,20 @@ TEST_CASE("streams and WebSockets take large requests, and a large response is o
   const std::string blanks(40'000, ' ');
   const std::string create = R"({"create_request":{"key":"Zm9v"})" + blanks + "}";
   WebCall lines(server, "watch", blanks + create + R"({"create_request":{"key":"YQ==","watch_id":7}})" + blanks);
-  REQUIRE(lines.comes(R"("watch_id":"7","created":true}})"));
+  REQUIRE(lines.receives(R"("watch_id":"7","created":true}})"));
   Socket frames(server, "watch");
   frames.send_frame(create);
-  REQUIRE(frames.comes(R"("created":true}})"));
+  REQUIRE(frames.receives(R"("created":true}})"));
   lines.peer.received.clear();
   frames.peer.received.clear();
   Socket put(server, "kv/put");
   put.send_frame(R"({"key":"Zm9v","value":")" + std::string(600'000, 'A') + "\"}");
-  REQUIRE(frames.comes("AAAA"));
+  REQUIRE(frames.receives("AAAA"));
   frames.send_frame("meanwhile", 0x89);
-  REQUIRE(frames.comes("}]}}\x8A\x09meanwhile"));
+  REQUIRE(frames.receives("}]}}\x8A\x09meanwhile"));
   const std::string json = frames.peer.received.substr(10, frames.peer.received.size() - 10 - 11);
   CHECK(frames.peer.received.starts_with(rpc::web_socket_frame(rpc::WebSocketFrame::text, json)));
-  REQUIRE(lines.comes("}]}}\n\r\n"));
+  REQUIRE(lines.receives("}]}}\n\r\n"));
   CHECK_EQ(std::stoul(lines.peer.received, nullptr, 16), json.size() + 1);
   CHECK(lines.peer.received.ends_with("\r\n" + json + "\n\r\n"));
 
@@ -334,7 +334,7 @@ TEST_CASE("JSON watchers that do not read fall behind within the limit, and get 
   start_tight(server);
   std::deque<WebCall> watchers;
   for (int i = 0; i < 4; ++i) {
-    REQUIRE(watchers.emplace_back(server, "watch", R"({"create_request":{"key":"YQ=="}})").comes("created"));
+    REQUIRE(watchers.emplace_back(server, "watch", R"({"create_request":{"key":"YQ=="}})").receives("created"));
     watchers.back().peer.stream->pause_reading(true);
   }
   constexpr int kPuts = 60;
