@@ -35,9 +35,13 @@ class Compiler:
                       if os.path.exists(os.path.join(c['directory'], c['output']))}
 
     def generate_messages(self, header: Source) -> None:
-        """The build generates a service's messages only with its programs. Their .proto file is in the header's folder or above it."""
+        """The build generates a service's messages only with its programs.
+
+        Their .proto file is in the header's folder or above it, or it belongs to the framework's test service in core/service.
+        """
+        folders = [*Path(header.path).parents, Path('core/service')]
         for name in map(Path, MESSAGES.findall(header.text)):
-            candidates = (self.root / folder / name.with_suffix('').with_suffix('.proto') for folder in Path(header.path).parents)
+            candidates = (self.root / folder / name.with_suffix('').with_suffix('.proto') for folder in folders)
             proto = next(filter(Path.exists, candidates), None)
             if proto is None or (self.build / name).exists():
                 continue
