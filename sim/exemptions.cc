@@ -137,6 +137,8 @@ constexpr ExemptionInfo kExemptions[] = {
      "The hook that starts an index never crashes, because it runs none of the service's code.", kNotCounted},
     {Exemption::drop_waits_for_work, "drop_waits_for_work",
      "A version need not be reached while one of its drops waits for timers, tasks or outbox requests."},
+    {Exemption::erasure_waits_for_schema, "erasure_waits_for_schema",
+     "The rows of a dropped table may stay if no schema is stored and a member stays broken, because the first schema needs all members."},
     {Exemption::wrong_replay_hidden, "wrong_replay_hidden",
      "The oracles do not see the entries that a wrong build replays in memory, before its check can refuse it."},
     {Exemption::hindered_by_old_state, "hindered_by_old_state",

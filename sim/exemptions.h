@@ -86,6 +86,7 @@ enum class Exemption : std::uint8_t {
   hash_of_damaged_store,
   no_crash_in_index_start,
   drop_waits_for_work,
+  erasure_waits_for_schema,
   wrong_replay_hidden,
   hindered_by_old_state,
   retry_after_key_expired,

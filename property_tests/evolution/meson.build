@@ -13,6 +13,8 @@ foreach name : [
 ]
   test('life_' + name, profiles_sim_exe, suite: 'sim', args: ['replay', files('../../traces/life' / name + '.trace.json')])
 endforeach
+test('profiles_first_schema', profiles_sim_exe, suite: 'sim',
+  args: ['replay', files('../../traces/service/seed-2025674800974-erasure-waits-for-the-first-schema.trace.json')])
 
 test('five_releases', python, args: [files('five_releases_test.py'), profilesd_exe, lockstep_exe, profiles_sim_exe], suite: 'process', timeout: 300)
 test('edit', python, args: [files('edit_test.py'), profilesd_exe, lockstep_exe, kindsd_exe], suite: 'process', timeout: 300)

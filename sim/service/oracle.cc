@@ -420,7 +420,11 @@ void ServiceOracle::at_end(base::Duration now) {
   const std::string unfinished = has_settled && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
   if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
   const base::LogIndex dropped = replay_.erasing_since();
-  if (has_settled && dropped != base::LogIndex() && log_[dropped.value() - 1].at < settled_at) {
+  const bool is_erasure_late = has_settled && dropped != base::LogIndex() && log_[dropped.value() - 1].at < settled_at;
+  // A cluster that is founded below feature level 18 drops tables without a stored schema, but the leader erases rows only with one.
+  const auto cannot_report = [](const Broken& broken) { return broken.ailment != Ailment::undialled; };
+  const bool waits_for_schema = !replay_.schema() && std::ranges::any_of(plan_.broken, cannot_report);
+  if (is_erasure_late && !(waits_for_schema && findings_.exempt(Exemption::erasure_waits_for_schema))) {
     stall_ = {WorkOracle::kName, "the rows of a dropped table are never erased", {.index = dropped}};
   }
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
