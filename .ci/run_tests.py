@@ -19,12 +19,11 @@ import changes
 import stages
 from builds import ROOT
 from progress import Progress
-from runner import Ended, Runner
+from runner import DEADLINE_VARIABLE, Ended, Runner
 from stages import GCC, Stage
 
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-DEADLINE_VARIABLE = 'LOCKSTEP_TEST_MINUTES'
-DEADLINE_MINUTES = 80  # CI allows 90
+DEADLINE_MINUTES = 88  # CI ends the run after 90, without a summary
 LINT = (sys.executable, str(ROOT / 'property_tests/lint/lint.py'))
 
 
@@ -56,8 +55,8 @@ def print_names(title: str, names: Sequence[str]) -> None:
 def run_all(runner: Runner, names: Sequence[str]) -> None:
     for stage in choose(stages.ALL, names, '--all'):
         runner.run(stage)
-    print_names(f'The deadline cut off these stages, which count as skipped ({DEADLINE_VARIABLE} sets it):', runner.cut_off)
     runner.repeat_failures()
+    runner.print_results()
 
 
 def run_nightly(runner: Runner, names: Sequence[str]) -> None:
@@ -67,14 +66,11 @@ def run_nightly(runner: Runner, names: Sequence[str]) -> None:
         passed = progress.passed()
         print_names('These stages have already passed on this tree:', [stage.name for stage in chosen if stage.name in passed])
         chosen = [stage for stage in chosen if stage.name not in passed]
-    not_passed = []
     for stage in chosen:
         if runner.run(stage):
             progress.note_pass(stage.name)
-        else:
-            not_passed.append(stage.name)
-    print_names('These stages failed or were skipped:', not_passed)
     runner.repeat_failures()
+    runner.print_results()
 
 
 def run_changed(runner: Runner, since: str) -> None:
@@ -131,7 +127,7 @@ def run_mode(runner: Runner, mode: str, arguments: Sequence[str]) -> None:
 def main(spent: str, mode: str = '', *arguments: str) -> int:
     """The exit code of ./test."""
     begin = time.monotonic() - float(spent)
-    runner = Runner()
+    runner = Runner(is_strict=mode == '--all')
     try:
         if arguments == ('--list',):
             print(*(stage.name for stage in (stages.ALL if mode == '--all' else stages.nightly(runner.configure(GCC)))), sep='\n')

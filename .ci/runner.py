@@ -1,9 +1,11 @@
 """Runs stages, prints how long each part took, and counts the results."""
 import math
 import os
+import resource
 import shlex
 import time
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 import process
@@ -16,21 +18,38 @@ CORES = len(os.sched_getaffinity(0))
 SKIPPED = 77
 # How many lines from the end of a failure's report the summary repeats.
 REPEATED_LINES = 25
+DEADLINE_VARIABLE = 'LOCKSTEP_TEST_MINUTES'
 
 
 class Ended(Exception):
     """A step has failed or was skipped, and has been counted. The rest of its stage cannot run."""
 
 
+@dataclass(frozen=True)
+class StageResult:
+    """One line of the table at the end of a run."""
+    name: str
+    outcome: str  # passed, skipped, FAILED or UNFINISHED
+    seconds: float
+    cpu_seconds: float
+
+
+def children_cpu_seconds() -> float:
+    """The CPU time of all commands that have ended, including the processes that they started."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 class Runner:
     """What one ./test has done so far."""
 
-    def __init__(self, deadline: float = math.inf) -> None:
-        self.deadline = deadline  # a time of time.monotonic()
+    def __init__(self, deadline: float = math.inf, is_strict: bool = False) -> None:
+        self.deadline = deadline  # a time of time.monotonic(); a stage that has not ended by then fails
+        self.is_strict = is_strict  # a missing dependency fails a test or a stage, instead of skipping it
         self.passed = 0
         self.failed = 0
         self.skipped = 0
-        self.cut_off: list[str] = []  # the stages that did not end before the deadline
+        self.results: list[StageResult] = []
         self.failures: list[str] = []  # the report of each failure; its first line names the stage and the test
 
     def run(self, stage: Stage) -> bool:
@@ -40,17 +59,27 @@ class Runner:
     def attempt(self, name: str, steps: Callable[[], object]) -> bool:
         """Like run(), for any steps."""
         passed, failed = self.passed, self.failed
+        begin, cpu_begin = time.monotonic(), children_cpu_seconds()
+        is_finished = True
         try:
             if time.monotonic() >= self.deadline:
                 raise process.Stopped
             steps()
         except Ended:
-            return False
+            pass  # it has been reported and counted
         except process.Stopped:
-            self.cut_off.append(name)
-            self.skipped += 1
-            return False
-        return self.failed == failed and self.passed > passed
+            is_finished = False
+            self.failures.append(f'--- {name} did not finish before the deadline. {DEADLINE_VARIABLE} sets a later one.')
+            self.failed += 1
+
+        if not is_finished:
+            outcome = 'UNFINISHED'
+        elif self.failed > failed:
+            outcome = 'FAILED'
+        else:
+            outcome = 'passed' if self.passed > passed else 'skipped'
+        self.results.append(StageResult(name, outcome, time.monotonic() - begin, children_cpu_seconds() - cpu_begin))
+        return outcome == 'passed'
 
     def configure(self, build: Build) -> list[Test]:
         """Returns the build's tests, as today's meson.build files define them."""
@@ -73,6 +102,11 @@ class Runner:
         for report in self.failures:
             title, *lines = report.splitlines()
             print(title, *lines[-REPEATED_LINES:], sep='\n')
+
+    def print_results(self) -> None:
+        width = max((len(result.name) for result in self.results), default=0)
+        for result in self.results:
+            print(f'{result.name:{width}}  {result.outcome:10} {result.seconds:5.0f} s {result.cpu_seconds:6.0f} s of CPU time')
 
     def _run(self, stage: Stage) -> None:
         if stage.gcc_targets:
@@ -101,7 +135,7 @@ class Runner:
             status = process.run(command, log, self.deadline)
         finally:
             # The tests that ended before an interruption count too.
-            result = tally(results, name)
+            result = tally(results, name, self.is_strict)
             self.passed += result.passed
             self.failed += result.failed
             self.skipped += result.skipped
@@ -113,7 +147,7 @@ class Runner:
 
     def _step(self, name: str, command: Sequence[str], log: Path) -> None:
         status = process.run(command, log, self.deadline)
-        if status == SKIPPED:
+        if status == SKIPPED and not self.is_strict:
             print(f'[{name}: skipped] {log.read_text(errors="replace").strip()}')
             self.skipped += 1
             raise Ended

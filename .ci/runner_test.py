@@ -3,6 +3,7 @@
 import contextlib
 import io
 import os
+import re
 import unittest
 from dataclasses import replace
 from unittest import mock
@@ -57,10 +58,37 @@ class Running(SampleProjectTest):
         self.build = replace(self.build, launcher=('sh', '-c', 'exit 77'))
         self.assertEqual(self.outcome(Runner(), 'low'), (False, 0, 0, 1))
 
-    def test_a_stage_after_the_deadline_is_named_and_skipped(self) -> None:
+    def test_a_strict_run_fails_for_a_missing_dependency(self) -> None:
+        self.assertEqual(self.outcome(Runner(is_strict=True), 'tidy', 'skips'), (False, 1, 1, 0))
+        self.build = replace(self.build, launcher=('sh', '-c', 'exit 77'))
+        self.assertEqual(self.outcome(Runner(is_strict=True), 'low'), (False, 0, 1, 0))
+
+    def test_a_stage_after_the_deadline_fails(self) -> None:
         runner = Runner(deadline=0)
-        self.assertEqual(self.outcome(runner, 'low'), (False, 0, 0, 1))
-        self.assertEqual(runner.cut_off, ['stage'])
+        self.assertEqual(self.outcome(runner, 'low'), (False, 0, 1, 0))
+        self.assertIn('stage did not finish', runner.failures[0])
+
+    def test_a_stage_that_the_deadline_interrupts_fails(self) -> None:
+        runner = Runner()
+
+        def steps() -> None:
+            runner.check('first', ['true'], self.root / 'log')
+            runner.deadline = 0
+            runner.check('second', ['sleep', 'infinity'], self.root / 'log')
+
+        self.assertFalse(runner.attempt('stage', steps))
+        self.assertEqual((runner.passed, runner.failed, runner.skipped), (1, 1, 0))
+
+    def test_the_table_has_the_outcome_and_the_time_of_each_stage(self) -> None:
+        runner = Runner()
+        for name in ('tidy', 'fails', 'skips'):
+            runner.run(Stage(name, self.build, named(name)))
+        runner.deadline = 0
+        runner.run(Stage('late', self.build, named('low')))
+        with contextlib.redirect_stdout(io.StringIO()) as table:
+            runner.print_results()
+        self.assertEqual(re.findall(r'(\w+) +(\w+) +\d+ s +\d+ s of CPU time', table.getvalue()),
+                         [('tidy', 'passed'), ('fails', 'FAILED'), ('skips', 'skipped'), ('late', 'UNFINISHED')])
 
 
 class Continuing(SampleProjectTest):

@@ -6,6 +6,9 @@ summary counts as one failure. One that was interrupted, because there was no ti
 
 A skipped case must say why, or it counts as a failure. A program prints `SKIP: REASON` before it exits with 77, a doctest case calls
 MESSAGE("SKIP: REASON") before it returns, and unittest prints its reasons with `verbosity=2`.
+
+In a strict run a skipped case counts as a failure, unless its reason begins with `this machine`. Those words are for what no package can
+supply, such as the privilege to mount a file system.
 """
 import json
 import re
@@ -21,6 +24,7 @@ SKIP_REASON = re.compile(r'''SKIP: (.+)|\bskipped ['"](.+)['"]''')
 # A simulation says so at once, and goes on.
 SEED_FAILED = re.compile(r'^seed \d+ (?:failed|is not deterministic)', re.MULTILINE)
 SHOWN_LINES = 120
+MACHINE_LIMIT = 'this machine '
 
 
 def count(result: str, output: str) -> tuple[int, int, int]:
@@ -71,8 +75,25 @@ class Tally:
         print(report)
         self.failures.append(report)
 
+    def add_skipped(self, program: str, cases: int, output: str, is_strict: bool) -> None:
+        """Counts the skipped cases of one program, whose output has their reasons."""
+        reasons = Counter(''.join(groups) for groups in SKIP_REASON.findall(output))
+        refused = [reason for reason in reasons if is_strict and not reason.startswith(MACHINE_LIMIT)]
+        for reason, times in reasons.items():
+            if reason in refused:
+                self.report_failure(f'--- {program} lacks a dependency, which this run requires: {reason}')
+            else:
+                print(f'    {times} skipped in {program}: {reason}')
+        # A program that exits with 77 is one case, but may give several reasons.
+        failed = min(cases, sum(reasons[reason] for reason in refused))
+        self.failed += failed
+        self.skipped += cases - failed
+        if reasons.total() < cases:
+            self.report_failure(f'--- {program} skipped a case without a reason. .ci/tally.py describes how to give one.')
+            self.failed += 1
 
-def tally(log: Path, label: str) -> Tally:
+
+def tally(log: Path, label: str, is_strict: bool = False) -> Tally:
     """Reads the log that meson wrote, one JSON object per test program, and prints what a reader of ./test wants to know of it."""
     total = Tally()
     text = log.read_text(encoding='utf-8') if log.exists() else ''
@@ -83,18 +104,12 @@ def tally(log: Path, label: str) -> Tally:
         passed, failed, skipped = count(result, output)
         total.passed += passed
         total.failed += failed
-        total.skipped += skipped
         if result != 'INTERRUPT':
             total.seconds[name.rpartition(' / ')[2]] = program['duration']  # without its suites
         if failed:
             title = f'--- {label}: {name}: {result}, exit {program.get("returncode")}, {failed} failed'
             total.report_failure('\n    '.join([title, *output.strip().splitlines()[-SHOWN_LINES:]]))
         if skipped:
-            reasons = Counter(''.join(groups) for groups in SKIP_REASON.findall(output))
-            for reason, cases in reasons.items():
-                print(f'    {cases} skipped in {name}: {reason}')
-            if reasons.total() < skipped:
-                total.report_failure(f'--- {label}: {name} skipped a case without a reason. .ci/tally.py describes how to give one.')
-                total.failed += 1
+            total.add_skipped(f'{label}: {name}', skipped, output, is_strict)
     print(f'{label}: {total.passed} passed, {total.failed} failed, {total.skipped} skipped in {len(total.seconds)} programs')
     return total

@@ -51,12 +51,12 @@ class Log(unittest.TestCase):
     def setUp(self) -> None:
         self.printed = io.StringIO()
 
-    def tally(self, *programs: dict[str, object], end: str = '') -> Tally:
+    def tally(self, *programs: dict[str, object], end: str = '', is_strict: bool = False) -> Tally:
         """The log has one line for each of `programs`, and then `end`."""
         with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(self.printed):
             log = Path(folder) / 'testlog.json'
             log.write_text(''.join(json.dumps(program) + '\n' for program in programs) + end, encoding='utf-8')
-            return tally(log, 'tests')
+            return tally(log, 'tests', is_strict)
 
     def test_programs_add_up(self) -> None:
         total = self.tally({'name': 'lockstep:long / a', 'result': 'OK', 'duration': 1.5, 'stdout': GOOD},
@@ -70,7 +70,16 @@ class Log(unittest.TestCase):
                            {'name': 'c', 'result': 'SKIP', 'duration': 1, 'stdout': 'SKIP: needs etcd\n'})
         self.assertEqual((total.passed, total.failed, total.skipped), (15, 0, 3))
         self.assertEqual(self.printed.getvalue().splitlines()[:3],
-                         ['    1 skipped in a: needs root', '    1 skipped in b: needs a disk', '    1 skipped in c: needs etcd'])
+                         ['    1 skipped in tests: a: needs root', '    1 skipped in tests: b: needs a disk',
+                          '    1 skipped in tests: c: needs etcd'])
+
+    def test_a_strict_run_skips_only_what_the_machine_does_not_allow(self) -> None:
+        python = "a ... skipped 'this machine allows no mounts'\nb ... skipped 'needs gdb'\nRan 3 tests in 0.1s\n\nOK (skipped=2)\n"
+        total = self.tally({'name': 'a', 'result': 'OK', 'duration': 1, 'stderr': python},
+                           {'name': 'b', 'result': 'SKIP', 'duration': 1, 'stdout': 'SKIP: needs flake8\nSKIP: needs mypy\n'},
+                           is_strict=True)
+        self.assertEqual((total.passed, total.failed, total.skipped), (1, 2, 1))
+        self.assertEqual([report.rpartition(': ')[2] for report in total.failures], ['needs gdb', 'needs flake8', 'needs mypy'])
 
     def test_a_skipped_case_without_a_reason_is_a_failure(self) -> None:
         total = self.tally({'name': 'a', 'result': 'OK', 'duration': 1, 'stderr': 'Ran 2 tests in 0.1s\n\nOK (skipped=1)\n'},

@@ -74,7 +74,7 @@ class MaintainerScriptsTest(unittest.TestCase):
         try:
             self.root = self.enterContext(FreshRoot())
         except OSError as error:
-            self.skipTest(f'cannot create a root file system to run in: {error}')
+            self.skipTest(f'this machine allows no root file system to run in: {error}')
         (self.root.path / 'run/systemd/system').mkdir(parents=True)
         write_script(self.root.path / 'usr/bin/systemctl', 'echo "$*" >>/run/calls')
         write_script(self.root.path / 'usr/bin/systemd-sysusers', 'true')

@@ -103,7 +103,7 @@ class PackagesTest(unittest.TestCase):
         try:
             self.root = self.enterContext(root)
         except OSError as error:
-            self.skipTest(f'cannot create a root file system to install in: {error}')
+            self.skipTest(f'this machine allows no root file system to install in: {error}')
 
     def install(self, *paths: Path) -> str:
         for path in paths:

@@ -96,7 +96,7 @@ TEST_CASE("a page file tells of a read that waited for the device") {
   const iovec piece{&byte, 1};
   const bool is_cold = ::preadv2(same.get(), &piece, 1, 0, RWF_NOWAIT) < 0 && errno == EAGAIN;
   if (!is_cold) {
-    MESSAGE("SKIP: this file system keeps files in memory, or does not report which pages it caches");
+    MESSAGE("SKIP: this machine keeps temporary files in memory, or does not report which pages it caches");
     return;
   }
   // A refused read begins to bring the page, and the kernel evicts none that is on its way. A quick device may also beat the call itself.

@@ -126,11 +126,7 @@ TEST_CASE("a port in use, and a name that means nothing, are refused with the ad
   CHECK_EQ(unknown.error().detail.find("listen no-such-host.invalid:0: look up"), 0);
 }
 
-TEST_CASE("out of descriptors, a listener waits and then goes on") {
-  if (kChecksNeedDescriptors) {
-    MESSAGE("SKIP: UBSan does not work in a process that is out of descriptors");
-    return;
-  }
+TEST_CASE("out of descriptors, a listener waits and then goes on" * doctest::skip(kChecksNeedDescriptors)) {
   NetworkFixture fixture;
   Acceptor acceptor;
   const auto listener = fixture.network.listen(Address{"127.0.0.1", 0}, acceptor);

@@ -117,7 +117,7 @@ class Lives(FlightTest):
 
     def test_a_recording_on_the_members_disk_gives_way(self) -> None:
         if mounts.IN_NAMESPACE not in os.environ:
-            self.skipTest('no file system can be mounted here')
+            self.skipTest('this machine allows no mount namespace')
         self.addCleanup(subprocess.check_call, ['umount', mounts.mounted(str(self.data), 360 << 20)])
         with self.member() as member:
             bench(member.client_port, 'put', 400, '--value-bytes', '100000')

@@ -20,7 +20,7 @@ import etcd3.etcdrpc as rpc
 import grpc
 from certificates import Authority
 from cluster import Cluster
-from forms import slow
+from forms import only_if, slow
 from member import WAIT_SECONDS_MAX, ServerProcess, environment, free_port, retry, wait_until
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'apps/examples/orders'))
@@ -120,7 +120,7 @@ class AdminTest(unittest.TestCase):
         self.credentials = ['--cacert', self.authority.path('crt'), '--cert', certificate, '--key', key]
 
 
-@unittest.skipIf(HAS_AUTHENTICATOR, 'it needs credentials')
+@only_if(not HAS_AUTHENTICATOR)  # these commands have no credentials
 class Members(AdminTest):
     @slow
     def test_grow_from_one_to_three_then_remove_the_leader_then_lose_the_quorum(self) -> None:
@@ -197,7 +197,7 @@ class Members(AdminTest):
         self.assertNotRegex(self.attempt('doctor').stdout, 'lockstepd|etcd')
 
 
-@unittest.skipIf(HAS_AUTHENTICATOR, 'it needs credentials')
+@only_if(not HAS_AUTHENTICATOR)  # these commands have no credentials
 class Advice(AdminTest):
     def raise_alarm(self, url: str, member: str, alarm: int) -> None:
         with grpc.insecure_channel(url.removeprefix('http://')) as channel:
@@ -226,7 +226,7 @@ class Advice(AdminTest):
         self.assertEqual(json.loads(self.tool('alarm disarm --json')), {'disarmed': []})
 
     @slow
-    @unittest.skipUnless(IS_SERVICE, 'the doctor suggests etcdctl for a key-value store')
+    @only_if(IS_SERVICE)  # the doctor suggests etcdctl for a key-value store
     def test_the_doctor_replaces_a_corrupt_member(self) -> None:
         cluster = self.start(3)
         self.raise_alarm(cluster.client_url('m1'), self.status('healthy')['m0']['id'], rpc.CORRUPT)
@@ -238,7 +238,7 @@ class Advice(AdminTest):
         self.assertEqual(set(self.status('healthy')), {'m0', 'm1', 'm2'})
 
     @slow
-    @unittest.skipIf(SERVER.name == 'etcd', 'etcd does not report it')
+    @only_if(SERVER.name != 'etcd')  # etcd does not report it
     def test_a_member_names_the_command_that_corrects_its_peer_url(self) -> None:
         cluster = self.start(3)
         cluster.kill('m2')
@@ -256,7 +256,7 @@ class Rights(AdminTest):
         for words in ('member remove m0', f'member add m1 --learner --peer-urls={local_url()} --client-urls={local_url()}'):
             self.refused(words, text)
 
-    @unittest.skipIf(IS_SERVICE, 'a service has no users')
+    @only_if(not IS_SERVICE)  # a service has no users
     def test_users(self) -> None:
         self.start(1)
         with grpc.insecure_channel(self.endpoints.removeprefix('http://')) as channel:
@@ -274,7 +274,7 @@ class Rights(AdminTest):
         self.variables['PASSWORD'] = 'secret'
         self.grow('m1')
 
-    @unittest.skipIf(HAS_AUTHENTICATOR, 'it needs more flags')
+    @only_if(not HAS_AUTHENTICATOR)  # that server needs more flags
     def test_certificates(self) -> None:
         self.start(1, *self.tls_flags(), *(['--admin-names=operator'] if IS_SERVICE else []), scheme='https')
         self.refused('member list', '--cacert')
@@ -287,7 +287,7 @@ class Rights(AdminTest):
         self.present('operator')
         self.grow('m1', 'https')
 
-    @unittest.skipUnless(HAS_AUTHENTICATOR, 'it takes no tokens')
+    @only_if(HAS_AUTHENTICATOR)
     def test_bearer_tokens(self) -> None:
         (self.folder / 'key').write_bytes(SECRET)
         self.shared_flags = [f'--payment-url={local_url()}', f'--jwt-key-file={self.folder}/key', '--jwt-sign-method=HS256']
@@ -302,7 +302,7 @@ class Rights(AdminTest):
         self.credentials = ['--auth-jwt-token', self.variables['TOKEN']]
         self.grow('m1')
 
-    @unittest.skipIf(HAS_AUTHENTICATOR or SERVER.name == 'etcd', 'it has no such warning')
+    @only_if(not HAS_AUTHENTICATOR and SERVER.name != 'etcd')  # those servers have no such warning
     def test_a_check_warns_of_open_administration_until_its_advice_is_followed(self) -> None:
         def listening(url: str, *flags: str) -> str:
             return self.check(f'--listen-client-urls={url}', '--advertise-client-urls=http://localhost:1', *flags)
@@ -319,10 +319,10 @@ class Rights(AdminTest):
             flags.append('--admin-names=operator')
         self.assertEqual(listening('https://0.0.0.0:1', *flags), '')
 
-    @unittest.skipIf(HAS_AUTHENTICATOR or SERVER.name == 'etcd', 'it has no such warning')
+    @only_if(not HAS_AUTHENTICATOR and SERVER.name != 'etcd')  # those servers have no such warning
     def test_each_start_logs_that_warning_once(self) -> None:
         if self.shell('unshare -rn ip link set lo up').returncode != 0:
-            self.skipTest('no network namespace can be created here')
+            self.skipTest('this machine allows no network namespace')
         command = ['unshare', '-rn', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh', str(SERVER), f'--data-dir={self.folder}/data',
                    '--listen-client-urls=http://0.0.0.0:2379', '--advertise-client-urls=http://localhost:2379',
                    '--flight-recorder-bytes=16MiB']

@@ -23,7 +23,7 @@ from unittest import mock
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificate_cases import HERE, ROLES, Case, authority, fixed_cases, random_cases  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from forms import slow  # noqa: E402
+from forms import only_if, slow  # noqa: E402
 from member import wait_until  # noqa: E402
 from x509_builder import Certificate, bundle, crl, key_der, key_usage, names, oid, pem, seq, tlv  # noqa: E402
 
@@ -169,7 +169,7 @@ class CertificateTest(ServerTest):
         print(f'{len(cases)} fixed hierarchies')
         self.assertFalse(differences, '\n' + '\n'.join(differences))
 
-    @unittest.skipIf(len(PROGRAMS) < 2, 'needs etcd')
+    @only_if(len(PROGRAMS) == 2)  # etcd gives the verdicts
     def test_random_hierarchies(self) -> None:
         cases, differences = random_cases(SEED, COUNT), []
         counts: collections.Counter[str] = collections.Counter()

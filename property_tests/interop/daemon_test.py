@@ -194,7 +194,7 @@ class Places(Case):
             # Permissions do not stop root; a read-only file system does, in a mount namespace of its own.
             prefix = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs -o ro none "$0" && exec "$@"', self.data]
             if subprocess.run(prefix + ['true'], capture_output=True, check=False).returncode != 0:
-                self.skipTest('cannot mount a read-only file system here')
+                self.skipTest('this machine allows no read-only mount')
         else:
             os.chmod(self.data, 0o555)
         result = subprocess.run(prefix + [PROGRAM, *local_flags(self.data)], capture_output=True, text=True, env=environment(),
@@ -327,7 +327,7 @@ class Names(Case):
         prefix = next((['unshare', how, *inside] for how in ('-m', '-rm')
                        if subprocess.run(['unshare', how, *inside, 'true'], capture_output=True, check=False).returncode == 0), None)
         if prefix is None:
-            self.skipTest('no mount namespace to be had')
+            self.skipTest('this machine allows no mount namespace')
         member = Member(PROGRAM, self.data, prefix=prefix)
         member.flags = ['--initial-cluster', f'first= http://etcd-a:{member.peer_port} ,']
         with member:

@@ -15,6 +15,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, retry_etcdctl, wait_for  # noqa: E402
+from forms import only_if  # noqa: E402
 from member import Member, ServerProcess, environment, free_port  # noqa: E402
 
 LOCKSTEPD = os.path.abspath(sys.argv[1])
@@ -124,10 +125,9 @@ class DiscoveryTest(unittest.TestCase):
         with ServerProcess(command):
             retry_etcdctl(f'http://127.0.0.1:{port}', 'put', 'k', 'v')
 
+    @only_if(len(REGISTRIES) == 2)
     def test_records_are_those_of_etcd(self) -> None:
         """The same member, once of lockstepd and once of etcd, at two registers."""
-        if len(REGISTRIES) < 2:
-            self.skipTest('there is no etcd to compare with')
         records = []
         ports = None
         for program, registry in zip(REGISTRIES, reversed([self.registry(program) for program in REGISTRIES])):

@@ -23,6 +23,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, retry_etcdctl, wait_for  # noqa: E402
+from forms import only_if  # noqa: E402
 from member import environment, free_port, retry, wait_until  # noqa: E402
 from mounts import IN_NAMESPACE, enter_namespace, mounted  # noqa: E402
 
@@ -254,8 +255,8 @@ class Incidents(DoctorTest):
         cluster = self.start_ready(1, kind=Limited)
         self.assertEqual(self.first(self.one(cluster)), ('few-descriptors', ['m0']))
 
-    @unittest.skipIf(IS_ETCD, 'etcd does not tell how much room its disk has')
-    @unittest.skipIf(IN_NAMESPACE not in os.environ, 'no file system can be mounted here')
+    @only_if(not IS_ETCD)  # etcd does not report its free disk space
+    @unittest.skipIf(IN_NAMESPACE not in os.environ, 'this machine allows no mount namespace')
     def test_a_disk_is_nearly_full(self) -> None:
         self.folder = mounted(os.path.join(self.folder, 'disk'), 300 << 20)
         self.addCleanup(os.system, f'umount -l {self.folder}')

@@ -308,7 +308,7 @@ class OneMember(Case):
 
     def test_a_mount_point_is_refused(self) -> None:
         if run('unshare', '-rm', 'true').returncode != 0:
-            self.skipTest('no mount namespace')
+            self.skipTest('this machine allows no mount namespace')
         self.create(1)
         for path in (self.folder / 'm0/member', self.folder / 'm0/member/wal'):
             script = 'mount --bind "$0" "$0" && exec "$@"'

@@ -20,6 +20,7 @@ from etcd3 import etcdrpc
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
+from forms import only_if  # noqa: E402  # pylint: disable=wrong-import-position
 from member import Member, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 from metric_shapes import parse, shapes  # noqa: E402  # pylint: disable=wrong-import-position
 
@@ -212,10 +213,9 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual(value('grpc_server_handling_seconds', f'grpc_server_handling_seconds_count{{{put}}}'), 2)
         self.assertGreater(value('process_open_fds'), 3)
 
+    @only_if(len(sys.argv) == 3)  # ETCD is given
     def test_the_record_is_true(self) -> None:
         """etcd_metrics.txt against the server that it speaks of."""
-        if not self.etcd:
-            self.skipTest('no etcd 3.7.1 is given')
         self.assertEqual(usual(all_pages(self.etcd)), read_record())
 
 

@@ -48,7 +48,10 @@ class PeerNamesTest(ServerTest):
 
 
 if __name__ == '__main__':
-    if not all(map(os.path.exists, PROGRAMS[1:])) or not enter_network():
-        print('SKIP: needs network namespaces', *PROGRAMS[1:], sep=', and ')
+    if not all(map(os.path.exists, PROGRAMS[1:])):
+        print(f'SKIP: {PROGRAMS[1]} is not installed')
+        sys.exit(77)
+    if not enter_network():
+        print('SKIP: this machine allows no network namespace')
         sys.exit(77)
     unittest.main(argv=sys.argv[:1])

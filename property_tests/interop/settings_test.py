@@ -19,6 +19,7 @@ from collections.abc import Iterator, Mapping
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
+from forms import only_if  # noqa: E402
 from member import READY, ServerProcess, environment, free_port  # noqa: E402
 
 IS_ETCD = len(sys.argv) > 2
@@ -187,7 +188,7 @@ class AsInEtcd(Case):
                             f'--discovery-endpoints=https://127.0.0.1:{free_port()}'])
 
 
-@unittest.skipIf(IS_ETCD, 'etcd has no such limits')
+@only_if(not IS_ETCD)  # etcd has no such limits
 class Limits(Case):
     def assert_refused(self, flags: list[str], says: str) -> None:
         done = self.run_to_end(*flags)

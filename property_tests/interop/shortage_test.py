@@ -97,7 +97,7 @@ class Descriptors(Case):
     def write_past_idle_clients(self, limit: str) -> int:
         own = resource.getrlimit(resource.RLIMIT_NOFILE)
         if own[1] != resource.RLIM_INFINITY and own[1] < IDLE_COUNT + 200:
-            self.skipTest(f'this process may open {own[1]} files, too few for {IDLE_COUNT} clients')
+            self.skipTest(f'this machine allows {own[1]} open files, too few for {IDLE_COUNT} clients')
         resource.setrlimit(resource.RLIMIT_NOFILE, (own[1], own[1]))
         prefix = ['/bin/sh', '-c', f'ulimit {limit} 1024 && exec "$@"', 'sh']
         with Member(PROGRAM, os.path.join(self.folder, 'data'), prefix=prefix) as member, Client(member.client_port) as client:
@@ -129,7 +129,7 @@ class FullDisk(Case):
     def setUp(self) -> None:
         super().setUp()
         if IN_NAMESPACE not in os.environ:
-            self.skipTest('no mount namespace can be had here, so nothing is tested on a full disk')
+            self.skipTest('this machine allows no mount namespace, so nothing is tested on a full disk')
         self.disk = mounted(os.path.join(self.folder, 'disk'), DISK_BYTES)
         self.addCleanup(lambda: subprocess.run(['umount', '-l', self.disk], check=False))
 
@@ -222,7 +222,7 @@ class FullDisk(Case):
 
 
 class Threads(Case):
-    @unittest.skipIf(os.geteuid() != 0 or os.environ.get(IN_NAMESPACE) == '-rm', 'only root can act as a user without threads')
+    @unittest.skipIf(os.geteuid() != 0 or os.environ.get(IN_NAMESPACE) == '-rm', 'this machine allows no change of user')
     def test_a_start_without_threads_ends_with_a_clear_error(self) -> None:
         user = 54_321  # unused, so that the limit counts only this process
         os.chown(self.folder, user, user)

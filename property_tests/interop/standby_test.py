@@ -26,7 +26,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, leader_of, retry_etcdctl, start_etcdctl, start_watch  # noqa: E402
-from forms import slow  # noqa: E402
+from forms import only_if, slow  # noqa: E402
 from member import ServerProcess, environment, free_port, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
@@ -328,7 +328,7 @@ class StandbyTest(unittest.TestCase):
         self.url = self.start(LOCKSTEPD, 1, '--standby-source', proxy.endpoint).client_url('m0')
         self.wait_for_finding('standby-lagging', "name the members' own addresses")
 
-    @unittest.skipIf(SOURCE == LOCKSTEPD, 'Lockstep members find a divergence themselves')
+    @only_if(SOURCE != LOCKSTEPD)  # Lockstep members find a divergence themselves
     def test_a_diverged_member_is_neither_copied_nor_promoted(self) -> None:
         # The members advertise a closed port, so a standby reaches only those that it is given.
         self.source = self.start(SOURCE, 3, f'--advertise-client-urls=http://127.0.0.1:{free_port()}')
@@ -365,7 +365,7 @@ class StandbyTest(unittest.TestCase):
         self.wait_until_verified()
         self.assertEqual(contents(self.url), contents(self.source.endpoints))
 
-    @unittest.skipUnless('etcd Version: 3.5.' in SOURCE_VERSION, 'later releases keep their alarms apart')
+    @only_if('etcd Version: 3.5.' in SOURCE_VERSION)  # later releases keep their alarms apart
     def test_a_nospace_alarm_does_not_replace_the_fence(self) -> None:
         self.start_both()
         self.promote(1, 'the command of --exec failed', '--exec', 'false')

@@ -129,6 +129,6 @@ class ReleasedData(unittest.TestCase):
 
 if __name__ == '__main__':
     if not enter_network():
-        print('SKIP: the stored peer ports need a network namespace, which cannot be created here')
+        print('SKIP: this machine allows no network namespace, which the stored peer ports need')
         sys.exit(77)
     unittest.main(argv=sys.argv[:1])

@@ -123,7 +123,7 @@ class UpgradeTest(unittest.TestCase):
     def test_a_disk_that_it_has_filled(self) -> None:
         """To the last byte: the member starts, a compaction makes room, and writes are taken again."""
         if IN_NAMESPACE not in os.environ:
-            self.skipTest('no mount namespace can be had here')
+            self.skipTest('this machine allows no mount namespace')
         for megabytes in (80, 83, 88):  # the log and the store share them in different ways
             with self.subTest(megabytes=megabytes):
                 disk = Path(mounted(str(self.folder / f'disk{megabytes}'), megabytes << 20))
