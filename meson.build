@@ -11,7 +11,7 @@ project('lockstep', 'cpp',
     # Two thirds of the time that a file takes go into its headers; files that are compiled together read them once
     # (docs/decisions/0007-unity-builds.md).
     'unity=on',
-    'unity_size=56',
+    'unity_size=80',
   ])
 
 cpp = meson.get_compiler('cpp')
@@ -42,13 +42,13 @@ endif
 
 root_inc = include_directories('.')
 
-# For what judges servers or reports on them. Servers, and the world that a simulation spends its time in, keep the level of the build directory.
+# For what judges servers, reports on them, or only starts them. Servers, and the world that a simulation spends its time in, keep the level of the build directory.
 light_optimization = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
 
 # In another project (docs/operating/install.md) only those libraries are built that its programs link. `unity` is of the whole build there, so each
 # library asks for it; and warnings of a compiler that nobody tried here are no errors.
 is_subproject = meson.is_subproject()
-library_options = is_subproject ? ['unity=on', 'unity_size=56', 'werror=false'] : []
+library_options = is_subproject ? ['unity=on', 'unity_size=80', 'werror=false'] : []
 library_settings = {
   'include_directories': root_inc,
   'implicit_include_directories': false,
@@ -56,8 +56,8 @@ library_settings = {
   'override_options': library_options + ['unity_size=@0@'.format(get_option('server_unity_size'))],
 }
 judge_settings = library_settings + {'override_options': library_options + light_optimization}
-# For targets whose files are slow to compile. A change to one file should not take more than half a minute.
-small_units = is_subproject or get_option('unity_size') > 38 ? ['unity_size=38'] : []
+# For targets whose files are slow to compile. A change to one file should not take more than a minute.
+small_units = is_subproject or get_option('unity_size') > 40 ? ['unity_size=40'] : []
 
 # gold links in a third of the default linker's time.
 if not is_subproject and cpp.get_linker_id() == 'ld.bfd'
@@ -93,7 +93,9 @@ else
   # test is optimised. Where a debugger stops for a failed assertion is all that DOCTEST_CONFIG_SUPER_FAST_ASSERTS changes.
   test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep, without_lines],
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
+  python = find_program('/usr/bin/python3', 'python3')  # Debian's own sees the modules that the tests need
   simulate = find_program('property_tests/simulate.sh')
+  needs = find_program('property_tests/needs.sh')
 endif
 
 # Each folder comes after those that it may include (docs/architecture.md).
@@ -130,8 +132,8 @@ if is_subproject
   elif yaml_dep.found()
     meson.override_dependency('lockstep-simulation', public_simulation_dep)
   endif
-  meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep]))
-  meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [peer_dep, runs_dep]))
+  meson.override_dependency('lockstep', declare_dependency(dependencies: [plain_server_dep, io_real_dep]))
+  meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [plain_server_dep, runs_dep]))
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
 else
   subdir('property_tests')

@@ -2,10 +2,10 @@
 subdir('runs')
 subdir('client')
 if yaml_dep.found()
-  subdir('settings')
   subdir('flight')
+  subdir('settings')
   # The commands that read an archive, a member's data or a recording. The tool and each service's daemon have them.
-  commands_deps = [archive_dep, service_dep, client_dep, flight_dep, cli_dep]
+  commands_deps = [archive_dep, service_dep, client_dep, settings_dep, cli_dep]
   commands_lib = static_library('lockstep_commands',
     'archive/commands.cc', 'archive/list.cc', 'archive/restore.cc', 'archive/session.cc', 'archive/bisect.cc', 'archive/rehearse.cc',
     'archive/service_archive.cc',

@@ -1,13 +1,13 @@
 # The shell around a node, which lockstepd and every service's daemon share (apps/settings/program.h).
 
 # The running process.
-shell_deps = [settings_dep, flight_dep, cli_dep]
+shell_deps = [settings_dep, cli_dep]
 shell_lib = static_library('lockstep_shell',
   'check.cc', 'daemon.cc', 'discovery.cc', 'run.cc',
   'dev/child_member.cc', 'dev/dev_command.cc', 'dev/local_cluster.cc',
   'process/directory_identity.cc', 'process/handover.cc', 'process/loaded_libraries.cc', 'process/machine.cc', 'process/memory_lock.cc',
   'process/process_files.cc', 'process/process_tools.cc', 'process/supervisor.cc',
-  kwargs: library_settings, dependencies: shell_deps)
+  kwargs: judge_settings, dependencies: shell_deps)
 shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_inc, dependencies: shell_deps)
 
 # lockstep::serve().

@@ -34,7 +34,7 @@ tool_lib = static_library('lockstep_tool',
   'replay/directory_copy.cc', 'replay/directory_kind.cc', 'replay/examination.cc', 'replay/lone_start.cc', 'replay/member_facts.cc',
   'replay/replay_command.cc', 'replay/replay_page.cc', 'replay/replay_text.cc',
   new_sources, link_with: tool_client_lib, dependencies: tool_deps,
-  kwargs: judge_settings + {'override_options': light_optimization + ['unity_size=26']})
+  kwargs: judge_settings + {'override_options': light_optimization + small_units})
 tool_dep = declare_dependency(link_with: [tool_lib, tool_client_lib], include_directories: root_inc, dependencies: tool_deps)
 
 lockstep_exe = executable('lockstep', 'main.cc', implicit_include_directories: false, dependencies: tool_dep,

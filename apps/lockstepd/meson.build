@@ -1,8 +1,7 @@
 # What lockstepd adds to the daemon shell. The tool `lockstep` uses it too.
-flags_deps = [flight_dep, etcd_dep]
+flags_deps = [settings_dep, etcd_dep]
 flags_lib = static_library('lockstepd_flags', 'auth_options.cc', 'compaction_options.cc', 'etcd_files.cc', 'feature_gates.cc', 'options.cc',
-  'program.cc', 'renamed_flags.cc', 'standby_options.cc', include_directories: root_inc, implicit_include_directories: false,
-  dependencies: flags_deps)
+  'program.cc', 'renamed_flags.cc', 'standby_options.cc', kwargs: judge_settings, dependencies: flags_deps)
 flags_dep = declare_dependency(link_with: flags_lib, include_directories: root_inc, dependencies: flags_deps)
 
 test('lockstepd', executable('lockstepd_test', 'log_options_test.cc', 'tracing_options_test.cc', 'discovery_options_test.cc',

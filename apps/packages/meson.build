@@ -1,5 +1,4 @@
 # The files that `meson install` installs, and the Debian packages built from them (docs/operating/install.md).
-python = find_program('/usr/bin/python3', 'python3')  # Debian's Python has the modules that the tests need
 datadir = get_option('datadir')
 version_text = meson.project_version()
 
@@ -44,7 +43,7 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
   input: [
     base_lib, api_lib, io_lib, io_real_lib, wal_lib, sqlite_backend_lib, raft_lib, replica_lib, rpc_lib, peer_lib, node_lib,
     public_lib, sessions_lib, service_lib, service_client_lib, service_messages_lib,
-    cli_lib, flight_files_lib, flight_lib, settings_lib, release_lib, shell_lib, serve_lib, endpoint_lib, client_lib, archive_lib, commands_lib,
+    cli_lib, flight_files_lib, settings_lib, release_lib, shell_lib, serve_lib, endpoint_lib, client_lib, archive_lib, commands_lib,
     # The linker takes a template's instance from the first object that has it. So what a service's daemon does not need comes last.
     plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib,
     reference_lib, unit_run_lib,
@@ -98,7 +97,7 @@ quick_packages = {'DPKG_DEB_COMPRESSOR_LEVEL': '0'}
 packages = run_target('packages',
   command: [python, files('make_packages.py'), meson.project_build_root(), version_text],
   depends: installed_targets)
-test('packages', python, suite: 'promise', timeout: 1200, depends: installed_targets, env: quick_packages,
+test('packages', python, suite: 'promise', timeout: 1200, priority: 1, depends: installed_targets, env: quick_packages,
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
 test('commit', python, suite: 'tree', args: files('commit_test.py'))
 test('distribution', python, suite: 'promise', timeout: 300, args: [files('distribution_test.py'), lockstepd_exe, lockstep_exe])

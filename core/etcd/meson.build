@@ -42,10 +42,7 @@ etcd_sources = files(
 ui_files = files('ui/page.html', 'ui/page.css', 'ui/bytes.js', 'ui/standby.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
 ui_assets = custom_target('ui_assets', output: 'ui_assets.cc', input: ui_shared_files + ui_files,
   command: ui_assemble + ['@OUTPUT@', 'etcd', '@INPUT@'])
-# Its files are the slowest to compile.
-etcd_units = small_units == [] ? [] : ['unity_size=28']
-etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: library_settings + {'override_options': library_options + etcd_units},
-  dependencies: etcd_deps)
+etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: library_settings, dependencies: etcd_deps)
 etcd_dep = declare_dependency(link_with: etcd_lib, include_directories: root_inc, dependencies: etcd_deps)
 
 # It starts first, because with sanitizers it takes as long as most others together.
@@ -76,5 +73,5 @@ test('etcd', executable('etcd_test',
   'import/database_digest_test.cc', 'import/etcd_members_test.cc', 'import/import_test.cc', 'import/source_choice_test.cc',
   'import/wal_reader_test.cc',
   'redaction/redaction_test.cc',
-  implicit_include_directories: false, override_options: small_units,
+  implicit_include_directories: false,
   dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 300, priority: 1)

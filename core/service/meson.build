@@ -50,8 +50,15 @@ kinds_proto = custom_target('kinds_proto', input: 'kinds.proto', output: ['kinds
 kinds_dep = declare_dependency(sources: kinds_proto[1], dependencies: features_dep,
   link_with: static_library('kinds', kinds_proto, dependencies: protobuf_dep, build_by_default: false))
 
+# Two programs, so that ./test compiles only the first: the replicated state, and everything around it.
 test('service', executable('service_test',
   'schema_test.cc',
+  'state/drops_test.cc', 'state/garbage_test.cc', 'state/idempotency_keys_test.cc',
+  'state/growth_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
+  'state/timers_test.cc', 'state/work_test.cc',
+  proto_code.process('script.proto', 'releases.proto'),
+  implicit_include_directories: false, dependencies: [features_dep, service_dep, io_sim_dep, test_dep]), timeout: 180)
+test('service_member', executable('service_member_test',
   'backup/backup_file_test.cc',
   'client/client_test.cc',
   'crash/judgement_test.cc', 'crash/running_note_test.cc',
@@ -61,9 +68,6 @@ test('service', executable('service_test',
   'recovery/recovery_test.cc', 'recovery/start_check_test.cc',
   'reflection/reflection_test.cc',
   'request/callers_test.cc', 'request/read_call_test.cc', 'request/stream_test.cc', 'request/write_call_test.cc',
-  'state/drops_test.cc', 'state/garbage_test.cc', 'state/idempotency_keys_test.cc',
-  'state/growth_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
-  'state/timers_test.cc', 'state/work_test.cc',
   'ui/rows_endpoint_test.cc',
-  proto_code.process('script.proto', 'releases.proto', 'tokens.proto'), override_options: 'unity_size=12',
+  proto_code.process('script.proto', 'tokens.proto'),
   implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]), timeout: 180)

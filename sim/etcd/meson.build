@@ -31,8 +31,7 @@ sim_etcd_sources = files(
   'standby/second_faults.cc', 'standby/source_front.cc',
   'kv/slow_reads.cc',
 )
-sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources,
-  kwargs: judge_settings + {'override_options': judge_settings['override_options'] + small_units}, dependencies: sim_etcd_deps)
+sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources, kwargs: judge_settings, dependencies: sim_etcd_deps)
 sim_etcd_dep = declare_dependency(link_with: sim_etcd_lib, include_directories: root_inc, dependencies: sim_etcd_deps)
 
 subdir('import')
@@ -60,7 +59,6 @@ test('sim_etcd', executable('sim_etcd_test',
   'watch/watch_oracle_test.cc', 'watch/watch_plan_test.cc', 'watch/watcher_test.cc',
   'import/import_oracle_test.cc',
   sim_node_tests,
-  override_options: small_units,
   implicit_include_directories: false, dependencies: [sim_etcd_dep, sim_import_dep, test_dep]), timeout: 400)
 
 # The state machine against the model, without a cluster. Copying and comparing the model is most of its time, so it is optimised.

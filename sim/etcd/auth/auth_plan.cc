@@ -121,7 +121,7 @@ constexpr std::uint64_t kUsers = 4;  // besides root
 constexpr std::uint64_t kRoles = 4;
 constexpr std::uint64_t kKeys = 10;
 constexpr std::uint64_t kPasswords = 3;
-constexpr std::uint64_t kLeases = 3;
+constexpr std::uint64_t kAuthLeases = 3;
 constexpr std::int64_t kFirstLease = 901;  // no other client uses these IDs
 constexpr base::Duration kSetUp = std::chrono::seconds(2);
 
@@ -168,7 +168,7 @@ class UserDrawer {
   std::string user() { return "u" + std::to_string(below("plan-auth-user", kUsers)); }
   std::string role() { return "r" + std::to_string(below("plan-auth-role", kRoles)); }
   std::string password() { return "w" + std::to_string(below("plan-auth-password", kPasswords)); }
-  std::string lease() { return std::to_string(kFirstLease + static_cast<std::int64_t>(below("plan-auth-lease", kLeases))); }
+  std::string lease() { return std::to_string(kFirstLease + static_cast<std::int64_t>(below("plan-auth-lease", kAuthLeases))); }
   // Usually picks a key that this client's initial permissions cover.
   std::uint64_t place() {
     return below("plan-auth-at-home", 3) == 0 ? below("plan-auth-key", kKeys) : 2 * home_ + below("plan-auth-home-key", 4);

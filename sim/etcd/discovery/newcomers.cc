@@ -18,8 +18,6 @@ namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 
-using std::chrono::milliseconds;
-
 constexpr std::string_view kJoinWord = "join";
 constexpr std::string_view kTurnedAway = "discovery: cluster is full";
 
@@ -43,7 +41,7 @@ class Newcomer final : public Process, private node::FoundClusterListener {
   void write_size() {
     kv_.put(put_request(node::register_size_key(token()), std::to_string(job_.size)), [this](const auto& answer) {
       if (answer.is_done()) return find();
-      machine_.after(milliseconds(100), [this] { write_size(); });
+      machine_.after(std::chrono::milliseconds(100), [this] { write_size(); });
     });
   }
 
@@ -103,7 +101,8 @@ class Newcomers final : public Application {
 void draw_newcomers(Draft& draft) {
   constexpr std::uint32_t kTokens = 20;
   // A process arrives immediately, during the requests of the others, or later, but always before the next token.
-  constexpr std::array<base::Duration, 3> kLateness = {milliseconds(0), milliseconds(20), milliseconds(2000)};
+  constexpr std::array<base::Duration, 3> kLateness = {std::chrono::milliseconds(0), std::chrono::milliseconds(20),
+                                                       std::chrono::milliseconds(2000)};
   const auto processes = 2 + static_cast<std::uint32_t>(draft.below("newcomers", {}, 6));
   draft.set_processes(processes);
   for (std::uint32_t token = 0; token < kTokens; ++token) {
@@ -112,7 +111,8 @@ void draw_newcomers(Draft& draft) {
     const auto count = std::min<std::uint64_t>(processes, size + draft.below("newcomer-more", {token}, 3));
     const auto first = draft.below("newcomer-first", {token}, processes);
     // The last token is used in the recovery phase, and the others during the faults.
-    const base::Duration at = token + 1 < kTokens ? draft.faults_until() * token / kTokens : draft.faults_until() + milliseconds(500);
+    const base::Duration at =
+        token + 1 < kTokens ? draft.faults_until() * token / kTokens : draft.faults_until() + std::chrono::milliseconds(500);
     for (std::uint64_t i = 0; i < count; ++i) {
       const auto process = static_cast<std::uint32_t>((first + i) % processes);
       const base::Duration late_max = kLateness.at(draft.below("newcomer-is-late", {token, i}, kLateness.size()));
