@@ -7,9 +7,11 @@
 packages_build=(g++ meson ninja-build pkg-config ccache dpkg-dev
   protobuf-compiler libprotobuf-dev libsqlite3-dev libnghttp2-dev libssl-dev libcrypt-dev nlohmann-json3-dev
   libjemalloc-dev libcxxopts-dev libyaml-dev libexpected-dev libabsl-dev libxxhash-dev zlib1g-dev librapidcheck-dev doctest-dev)
-# Real clients that the tests drive against a real server; and what reads new files (property_tests/lint).
-packages_test=(etcd-client python3-etcd3 python3-cryptography nghttp2-client curl libcurl4-openssl-dev openssl iproute2
-  clang-format-14 python3-flake8 python3-mypy python3-pip python3-venv)
+# Real clients that the tests drive against a real server.
+packages_test=(etcd-client python3-etcd3 nghttp2-client curl)
+# What only the tests of `./test --full` need, including the linters (property_tests/lint).
+packages_full=(python3-cryptography libcurl4-openssl-dev openssl iproute2
+  clang-format-14 python3-flake8 python3-mypy python3-pip python3-venv python3-grpc-tools)
 # The second compiler and its linter.
 packages_clang=(clang clang-tidy-14)
 # The sanitizers' runtimes. The test of the packages verifies the service's unit, and builds a project with CMake. HAProxy, which is
@@ -45,7 +47,9 @@ require_packages() {
     as_root=(sudo)
   fi
   echo "installing: ${missing[*]}"
-  quietly "$root/build/packages.log" install_packages
+  quietly "$root/build/packages.log" install_packages || return
+  # A configured directory has not found the new libraries. Without this file, `configure` looks for them again.
+  rm -f "$root"/build*/options.txt
 }
 # These two use `as_root` and `missing` of require_packages.
 install_packages() {
@@ -92,16 +96,20 @@ make_etcd_3_7() (  # a shell of its own: it changes the directory
     go build -o "$into/etcdctl" "$module/etcdctl/v3" && go build -o "$into/etcdutl" "$module/etcdutl/v3" && go build -o "$into/etcd" "$module/server/v3"
 )
 
-# Kubernetes, an S3 server, rclone and actionlint, from conda-forge into build/tools. They come last in PATH.
+# Kubernetes, an S3 server, rclone, actionlint, and the toolchains of the clients in other languages, from conda-forge into build/tools.
+# They come last in PATH.
 use_conda_tools() {
   local into=$root/build/tools
   local tools=(kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-node=1.34 seaweedfs rclone actionlint)
+  command -v npm >/dev/null || tools+=(nodejs=20)
+  command -v mvn >/dev/null && command -v javac >/dev/null || tools+=(maven openjdk=17)
+  command -v cargo >/dev/null || tools+=(rust)
   if ! command -v micromamba >/dev/null; then
-    echo "no micromamba to install Kubernetes and an S3 server with: the tests that need them are skipped, unless they are in PATH"
+    echo "no micromamba to install these with: ${tools[*]}. The tests that need them are skipped, unless they are in PATH"
   elif ! grep -qsxF "${tools[*]}" "$into/installed"; then
     rm -rf "$into"
     quietly "$into.log" micromamba create --yes --prefix "$into" --override-channels --channel conda-forge "${tools[@]}" &&
-      echo "${tools[*]}" >"$into/installed" || echo "Kubernetes and an S3 server could not be installed: the tests that need them are skipped"
+      echo "${tools[*]}" >"$into/installed" || echo "these could not be installed: ${tools[*]}. The tests that need them are skipped"
   fi
   PATH=$PATH:$into/bin
 }

@@ -25,6 +25,10 @@ from stages import GCC, Stage
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 DEADLINE_MINUTES = 88  # CI ends the run after 90, without a summary
 LINT = (sys.executable, str(ROOT / 'property_tests/lint/lint.py'))
+OTHER_MODES = '''These were the fast tests. The other modes add:
+  ./test --full     the tests of all other parts, the examples and the linters
+  ./test --all      slow tests, released programs, packages, clang-tidy and the sanitizers, as in CI
+  ./test --nightly  long simulations, comparisons with etcd, upgrades, power cuts, fuzzers and other compilers'''
 
 
 class UsageError(Exception):
@@ -97,9 +101,10 @@ def run_changed(runner: Runner, since: str) -> None:
     if not runner.failed:
         lint(runner, sorted(path for path in changed if (ROOT / path).is_file()))
     if others and not runner.failed:
-        runner.run(Stage('affected', GCC, others.__contains__, extra_slots=stages.FULL.extra_slots))
+        runner.run(Stage('affected', GCC, others.__contains__, extra_slots=stages.REGULAR.extra_slots))
 
-    for mode, known in (('--all', stages.ALL[1:]), ('--nightly', stages.nightly(tests))):
+    of_all = [stage for stage in stages.ALL if stage not in (stages.TREE, stages.REGULAR)]
+    for mode, known in (('--all', of_all), ('--nightly', stages.nightly(tests))):
         covering = [stage.name for stage in known if any(map(stage.selects, affected))]
         print_names(f'These stages of ./test {mode} cover the changes too:', covering)
 
@@ -120,8 +125,13 @@ def run_mode(runner: Runner, mode: str, arguments: Sequence[str]) -> None:
         run_nightly(runner, arguments)
     elif mode == '--changed':
         run_changed(runner, arguments[0] if arguments else 'HEAD')
+    elif mode == '--quick':
+        runner.run(stages.QUICK)
+    elif mode == '--full':
+        runner.run(stages.FULL)
     else:
-        runner.run(stages.QUICK if mode == '--quick' else stages.FAST)
+        runner.run(stages.FAST)
+        print(OTHER_MODES)
 
 
 def main(spent: str, mode: str = '', *arguments: str) -> int:

@@ -30,8 +30,12 @@ CLANG_18 = conda_build('build-clang18', 'clang')
 
 # Raft, the WAL, and a real server with real clients and `kill -9`. They need little more than ./run builds.
 QUICK_TESTS = ('raft', 'raft_scripts', 'raft_nemesis', 'wal', 'clients', 'watch_clients', 'gateway', 'kill')
-# The code that parses bytes from clients, peers and disks, or stores them. ASan finds most here.
-ASAN_TESTS = ('base', 'rpc', 'peer', 'node', 'service', 'etcd', 'wal', 'sqlite_backend', 'mvcc', 'bbolt', 'replica', 'io_real')
+# A newcomer's first tests. Each layer has one, and together they compile little (build_size_test.py).
+FAST_TESTS = (*QUICK_TESTS, 'replica', 'service', 'lease_clients', 'lock_clients', 'small_etcd_sim', 'jobs_sim', 'jobs_property',
+              'service_trace', 'readme_commands')
+# The code that parses bytes from clients, peers and disks, or stores them. ASan finds most here. `etcd` would add half to the
+# time of the stage, so it runs only in `asan-unit`.
+ASAN_TESTS = ('base', 'rpc', 'peer', 'node', 'service', 'service_member', 'wal', 'sqlite_backend', 'mvcc', 'bbolt', 'replica', 'io_real')
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
 TSAN_TESTS = ('io_real', 'sqlite_backend', 'worlds_real', 'worlds_tls_real', 'flight')
 # What another protobuf could break, beyond the basic tests.
@@ -41,9 +45,8 @@ MIXED_PROTOBUF_TESTS = ('catalog_from_gcc', 'catalog_to_gcc')
 CATALOGS = ('property_tests/service/catalog_old', 'property_tests/service/catalog_new')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
 SIMULATOR = ('apps/lockstep/lockstep',)
-# The manual uses these after ./test, but no fast test does.
-EXAMPLES = ('apps/examples/kv/kvd', 'apps/examples/queue/queue', 'apps/examples/seats/seatsd')
 EVERYTHING = ('all',)
+LONG_PARTS = 4
 
 Selection = Callable[[Test], bool]
 
@@ -60,8 +63,9 @@ def named(*names: str) -> Selection:
 is_regular = suites('', 'tree', 'corpus', 'sim', 'process', 'preload')
 
 
-def is_fast(test: Test) -> bool:
-    return is_regular(test) and not test.is_slow
+def is_check(test: Test) -> bool:
+    """It reads the tree, and needs no program of ours."""
+    return test.suite == 'tree' and not test.targets
 
 
 def is_basic(test: Test) -> bool:
@@ -71,10 +75,6 @@ def is_basic(test: Test) -> bool:
 
 def is_toolchain_test(test: Test) -> bool:
     return is_basic(test) or test.name in TOOLCHAIN_TESTS
-
-
-def is_other_unit_test(test: Test) -> bool:
-    return test.suite in ('', 'corpus') and test.name not in ASAN_TESTS
 
 
 @dataclass(frozen=True)
@@ -90,22 +90,27 @@ class Stage:
     extra_slots: int = 1  # how many more tests run at once than there are cores; those of real processes mostly wait
 
 
-FAST = Stage('fast', GCC, is_fast, EXAMPLES, is_short=True, extra_slots=3)
 QUICK = Stage('quick', GCC, named(*QUICK_TESTS))
-FULL = Stage('full', GCC, is_regular, EVERYTHING, extra_slots=3)
+FAST = Stage('fast', GCC, named(*FAST_TESTS), is_short=True, extra_slots=3)
+FULL = Stage('full', GCC, lambda test: is_regular(test) and not test.is_slow, is_short=True, extra_slots=3)
 
+TREE = Stage('tree', GCC, is_check)
+REGULAR = Stage('gcc', GCC, lambda test: is_regular(test) and not is_check(test), EVERYTHING, extra_slots=3)
+# The cheapest stage comes first. `promises` comes last, because it packages what `gcc` has built.
 ALL = (
-    FULL,
-    Stage('promises', GCC, suites('promise')),
-    Stage('asan', ASAN, named(*ASAN_TESTS)),
-    # One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
-    Stage('digests', ASAN, named('digests'), gcc_targets=SIMULATOR),
-    Stage('clang-tidy', GCC, suites('clang_tidy'), EVERYTHING),
+    TREE,
+    Stage('clang-tidy', GCC, suites('clang_tidy')),
     Stage('tsan', TSAN, named(*TSAN_TESTS)),
+    Stage('asan', ASAN, named(*ASAN_TESTS), is_short=True),  # `asan-unit` has the full forms
+    REGULAR,
+    Stage('promises', GCC, suites('promise')),
 )
 
+# One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
+DIGESTS = Stage('digests', ASAN, named('digests'), gcc_targets=SIMULATOR)
 NIGHTLY_BUILDS = (
-    Stage('asan-unit', ASAN, is_other_unit_test),
+    DIGESTS,
+    Stage('asan-unit', ASAN, suites('', 'corpus')),
     Stage('asan-sim', ASAN, suites('sim')),
     Stage('asan-process', ASAN, suites('process')),
     Stage('fuzzers', FUZZERS, suites('fuzz', 'corpus')),
@@ -122,10 +127,12 @@ def nightly(tests: Sequence[Test]) -> list[Stage]:
 
 
 def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:
-    """What each name on the command line stands for. `long` is all stages of long tests."""
+    """What each name on the command line stands for. `long` is all stages of long tests, and `long-1` is their first part."""
     names = {stage.name: [stage] for stage in known}
-    if FULL in known:
-        names['fast'] = [FULL]  # its name in release 0.4.0
+    if REGULAR in known:
+        # Earlier releases had these stages in ./test --all.
+        names |= {'fast': [TREE, REGULAR], 'full': [TREE, REGULAR], 'digests': [DIGESTS]}
     if long := [stage for stage in known if stage not in (*ALL, *NIGHTLY_BUILDS)]:
         names['long'] = long
+        names |= {f'long-{part + 1}': long[part::LONG_PARTS] for part in range(LONG_PARTS)}
     return names

@@ -30,7 +30,8 @@ class Stages(unittest.TestCase):
             self.assertEqual([name for name, count in Counter(names).items() if count > 1], [])
 
     def test_the_tests_that_stages_name_exist(self) -> None:
-        self.assertLessEqual({*stages.ASAN_TESTS, *stages.TSAN_TESTS, *stages.TOOLCHAIN_TESTS}, {test.name for test in TESTS})
+        self.assertLessEqual({*stages.FAST_TESTS, *stages.ASAN_TESTS, *stages.TSAN_TESTS, *stages.TOOLCHAIN_TESTS},
+                             {test.name for test in TESTS})
 
     def test_each_tier_is_part_of_the_next(self) -> None:
         quick, fast, full = (set(filter(stage.selects, TESTS)) for stage in (stages.QUICK, stages.FAST, stages.FULL))
@@ -38,14 +39,27 @@ class Stages(unittest.TestCase):
         self.assertLess(quick, fast)
         self.assertLess(fast, full)
 
-    def test_ci_runs_each_slow_test_and_no_short_form(self) -> None:
-        self.assertIn(stages.FULL, stages.ALL)
-        self.assertEqual([test.name for test in TESTS if test.is_slow and not stages.FULL.selects(test)], [])
-        self.assertEqual([stage.name for stage in (*stages.ALL, *NIGHTLY) if stage.is_short], [])
+    def test_ci_runs_each_slow_test(self) -> None:
+        in_ci = {test for test in TESTS for stage in stages.ALL if stage.build == stages.GCC and stage.selects(test)}
+        self.assertEqual([test.name for test in TESTS if (test.is_slow or stages.FULL.selects(test)) and test not in in_ci], [])
 
-    def test_each_fast_simulation_has_a_short_form(self) -> None:
-        fixed = [test.name for test in TESTS if stages.FAST.selects(test) and '--seeds' in test.command]
+    def test_each_short_form_in_ci_has_a_nightly_full_form_in_the_same_build(self) -> None:
+        short = {(stage.build, test) for stage in stages.ALL if stage.is_short for test in filter(stage.selects, TESTS)}
+        full = {(stage.build, test) for stage in NIGHTLY if not stage.is_short for test in filter(stage.selects, TESTS)}
+        self.assertEqual([test.name for _, test in short - full], [])
+
+    def test_each_simulation_has_a_short_form_or_is_slow(self) -> None:
+        fixed = [test.name for test in TESTS if stages.FULL.selects(test) and '--seeds' in test.command]
         self.assertEqual(fixed, [], 'Run these tests through `simulate`, or add them to the suite `slow`.')
+
+    def test_no_test_vanishes_with_an_optional_library(self) -> None:
+        files = [path for folder in ROOT.iterdir() if not folder.name.startswith('build') for path in folder.rglob('meson.build')]
+        self.assertTrue(files)
+        disabling = [str(path) for path in files if 'disabler' in path.read_text(encoding='utf-8')]
+        self.assertEqual(disabling, [], 'A disabler removes tests silently. Run them through needs.sh instead.')
+
+    def test_the_stages_of_earlier_releases_keep_their_names(self) -> None:
+        self.assertLessEqual({'fast', 'full', 'promises', 'asan', 'digests', 'clang-tidy', 'tsan'}, set(stages.by_name(stages.ALL)))
 
     def test_other_compilers_leave_the_slow_suites_out(self) -> None:
         tests = [Test('base', ''), Test('sim_etcd', ''), Test('tidy', 'tree'), Test('clients', 'process'), Test('kill', 'process'),

@@ -2,19 +2,18 @@
 #
 # A test's suite decides when it runs (.ci/stages.py):
 #
-#   ./test            unit tests, which have no suite; `tree`, which reads the sources; `corpus`, `sim`, `process` and `preload`
+#   ./test --full     unit tests, which have no suite; `tree`, which reads the sources; `corpus`, `sim`, `process` and `preload`
 #   ./test --all      also those with the second suite `slow`; `promise` (released programs, packages) and `clang_tidy`
 #   ./test --nightly  `long`
 #
-# `compilers` and `fuzz` run only in builds with other compilers.
-#
-# Debian's own interpreter first: it is the one that sees Debian's python3-etcd3.
-python = find_program('/usr/bin/python3', 'python3')
+# ./test runs a few tests that it names. `compilers` and `fuzz` run only in builds with other compilers.
 
 foreach name : ['changes', 'process', 'runner', 'tally']
   test('ci_' + name, python, args: files('../.ci' / name + '_test.py'), suite: 'tree', timeout: 60)
 endforeach
-test('ci_stages', python, args: [files('../.ci/stages_test.py'), meson.project_build_root()], suite: 'tree')
+foreach name : ['build_size', 'stages']
+  test('ci_' + name, python, args: [files('../.ci' / name + '_test.py'), meson.project_build_root()], suite: 'tree')
+endforeach
 
 subdir('digests')
 
@@ -33,8 +32,9 @@ test('lint_samples', python, args: files('lint/lint_test.py'), suite: 'tree', ti
 test('lint', python, args: [files('lint/lint.py'), meson.project_source_root()], suite: 'tree', timeout: 200)
 # Clang reads everything that they include, which takes a while.
 test('clang_tidy_samples', python, args: files('lint/clang_tidy_test.py'), suite: 'clang_tidy', timeout: 200)
-test('clang_tidy', python, args: [files('lint/lint.py'), '--clang-tidy', meson.project_build_root(), meson.project_source_root()],
-  suite: 'clang_tidy', timeout: 1800, is_parallel: false)
+clang_tidy = [files('lint/lint.py'), '--clang-tidy', meson.project_build_root(), meson.project_source_root()]
+test('clang_tidy', python, args: clang_tidy + ['--changed'], suite: 'clang_tidy', timeout: 1800, is_parallel: false)
+test('clang_tidy_all', python, args: clang_tidy, suite: 'long', timeout: 1800, is_parallel: false)
 
 # Aborts on clocks, chance, threads and files during a simulated run. Sanitizers stand in front of the same calls,
 # so it is left out of their builds.
@@ -54,8 +54,7 @@ test('bank_preload', python, args: [files('preload/sim_preload_test.py'), bank_s
 subdir('worlds')
 
 # The programs that tests compare with. A test that needs one is always registered, and runs through needs.sh, so that it counts as skipped
-# where the program is missing. ./test unpacks Debian's etcd 3.4; --all also builds etcd 3.7, and --nightly unpacks Prometheus.
-needs = find_program('needs.sh')
+# where the program is missing. ./test --full unpacks Debian's etcd 3.4; --nightly also builds etcd 3.7, and unpacks Prometheus.
 etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', 'etcd', required: false)
 has_etcd_3_4 = etcd.found() and run_command(etcd, '--version', check: false).stdout().startswith('etcd Version: 3.4.')
 etcd_3_4 = has_etcd_3_4 ? etcd.full_path() : meson.project_source_root() / 'build/etcd/usr/bin/etcd'
@@ -129,7 +128,7 @@ endforeach
 test('checks_etcdctl_3_7', needs, args: with_etcd_3_7 + [files('interop/checks_test.py'), lockstepd_exe, etcd_3_7_tools / 'etcdctl'], suite: 'long', timeout: 300)
 test('repair', python, args: [files('interop/repair_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 600)
 # Backups, as etcd's own tools see them.
-test('backup', needs, suite: 'process', timeout: 600,
+test('backup', needs, suite: 'long', timeout: 600,
   args: with_etcd_3_7 + [files('interop/backup_test.py'), lockstepd_exe, lockstep_exe, etcd_3_7_tools])
 # What is wrong with a cluster: ten incidents of ours, and of etcd's.
 doctor_test = [files('interop/doctor_test.py'), lockstep_exe]
@@ -140,18 +139,18 @@ test('doctor_incidents_etcd', needs, suite: 'long', timeout: 600, args: with_etc
 admin_test = [files('interop/admin_test.py'), lockstep_exe]
 test('admin_lockstepd', python, suite: 'process', timeout: 300, args: admin_test + [lockstepd_exe])
 test('admin_service', python, suite: 'process', timeout: 300, args: admin_test + [bankd_exe])
-test('admin_tokens', python, suite: 'process', timeout: 300, args: admin_test + [ordersd_exe, 'Rights.test_bearer_tokens'])
+test('admin_tokens', needs, suite: 'process', timeout: 300, args: with_ordersd + admin_test + [ordersd_exe, 'Rights.test_bearer_tokens'])
 test('admin_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_7 + admin_test + [etcd_3_7])
 bench_users_test = [files('interop/bench_users_test.py'), lockstep_exe]
 test('bench_users', python, suite: 'process', timeout: 300, args: bench_users_test + [lockstepd_exe])
 test('bench_users_etcd', needs, suite: 'long', timeout: 300,
   args: with_etcd_3_7 + bench_users_test + [etcd_3_7, etcd_3_7_tools / 'etcdctl'])
-# Installs from npm's registry, so it is no part of ./test: `ninja interop-npm`.
-run_target('interop-npm', command: [python, files('interop/npm/run.py'), lockstepd_exe, meson.current_build_dir() / 'npm'])
-# The same for Rust, from crates.io: `ninja interop-rust`.
-run_target('interop-rust', command: [python, files('interop/rust/run.py'), lockstepd_exe, meson.current_build_dir() / 'rust'])
-# And for Python, from PyPI: `ninja interop-python`.
-run_target('interop-python', command: [python, files('interop/python/run.py'), lockstepd_exe, meson.current_build_dir() / 'python'])
+# Client libraries of etcd, which these tests download from their registries.
+foreach name : ['npm', 'rust', 'python']
+  interop_test = [files('interop' / name / 'run.py'), lockstepd_exe, meson.current_build_dir() / name]
+  test('interop_' + name, python, args: interop_test, suite: 'long', timeout: 1500)
+  run_target('interop-' + name, command: [python, interop_test])
+endforeach
 test('gateway', python, args: [files('interop/gateway_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 # New members that discover each other, and clients behind proxies.
 test('discovery', python, args: [files('interop/discovery_test.py'), lockstepd_exe], suite: 'process', timeout: 300)

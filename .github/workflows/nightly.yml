@@ -24,7 +24,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stages: [long, asan-unit asan-sim, asan-process, fuzzers, clang-14, file-by-file, gcc-14, clang-18]
+        # GitHub ends a job after six hours, so the long tests run in four parts.
+        stages: [long-1, long-2, long-3, long-4, digests, asan-unit asan-sim, asan-process, fuzzers, clang-14, file-by-file, gcc-14, clang-18]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -32,7 +33,7 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.stages }}
-      # It installs Kubernetes, an S3 server and the newer compilers.
+      # With it, ./test installs Kubernetes, an S3 server, Node.js, Maven, Rust and the newer compilers.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

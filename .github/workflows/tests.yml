@@ -18,8 +18,6 @@ env:
   GIT_CONFIG_COUNT: 1
   GIT_CONFIG_KEY_0: safe.directory
   GIT_CONFIG_VALUE_0: '*'
-  # A stage that the script's own deadline cuts off would count as skipped. The job's timeout fails it first.
-  LOCKSTEP_TEST_MINUTES: 600
 
 jobs:
   test:
@@ -31,7 +29,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stages: [full, promises, asan digests, clang-tidy, tsan]
+        stages: [tree clang-tidy, tsan, asan, gcc, promises]
     steps:
       - uses: actions/checkout@v4
         with:

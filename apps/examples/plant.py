@@ -1,12 +1,14 @@
 #!/usr/bin/python3
 """Plants bugs that a programmer could make, each in one line.
 
-usage: plant.py NAME SOURCE OUTPUT
+usage: plant.py NAME SOURCE... OUTPUT
        plant.py --switched ROOT OUTPUT DEPFILE
 
-The first form plants one bug of BUGS in a copy of SOURCE. The second joins the sources of the framework and of four services in
-one program that has every bug of SWITCHED. The environment variable LOCKSTEP_BUG selects one of them when the program runs,
-so they share one build. A bug's name selects the simulation: `bank-`, `orders-`, `features-`, or otherwise the queue's.
+The first form plants one bug of BUGS or SWITCHED in a copy of the first SOURCE, and appends the others, which may include it.
+
+The second joins the sources of the framework and of four services in one program that has every bug of SWITCHED. The environment
+variable LOCKSTEP_BUG selects one of them when the program runs, so they share one build. A bug's name selects the simulation: `bank-`,
+`orders-`, `features-`, or otherwise the queue's.
 
 A bug's line must occur exactly once, so the build fails if a bug no longer fits the code.
 """
@@ -304,6 +306,17 @@ def planted(name: str, source: Path, text: str, right: str, wrong: str) -> str:
     return text.replace(right, wrong)
 
 
+def joinable_text(path: Path) -> str:
+    """The text of a file that is joined with the examples' headers that it includes."""
+    return re.sub(r'#pragma once|#include "apps/examples/.*"', '', path.read_text(encoding='utf-8'))
+
+
+def plant_one(name: str, source: Path, others: list[Path], output: Path) -> None:
+    right, wrong = BUGS[name] if name in BUGS else SWITCHED[name][1:]
+    text = planted(name, source, joinable_text(source), right, wrong.replace('BUG', 'true'))
+    output.write_text(text + ''.join(map(joinable_text, others)), encoding='utf-8')
+
+
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     patterns = ('lockstep/*.cc', 'core/service/**/*.cc')
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
@@ -311,8 +324,7 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
                                          'property_tests/service/accounts_simulation.h',
                                          'property_tests/evolution/profiles_simulation.h')]
-    # The examples' headers are part of the text.
-    texts = {path: re.sub(r'#pragma once|#include "apps/examples/.*"', '', path.read_text(encoding='utf-8')) for path in sources}
+    texts = {path: joinable_text(path) for path in sources}
     for file, variable in VARIABLES.items():
         texts[root / file] = planted(variable, root / file, texts[root / file], '\n};', f' {variable}\n}};')
     for name, (file, right, wrong) in SWITCHED.items():
@@ -328,8 +340,8 @@ def main(name: str, *arguments: str) -> None:
     paths = [Path(argument) for argument in arguments]
     if name == '--switched':
         return plant_switched(*paths)
-    source, output = paths
-    output.write_text(planted(name, source, source.read_text(encoding='utf-8'), *BUGS[name]), encoding='utf-8')
+    source, *others, output = paths
+    plant_one(name, source, others, output)
 
 
 if __name__ == '__main__':

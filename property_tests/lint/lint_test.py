@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from new_files import NoHistory, new_files  # noqa: E402
+from new_files import NoHistory, changed_files, new_files  # noqa: E402
 
 PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'lint.py')
 ROOT = os.path.join(os.path.dirname(PROGRAM), '..', '..')
@@ -93,6 +93,20 @@ class New(InRepository):
         self.write('old/a.cc', ''.join(lines[:12]))
         self.write('old/rest.cc', ''.join(lines[12:]))
         self.assertEqual(new_files(self.root, self.since), ['old/rest.cc'])
+
+    def test_only_other_contents_count_as_changed(self) -> None:
+        for name in ('same', 'moved', 'edited', 'deleted'):
+            self.write(f'{name}.cc', f'int {name};\n')
+        release = self.commit()
+        self.git('mv', 'moved.cc', 'old/moved.cc')
+        self.write('edited.cc', BAD_CPP)
+        self.commit()
+        os.remove(os.path.join(self.root, 'deleted.cc'))
+        self.write('untracked.cc', 'int untracked;\n')
+        self.assertEqual(changed_files(self.root, release), {'edited.cc', 'untracked.cc'})
+        code, said = self.lint('--changed', '--release', release)
+        self.assertEqual(code, 1, said)
+        self.assertIn('lint: 2 files', said)
 
     def test_without_history_it_says_so_and_is_skipped(self) -> None:
         nobody = '0123456789' * 4

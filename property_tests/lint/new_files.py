@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 
 SINCE = '1778173b62b665b9af97604d76c3d031e49283ae'
+NEWEST_RELEASE = 'c1a1efbd'
 # Old files that were moved, and differ too much from their originals for git to see that.
 MOVED = {
     'core/etcd/kv/kv_service.h',
@@ -50,3 +51,12 @@ def new_files(root: str, since: str = SINCE) -> list[str]:
     paths = sorted(path for path in added if path and os.path.isfile(os.path.join(root, path)))
     ids = git(root, 'hash-object', '--stdin-paths', stdin=''.join(f'{path}\n' for path in paths)).split()
     return [path for path, blob in zip(paths, ids) if blob not in old and path not in MOVED]
+
+
+def changed_files(root: str, since: str) -> set[str]:
+    """The paths whose contents that commit does not have, including untracked files. A file that has only moved is not among them."""
+    known = {line.split()[2] for line in git(root, 'ls-tree', '-r', since).splitlines()}
+    listed = git(root, 'ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0')
+    paths = [path for path in listed if os.path.isfile(os.path.join(root, path))]
+    ids = git(root, 'hash-object', '--stdin-paths', stdin=''.join(f'{path}\n' for path in paths)).split()
+    return {path for path, blob in zip(paths, ids) if blob not in known}

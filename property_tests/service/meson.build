@@ -19,7 +19,7 @@ test('keys_life', keys_sim_exe, suite: ['sim', 'slow'], timeout: 300,
   args: ['sim', '--scenario', 'life', '--seeds', '1..6', '--traces', meson.current_build_dir()])
 features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep, without_lines])
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
-test('orders', python, args: [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
+test('orders', needs, args: with_ordersd + [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('features_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12'])
 test('features_silent_voter', features_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-9025262731491-silent-voter-knows-a-promotion.trace.json')])
@@ -69,9 +69,9 @@ test('web_browser', python, args: [files('web_test.py'), counterd_exe, 'BrowserT
 test('stock_clients', python, args: [files('stock_clients_test.py'), counterd_exe], suite: 'long', timeout: 1800, is_parallel: false)
 
 # The Python client, installed with pip: beside Debian's grpcio and protobuf, and with the newest ones.
-python_client_test = [files('python_install_test.py'), meson.project_source_root() / 'apps/python', featuresd_exe, ordersd_exe]
-test('python_client', python, args: python_client_test, suite: 'process', timeout: 300)
-test('python_client_fresh', python, args: python_client_test + ['--fresh'], suite: 'long', timeout: 900)
+python_client_test = with_ordersd + [files('python_install_test.py'), meson.project_source_root() / 'apps/python', featuresd_exe, ordersd_exe]
+test('python_client', needs, args: python_client_test, suite: 'process', timeout: 300)
+test('python_client_fresh', needs, args: python_client_test + ['--fresh'], suite: 'long', timeout: 900)
 
 # The Kubernetes manifests of `lockstep new`.
 test('deployment', python, args: [files('deployment_test.py'), lockstep_exe, lockstepd_exe, queued_exe], suite: 'long', timeout: 900,

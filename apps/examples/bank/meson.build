@@ -13,5 +13,4 @@ test('bank_sim', simulate, suite: 'sim', timeout: 300, args: [bank_sim_exe, '10'
 test('bank_sim_long', bank_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '11..300', '--jobs', '2', '--traces', meson.current_build_dir()])
 
-bank_python = find_program('/usr/bin/python3', 'python3')
-test('bank_size', bank_python, suite: 'tree', args: [files('size_test.py'), meson.current_source_dir(), bankd_exe, bank_sim_exe])
+test('bank_size', python, suite: 'tree', args: [files('size_test.py'), meson.current_source_dir(), bankd_exe, bank_sim_exe])

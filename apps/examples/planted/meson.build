@@ -1,6 +1,6 @@
 # One program has all the bugs of plant.py's SWITCHED. Its own copy of the framework and of bank.cc takes the place of the libraries'.
 planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 'planted.d',
-  command: [bank_python, files('../plant.py'), '--switched', meson.project_source_root(), '@OUTPUT@', '@DEPFILE@'])
+  command: [python, files('../plant.py'), '--switched', meson.project_source_root(), '@OUTPUT@', '@DEPFILE@'])
 planted_sim_exe = executable('planted_sim', planted_source, service_ui_assets, implicit_include_directories: false,
   dependencies: [jobs_dep, bank_dep, orders_dep, features_dep, simulation_dep, without_lines], override_options: light_optimization)
 
@@ -32,7 +32,7 @@ foreach bug, expected : {
   'features-hook-runs-again': ['linearizability', 'long'],
   'orders-stream-let-in': ['streams', 'long'],
 }
-  test('planted_' + bug, bank_python, suite: expected[1], timeout: 900, env: {'LOCKSTEP_BUG': bug},
+  test('planted_' + bug, python, suite: expected[1], timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, expected[0], 'cluster'])
 endforeach
 
@@ -48,7 +48,7 @@ foreach bug, oracle : {
   'features-kills-not-noted': 'crashed handlers',
   'features-one-kill-blocks': 'crashed handlers',
 }
-  test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
+  test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'crashes'])
 endforeach
 
@@ -86,14 +86,13 @@ foreach bug, oracle : {
   'keys-timer-stops': 'linearizability',
   'last-profiles-edit-skips-index': 'store',
 }
-  test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
+  test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'life'])
 endforeach
 
-test('planted_trusts-any-state', bank_python, suite: 'sim', timeout: 900, env: {'LOCKSTEP_BUG': 'trusts-any-state'},
+test('planted_trusts-any-state', python, suite: 'sim', timeout: 900, env: {'LOCKSTEP_BUG': 'trusts-any-state'},
   args: [files('../mistakes_test.py'), planted_sim_exe, 'crashed handlers', 'divergence'])
 
-test('service_bugs', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
-test('service_findings', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'FindingsTest'], suite: ['process', 'slow'], timeout: 300)
-test('service_bugs_simulated', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'SimulationTest'], suite: 'long', timeout: 1200)
-test('readme_commands', bank_python, args: [files('readme_test.py', '../../../README.md'), planted_sim_exe], suite: ['process', 'slow'], timeout: 300)
+test('service_bugs', python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
+test('service_findings', python, args: [files('service_bugs_test.py'), planted_sim_exe, 'FindingsTest'], suite: ['process', 'slow'], timeout: 300)
+test('service_bugs_simulated', python, args: [files('service_bugs_test.py'), planted_sim_exe, 'SimulationTest'], suite: 'long', timeout: 1200)

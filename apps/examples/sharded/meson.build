@@ -7,5 +7,5 @@ shardd_exe = executable('shardd', 'main.cc', dependencies: [sharded_dep, daemon_
 shard_sim_exe = executable('shard_sim', 'sim_main.cc', dependencies: [sharded_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 test('shard_sim', simulate, suite: 'sim', timeout: 300, args: [shard_sim_exe, '6'])
-test('sharding_page', bank_python, suite: 'process', timeout: 300,
+test('sharding_page', python, suite: 'process', timeout: 300,
   args: [files('page_test.py', '../../../docs/operating/sharding.md'), shardd_exe, lockstep_exe])

@@ -12,8 +12,8 @@ endforeach
 
 # The queue with a mistake, which its own check has to find.
 queue_mistaken = custom_target('queue_repeats', input: 'queue_sim.cc', output: 'queue_repeats.cc',
-  command: [bank_python, files('../plant.py'), 'repeats', '@INPUT@', '@OUTPUT@'])
+  command: [python, files('../plant.py'), 'repeats', '@INPUT@', '@OUTPUT@'])
 queue_sim_repeats_exe = executable('queue_sim_repeats', queue_mistaken, cpp_args: workload_args, implicit_include_directories: false,
   dependencies: [workload_deps, without_lines])
-test('queue_mistake_repeats', bank_python, suite: 'sim', timeout: 300,
+test('queue_mistake_repeats', python, suite: 'sim', timeout: 300,
   args: [files('../mistakes_test.py'), queue_sim_repeats_exe, 'queue'])

@@ -4,7 +4,7 @@ failover.js with three.
 
 usage: run.py SERVER FOLDER      FOLDER: where the package is installed, kept between runs
 
-Not part of ./test, for it needs npm and its registry; `ninja interop-npm` in a build directory.
+It needs npm and its registry, so only `./test --nightly interop_npm` runs it.
 """
 import filecmp
 import glob
@@ -40,7 +40,8 @@ def run(folder, name, **variables):
 
 def main(server, folder):
     if shutil.which('npm') is None:
-        sys.exit('There is no npm here; on Debian: apt-get install --no-install-recommends npm')
+        print('SKIP: npm is not installed')
+        return 77
     install(folder)
     server = os.path.abspath(server)
     with tempfile.TemporaryDirectory() as data, Member(server, os.path.join(data, 'data')) as member:

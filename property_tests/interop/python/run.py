@@ -3,7 +3,7 @@
 
 usage: run.py SERVER FOLDER      FOLDER: where the package is installed, kept between runs
 
-Not part of ./test, for it needs PyPI; `ninja interop-python` in a build directory.
+It needs PyPI, so only `./test --nightly interop_python` runs it.
 """
 import os
 import subprocess

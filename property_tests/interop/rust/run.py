@@ -3,7 +3,7 @@
 
 usage: run.py SERVER FOLDER      FOLDER: where it is built, kept between runs
 
-Not part of ./test, for it needs cargo and its registry; `ninja interop-rust` in a build directory.
+It needs cargo and its registry, so only `./test --nightly interop_rust` runs it.
 """
 import os
 import shutil
@@ -22,7 +22,8 @@ SECONDS_MAX = 60
 def main(server: str, folder: str) -> int:
     """Exit code."""
     if shutil.which('cargo') is None or shutil.which('protoc') is None:
-        sys.exit('This needs cargo 1.78 or newer (https://rustup.rs) and protoc (package protobuf-compiler)')
+        print('SKIP: needs cargo 1.78 or newer (https://rustup.rs) and protoc (package protobuf-compiler)')
+        return 77
     subprocess.run(['cargo', 'build', '--locked', '--manifest-path', os.path.join(HERE, 'Cargo.toml'), '--target-dir', folder],
                    timeout=BUILD_SECONDS_MAX, check=True)
     with tempfile.TemporaryDirectory() as data, Member(os.path.abspath(server), os.path.join(data, 'data')) as member:
