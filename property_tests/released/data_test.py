@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Today's programs open the data directories and backups that the releases wrote (traces/released/README.md).
 
-usage: data_test.py DATA LOCKSTEPD LOCKSTEP QUEUED ORDERSD
+usage: data_test.py DATA LOCKSTEPD LOCKSTEP QUEUED COUNTERD ORDERSD
 """
 import json
 import lzma
@@ -22,11 +22,12 @@ from etcdctl import etcdctl  # noqa: E402
 from member import Member, ServerProcess, wait_until  # noqa: E402
 from nameserver import enter_network  # noqa: E402
 
-DATA, LOCKSTEPD, LOCKSTEP, QUEUED, ORDERSD = (Path(path).resolve() for path in sys.argv[1:])
+DATA, LOCKSTEPD, LOCKSTEP, QUEUED, COUNTERD, ORDERSD = (Path(path).resolve() for path in sys.argv[1:])
 # The client ports of a, b and c. Each peer port is one higher, and is stored in the data.
 ETCD_PORTS = (31379, 32379, 33379)
 QUEUE_PORTS = (30179, 30279, 30379)
 ORDERS_PORT = 30479
+COUNTER_PORT = 30579
 WITHOUT_LINEAGE = ('1778173', 'a10446b', 'bbeee1ff')
 ROOT_USER = ('--user', 'root:root')
 TIMEOUT_SECONDS = 60
@@ -95,6 +96,9 @@ class ReleasedData(unittest.TestCase):
     def test_the_fourth_release(self) -> None:
         self.check_etcd('d22e892d', 733208883, ROOT_USER)
 
+    def test_the_fifth_release(self) -> None:
+        self.check_etcd('c1a1efbd', 1458813270, ROOT_USER)
+
     def check_queue(self, release: Path) -> None:
         self.start_cluster(QUEUED, release, 'queue', QUEUE_PORTS)
         restored = self.restore(QUEUED, release / 'backup.xz')
@@ -108,8 +112,29 @@ class ReleasedData(unittest.TestCase):
     def test_a_service_of_the_fourth_release(self) -> None:
         self.check_queue(DATA / 'd22e892d/queue')
 
-    def test_an_archive_and_an_outbox_of_the_fourth_release(self) -> None:
-        with tarfile.open(DATA / 'd22e892d/orders/member-and-archive.tar.xz') as archive:
+    def test_a_service_of_the_fifth_release(self) -> None:
+        self.check_queue(DATA / 'c1a1efbd/queue')
+
+    def test_idempotency_keys_of_the_fifth_release(self) -> None:
+        with tarfile.open(DATA / 'c1a1efbd/counter/member.tar.xz') as archive:
+            archive.extractall(self.folder)
+        self.start_member(COUNTERD, 'a', 'counter', COUNTER_PORT, '--key-lifetime=1000h').wait_for_log()
+
+        def call(method: str, headers: dict[str, str]) -> int:
+            request = urllib.request.Request(f'http://127.0.0.1:{COUNTER_PORT}/counter.Counters/{method}', b'{"name": "visits"}', headers)
+            with urllib.request.urlopen(request, timeout=TIMEOUT_SECONDS) as response:
+                return int(json.load(response)['value'])
+
+        # The release has used twenty keys. Their retries get the stored responses, and only the next key increments the counter.
+        self.assertEqual(call('Get', {}), 20)
+        numbers = [*range(20, 0, -1), 21]
+        self.assertEqual([call('Increment', {'Idempotency-Key': f'key-{number}'}) for number in numbers], numbers)
+        self.assertEqual(call('Get', {}), 21)
+
+    def check_orders(self, commit: str) -> None:
+        if not ORDERSD.exists():
+            self.skipTest(f'{ORDERSD.name} is not installed')
+        with tarfile.open(DATA / commit / 'orders/member-and-archive.tar.xz') as archive:
             archive.extractall(self.folder)
         rows = [json.loads(line) for line in (self.folder / 'rows.json').read_bytes().splitlines()]
         subprocess.run([ORDERSD, 'archive', 'restore', 'archive', '--latest', '--output', 'backup'], cwd=self.folder, check=True)
@@ -126,9 +151,15 @@ class ReleasedData(unittest.TestCase):
         self.assertEqual(len(undelivered), 10)
         wait_until(lambda: set(payments.statuses) == undelivered, 'the delivery of each charge with its key', details=member.output)
 
+    def test_an_archive_and_an_outbox_of_the_fourth_release(self) -> None:
+        self.check_orders('d22e892d')
+
+    def test_an_archive_and_an_outbox_of_the_fifth_release(self) -> None:
+        self.check_orders('c1a1efbd')
+
 
 if __name__ == '__main__':
     if not enter_network():
         print('SKIP: this machine allows no network namespace, which the stored peer ports need')
         sys.exit(77)
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -21,10 +21,11 @@ ROOT = HERE.parents[1]
 sys.path[:0] = [str(ROOT / folder) for folder in ('apps/packages', 'apps/examples/orders', 'property_tests/interop')]
 import make_packages  # noqa: E402
 from demo import Payments, make_token  # noqa: E402
+from forms import IS_SHORT  # noqa: E402
 from member import Member, ServerProcess, free_port  # noqa: E402
 
 BUILD, VERSION, COMPILER = sys.argv[1:4]
-RELEASES = ('1778173', 'a10446b', 'bbeee1ff', 'd22e892d')
+RELEASES = ('1778173', 'a10446b', 'bbeee1ff', 'd22e892d', 'c1a1efbd')
 # What a program had to name that wrote its own flags for bbeee1ff.
 LIBRARIES = ('sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree',
              'absl_flat_hash_map')
@@ -44,6 +45,7 @@ def unpack_package(folder: Path) -> Path:
 
 @unittest.skipUnless(shutil.which(COMPILER), f'{COMPILER} is not installed')
 class Released(unittest.TestCase):
+    """The package, and the checks that the tests of the releases share."""
     prefix: Path
     libraries: Path
 
@@ -67,23 +69,30 @@ class Released(unittest.TestCase):
         for folder in (*RELEASES[:RELEASES.index(release) + 1], f'projects/{release}'):
             shutil.copytree(HERE / folder, self.project, dirs_exist_ok=True)
 
-    def build_and_check(self, *configure: str) -> None:
-        """Builds the project, and runs all its simulators and unit tests."""
+    def build(self, *configure: str) -> None:
         self.output(*configure)
         self.output('ninja', '-C', 'build', '-j', os.environ.get('BUILD_JOBS', '2'))
-        for pattern, arguments in (('*_sim', 'sim --seeds 1..5 --jobs 2 --twice'), ('*_test', '')):
-            programs = sorted((self.project / 'build').glob(pattern))
-            self.assertTrue(programs, pattern)
-            for program in programs:
-                with self.subTest(program.name):
-                    self.output(program, *arguments.split())
+
+    def check_programs(self, pattern: str, *arguments: str) -> None:
+        programs = sorted((self.project / 'build').glob(pattern))
+        self.assertTrue(programs, pattern)
+        for program in programs:
+            with self.subTest(program.name):
+                self.output(program, *arguments)
+
+    def build_and_check(self, *configure: str) -> None:
+        """Builds the project, and runs all its simulators and unit tests."""
+        self.build(*configure)
+        self.check_programs('*_sim', 'sim', '--seeds', '1..5', '--jobs', '2', '--twice')
+        self.check_programs('*_test')
 
     def check_whole_life(self) -> None:
         """That scenario is newer than these services, and must raise no false alarm for them."""
         programs = [one for one in sorted((self.project / 'build').glob('*_sim')) if ' life' in self.output(one, 'sim', '--help')]
         self.assertTrue(programs)
+        seeds = '1..5' if IS_SHORT else '1..20'
         for program in programs:
-            print(program.name, self.output(program, 'sim', '--scenario', 'life', '--seeds', '1..20', '--jobs', '2'))
+            print(program.name, self.output(program, 'sim', '--scenario', 'life', '--seeds', seeds, '--jobs', '2'))
 
     def start(self, daemon: str, *flags: str) -> str:
         """Returns the client URL of a member that is ready."""
@@ -123,6 +132,10 @@ class Released(unittest.TestCase):
                     f'-L{self.libraries}', '-llockstep', *self.output('pkg-config', '--libs', *LIBRARIES).split(), '-lresolv', '-pthread')
         self.check_seats('seatsd')
 
+
+class LowLevel(Released):
+    """Programs on the headers below lockstep/."""
+
     def test_the_first_two_releases_with_meson(self) -> None:
         self.copy_sources('a10446b')
         for name in ('names_sim.cc', 'errors_test.cc'):
@@ -135,6 +148,14 @@ class Released(unittest.TestCase):
         self.check_seats('build/seatsd')
         self.output(sys.executable, HERE / 'plain_bank_test.py', self.project / 'build/bankd', self.project / 'build/bank', '3')
 
+    def test_the_third_release_with_its_own_flags(self) -> None:
+        self.check_own_flags('bbeee1ff')
+
+    def test_the_fourth_release_with_its_own_flags(self) -> None:
+        self.check_own_flags('d22e892d', '-include', 'core/base/inline_namespace.h')
+
+
+class EarlierServices(Released):
     @unittest.skipUnless(shutil.which('cmake'), 'cmake is not installed')
     def test_the_third_release_with_cmake(self) -> None:
         self.copy_sources('bbeee1ff')
@@ -144,9 +165,6 @@ class Released(unittest.TestCase):
         self.start('bankd')
         self.start('kvd')
 
-    def test_the_third_release_with_its_own_flags(self) -> None:
-        self.check_own_flags('bbeee1ff')
-
     def test_the_fourth_release_with_meson(self) -> None:
         self.copy_sources('d22e892d')
         self.build_and_check('meson', 'setup', 'build')
@@ -154,8 +172,24 @@ class Released(unittest.TestCase):
         self.check_queue()
         self.check_python_example()
 
-    def test_the_fourth_release_with_its_own_flags(self) -> None:
-        self.check_own_flags('d22e892d', '-include', 'core/base/inline_namespace.h')
+
+class NewestRelease(Released):
+    def test_the_fifth_release_with_meson(self) -> None:
+        self.copy_sources('c1a1efbd')
+        self.build('meson', 'setup', 'build')
+        self.check_programs('*_test')
+        self.check_python_example()
+        self.start('keyed_kvd')
+        url = self.start('counterd')
+        for key, value in (('first', 1), ('first', 1), ('second', 2)):
+            request = urllib.request.Request(f'{url}/counter.Counters/Increment', b'{"name": "a"}', {'Idempotency-Key': key})
+            with urllib.request.urlopen(request, timeout=TIMEOUT_SECONDS) as response:
+                self.assertEqual(int(json.load(response)['value']), value)
+
+    def test_a_new_project_of_the_fifth_release(self) -> None:
+        shutil.copytree(HERE / 'c1a1efbd/new_project', self.project, dirs_exist_ok=True)
+        self.build_and_check('meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false')
+        self.output('build/tallyd', 'schema', '--check', 'schema.txt')
 
 
 if __name__ == '__main__':
