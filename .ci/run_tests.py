@@ -103,7 +103,7 @@ def run_changed(runner: Runner, since: str) -> None:
     if others and not runner.failed:
         runner.run(Stage('affected', GCC, others.__contains__, extra_slots=stages.REGULAR.extra_slots))
 
-    of_all = [stage for stage in stages.ALL if stage not in (stages.TREE, stages.REGULAR)]
+    of_all = [stage for stage in stages.ALL if stage not in stages.REGULAR_STAGES]
     for mode, known in (('--all', of_all), ('--nightly', stages.nightly(tests))):
         covering = [stage.name for stage in known if any(map(stage.selects, affected))]
         print_names(f'These stages of ./test {mode} cover the changes too:', covering)

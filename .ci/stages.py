@@ -37,7 +37,10 @@ FAST_TESTS = (*QUICK_TESTS, 'replica', 'service', 'lease_clients', 'lock_clients
 # time of the stage, so it runs only in `asan-unit`.
 ASAN_TESTS = ('base', 'rpc', 'peer', 'node', 'service', 'service_member', 'wal', 'sqlite_backend', 'mvcc', 'bbolt', 'replica', 'io_real')
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
-TSAN_TESTS = ('io_real', 'sqlite_backend', 'worlds_real', 'worlds_tls_real', 'flight')
+TSAN_TESTS = ('io_real', 'sqlite_threads', 'worlds_real', 'worlds_tls_real', 'flight')
+# These simulations of etcd take a third of the time of all tests. CI runs their short form, and ./test --nightly the full one.
+SLOWEST_TESTS = ('sim_etcd', 'single', 'cluster', 'membership', 'checks', 'sim_life', 'sim_renewal', 'sim_sparse', 'sim_standby',
+                 'small_etcd_sim')
 # What another protobuf could break, beyond the basic tests.
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.
@@ -68,6 +71,10 @@ def is_check(test: Test) -> bool:
     return test.suite == 'tree' and not test.targets
 
 
+def is_other_regular_test(test: Test) -> bool:
+    return is_regular(test) and not is_check(test) and test.name not in SLOWEST_TESTS
+
+
 def is_basic(test: Test) -> bool:
     """Most unit tests, the fuzzers' corpora, the checks of the tree, and a few real clients."""
     return test.name == 'clients' or (test.suite in ('', 'tree', 'corpus') and test.name not in ('sim_etcd', 'lint', 'lint_samples'))
@@ -95,20 +102,25 @@ FAST = Stage('fast', GCC, named(*FAST_TESTS), is_short=True, extra_slots=3)
 FULL = Stage('full', GCC, lambda test: is_regular(test) and not test.is_slow, is_short=True, extra_slots=3)
 
 TREE = Stage('tree', GCC, is_check)
-REGULAR = Stage('gcc', GCC, lambda test: is_regular(test) and not is_check(test), EVERYTHING, extra_slots=3)
-# The cheapest stage comes first. `promises` comes last, because it packages what `gcc` has built.
+REGULAR = Stage('gcc', GCC, is_other_regular_test, EVERYTHING, extra_slots=3)
+ETCD_SIM = Stage('etcd-sim', GCC, named(*SLOWEST_TESTS), is_short=True)
+# Together they have the tests of ./test --full, and the suite `slow`.
+REGULAR_STAGES = (TREE, REGULAR, ETCD_SIM)
+# The cheap stages come first. The last two use what `gcc` has built.
 ALL = (
     TREE,
     Stage('clang-tidy', GCC, suites('clang_tidy')),
     Stage('tsan', TSAN, named(*TSAN_TESTS)),
     Stage('asan', ASAN, named(*ASAN_TESTS), is_short=True),  # `asan-unit` has the full forms
     REGULAR,
+    ETCD_SIM,
     Stage('promises', GCC, suites('promise')),
 )
 
 # One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
 DIGESTS = Stage('digests', ASAN, named('digests'), gcc_targets=SIMULATOR)
-NIGHTLY_BUILDS = (
+OTHER_NIGHTLY = (
+    Stage('etcd-sim-full', GCC, named(*SLOWEST_TESTS)),
     DIGESTS,
     Stage('asan-unit', ASAN, suites('', 'corpus')),
     Stage('asan-sim', ASAN, suites('sim')),
@@ -122,8 +134,8 @@ NIGHTLY_BUILDS = (
 
 
 def nightly(tests: Sequence[Test]) -> list[Stage]:
-    """One stage for each long test of the GCC build, and then the other builds."""
-    return [*(Stage(test.name, GCC, named(test.name)) for test in tests if test.suite == 'long'), *NIGHTLY_BUILDS]
+    """One stage for each long test of the GCC build, and then the other stages."""
+    return [*(Stage(test.name, GCC, named(test.name)) for test in tests if test.suite == 'long'), *OTHER_NIGHTLY]
 
 
 def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:
@@ -131,8 +143,8 @@ def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:
     names = {stage.name: [stage] for stage in known}
     if REGULAR in known:
         # Earlier releases had these stages in ./test --all.
-        names |= {'fast': [TREE, REGULAR], 'full': [TREE, REGULAR], 'digests': [DIGESTS]}
-    if long := [stage for stage in known if stage not in (*ALL, *NIGHTLY_BUILDS)]:
+        names |= {'fast': [*REGULAR_STAGES], 'full': [*REGULAR_STAGES], 'digests': [DIGESTS]}
+    if long := [stage for stage in known if stage not in (*ALL, *OTHER_NIGHTLY)]:
         names['long'] = long
         names |= {f'long-{part + 1}': long[part::LONG_PARTS] for part in range(LONG_PARTS)}
     return names

@@ -20,9 +20,9 @@ class Stages(unittest.TestCase):
     def test_every_test_belongs_to_a_stage(self) -> None:
         self.assertEqual([test.name for test in TESTS if not any(stage.selects(test) for stage in (*stages.ALL, *NIGHTLY))], [])
 
-    def test_no_test_of_the_gcc_build_runs_twice(self) -> None:
+    def test_no_test_of_the_gcc_build_runs_twice_in_one_form(self) -> None:
         gcc_stages = [stage for stage in (*stages.ALL, *NIGHTLY) if stage.build == stages.GCC]
-        runs = Counter(test.name for stage in gcc_stages for test in TESTS if stage.selects(test))
+        runs = Counter((test.name, stage.is_short) for stage in gcc_stages for test in TESTS if stage.selects(test))
         self.assertEqual([name for name, count in runs.items() if count > 1], [])
 
     def test_names_are_unique_because_tests_and_stages_are_chosen_by_name(self) -> None:
@@ -30,7 +30,7 @@ class Stages(unittest.TestCase):
             self.assertEqual([name for name, count in Counter(names).items() if count > 1], [])
 
     def test_the_tests_that_stages_name_exist(self) -> None:
-        self.assertLessEqual({*stages.FAST_TESTS, *stages.ASAN_TESTS, *stages.TSAN_TESTS, *stages.TOOLCHAIN_TESTS},
+        self.assertLessEqual({*stages.FAST_TESTS, *stages.ASAN_TESTS, *stages.TSAN_TESTS, *stages.TOOLCHAIN_TESTS, *stages.SLOWEST_TESTS},
                              {test.name for test in TESTS})
 
     def test_each_tier_is_part_of_the_next(self) -> None:

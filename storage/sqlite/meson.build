@@ -6,8 +6,11 @@ sqlite_backend_lib = static_library('lockstep_sqlite_backend', sqlite_backend_so
 sqlite_backend_dep = declare_dependency(link_with: sqlite_backend_lib, include_directories: root_inc,
   dependencies: sqlite_backend_deps)
 
-test('sqlite_backend', executable('sqlite_backend_test', 'backend_test.cc', 'crash_test.cc', 'damage_test.cc', 'files_test.cc',
+sqlite_backend_test_exe = executable('sqlite_backend_test', 'backend_test.cc', 'crash_test.cc', 'damage_test.cc', 'files_test.cc',
   'misread_test.cc', 'page_test.cc', 'recent_rows_test.cc', 'row_snapshot_test.cc', 'scrub_test.cc', 'snapshot_format_test.cc', 'snapshot_test.cc', 'tail_test.cc', 'volumes_test.cc', 'writer_test.cc',
   'shm_stress_test.cc',
   implicit_include_directories: false,
-  dependencies: [sqlite_backend_dep, io_sim_dep, test_dep]), timeout: 120)
+  dependencies: [sqlite_backend_dep, io_sim_dep, test_dep])
+test('sqlite_backend', sqlite_backend_test_exe, timeout: 120)
+# For ThreadSanitizer. The other cases run in one thread.
+test('sqlite_threads', sqlite_backend_test_exe, args: '--source-file=*/shm_stress_test.cc', suite: 'compilers', timeout: 120)
