@@ -42,7 +42,8 @@ endif
 
 root_inc = include_directories('.')
 
-# For what judges servers, reports on them, or only starts them. Servers, and the world that a simulation spends its time in, keep the level of the build directory.
+# For what judges servers or reports on them, and for the process around a server, which spends almost no time in its own code.
+# core/, storage/ and io/ keep the level of the build directory.
 light_optimization = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
 
 # In another project (docs/operating/install.md) only those libraries are built that its programs link. `unity` is of the whole build there, so each

@@ -10,7 +10,7 @@ packages_build=(g++ meson ninja-build pkg-config ccache dpkg-dev
 # Real clients that the tests drive against a real server.
 packages_test=(etcd-client python3-etcd3 nghttp2-client curl)
 # What only the tests of `./test --full` need, including the linters (property_tests/lint).
-packages_full=(python3-cryptography libcurl4-openssl-dev openssl iproute2
+packages_full=(python3-cryptography libcurl4-openssl-dev openssl iproute2 groff-base
   clang-format-14 python3-flake8 python3-mypy python3-pip python3-venv python3-grpc-tools)
 # The second compiler and its linter.
 packages_clang=(clang clang-tidy-14)
@@ -61,14 +61,14 @@ apt_install() {
 }
 
 # unpack FOLDER PACKAGE PROGRAM: a package of Debian's release below build/. Unpacked, not installed: it would start a service of its own, on the
-# ports of ./run if it is etcd. Without it the tests that need it are skipped, and this says so.
+# ports of ./run if it is etcd. Without it the tests that need it cannot run, and this says so.
 unpack() {
   local into=$root/build/$1 package=$2 program=$3
   [ ! -x "$into/$program" ] || return 0
   mkdir -p "$into"
   if ! (cd "$into" && apt-get download "$package" && dpkg -x "$package"_*.deb .) 2>&1 | tee "$into/log" | show_progress; then
     tail -n 5 "$into/log"
-    echo "no package $package: the tests that need it are skipped"
+    echo "no package $package: the tests that need it cannot run"
   elif [ -f "$root/build/build.ninja" ]; then
     # The directory is configured, and meson has found no such program.
     quietly "$root/build/setup.log" meson setup --reconfigure "$root/build" "$root"
@@ -103,7 +103,9 @@ use_conda_tools() {
   local tools=(kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-node=1.34 seaweedfs rclone actionlint)
   command -v npm >/dev/null || tools+=(nodejs=20)
   command -v mvn >/dev/null && command -v javac >/dev/null || tools+=(maven openjdk=17)
-  command -v cargo >/dev/null || tools+=(rust)
+  local cargo_minor
+  cargo_minor=$(cargo --version 2>/dev/null | grep -oE '^cargo 1\.[0-9]+' | cut -d. -f2 || true)
+  [ "${cargo_minor:-0}" -ge 78 ] || tools+=(rust)  # Debian's cargo cannot read our lock file
   if ! command -v micromamba >/dev/null; then
     echo "no micromamba to install these with: ${tools[*]}. The tests that need them are skipped, unless they are in PATH"
   elif ! grep -qsxF "${tools[*]}" "$into/installed"; then
@@ -112,6 +114,7 @@ use_conda_tools() {
       echo "${tools[*]}" >"$into/installed" || echo "these could not be installed: ${tools[*]}. The tests that need them are skipped"
   fi
   PATH=$PATH:$into/bin
+  [ ! -x "$into/bin/cargo" ] || export CARGO=$into/bin/cargo RUSTC=$into/bin/rustc
 }
 
 # configure DIRECTORY COMPILER [MESON OPTION...]: creates a build directory, or gives an existing one these options. An empty COMPILER

@@ -8,12 +8,10 @@
 #
 # ./test runs a few tests that it names. `compilers` and `fuzz` run only in builds with other compilers.
 
-foreach name : ['changes', 'process', 'runner', 'tally']
+foreach name : ['build_size', 'changes', 'process', 'runner', 'tally']
   test('ci_' + name, python, args: files('../.ci' / name + '_test.py'), suite: 'tree', timeout: 60)
 endforeach
-foreach name : ['build_size', 'stages']
-  test('ci_' + name, python, args: [files('../.ci' / name + '_test.py'), meson.project_build_root()], suite: 'tree')
-endforeach
+test('ci_stages', python, args: [files('../.ci/stages_test.py'), meson.project_build_root()], suite: 'tree')
 
 subdir('digests')
 

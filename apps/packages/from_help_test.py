@@ -82,10 +82,14 @@ class Generated(unittest.TestCase):
                 (LOCKSTEPD, 'lockstepd.8.in', from_help.FLAG.findall(from_help.help_of(LOCKSTEPD)))):
             page = from_help.man_page(program, '1.0', (HERE / template).read_text(encoding='utf-8'))
             self.assertEqual([name for name in names if from_help.roff(name) not in page], [])
-            if shutil.which('groff'):
-                groff = ['groff', '-man', '-Tutf8', '-z', '-wall', '-Wbreak']
-                done = subprocess.run(groff, input=page, capture_output=True, text=True, check=True)
-                self.assertEqual(done.stderr, '')
+
+    @unittest.skipUnless(shutil.which('groff'), 'groff is not installed')
+    def test_groff_accepts_the_man_pages(self) -> None:
+        for program, template in ((LOCKSTEP, 'lockstep.1.in'), (LOCKSTEPD, 'lockstepd.8.in')):
+            page = from_help.man_page(program, '1.0', (HERE / template).read_text(encoding='utf-8'))
+            groff = ['groff', '-man', '-Tutf8', '-z', '-wall', '-Wbreak']
+            done = subprocess.run(groff, input=page, capture_output=True, text=True, check=True)
+            self.assertEqual(done.stderr, '')
 
     def test_the_reference_is_current(self) -> None:
         self.assertEqual((HERE / '../../docs/reference/cli.md').read_text(encoding='utf-8'), from_help.reference(LOCKSTEP),
@@ -93,4 +97,4 @@ class Generated(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

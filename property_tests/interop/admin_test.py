@@ -9,6 +9,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -320,6 +321,7 @@ class Rights(AdminTest):
         self.assertEqual(listening('https://0.0.0.0:1', *flags), '')
 
     @only_if(not HAS_AUTHENTICATOR and SERVER.name != 'etcd')  # those servers have no such warning
+    @unittest.skipUnless(shutil.which('ip'), 'iproute2 is not installed')
     def test_each_start_logs_that_warning_once(self) -> None:
         if self.shell('unshare -rn ip link set lo up').returncode != 0:
             self.skipTest('this machine allows no network namespace')

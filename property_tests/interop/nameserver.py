@@ -1,5 +1,6 @@
 """A small name server for tests, on 127.0.0.1:53 of a private network namespace."""
 import os
+import shutil
 import socket
 import struct
 import subprocess
@@ -16,6 +17,9 @@ def enter_network() -> bool:
     if IN_NAMESPACE in os.environ:
         subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
         return True
+    if shutil.which('ip') is None:  # the callers would blame the machine
+        print('SKIP: iproute2 is not installed')
+        sys.exit(77)
     for flags in ('-nm', '-rnm'):
         probe = subprocess.run(['unshare', flags, 'ip', 'link', 'set', 'lo', 'up'], capture_output=True, check=False)
         if probe.returncode == 0:

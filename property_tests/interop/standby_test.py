@@ -365,7 +365,8 @@ class StandbyTest(unittest.TestCase):
         self.wait_until_verified()
         self.assertEqual(contents(self.url), contents(self.source.endpoints))
 
-    @only_if('etcd Version: 3.5.' in SOURCE_VERSION)  # later releases keep their alarms apart
+    @only_if(SOURCE != LOCKSTEPD)
+    @unittest.skipUnless('etcd Version: 3.5.' in SOURCE_VERSION, 'needs etcd 3.5, for later releases keep their alarms apart')
     def test_a_nospace_alarm_does_not_replace_the_fence(self) -> None:
         self.start_both()
         self.promote(1, 'the command of --exec failed', '--exec', 'false')

@@ -17,14 +17,23 @@ from member import Member  # noqa: E402
 
 BUILD_SECONDS_MAX = 1200
 SECONDS_MAX = 60
+CARGO = os.environ.get('CARGO', 'cargo')
+
+
+def reads_the_lock_file() -> bool:
+    """Whether cargo is installed and new enough. Its version begins like `cargo 1.78.0`."""
+    if shutil.which(CARGO) is None:
+        return False
+    version = subprocess.check_output([CARGO, '--version'], text=True).split()[1]
+    return tuple(map(int, version.split('.')[:2])) >= (1, 78)
 
 
 def main(server: str, folder: str) -> int:
     """Exit code."""
-    if shutil.which('cargo') is None or shutil.which('protoc') is None:
+    if not reads_the_lock_file() or shutil.which('protoc') is None:
         print('SKIP: needs cargo 1.78 or newer (https://rustup.rs) and protoc (package protobuf-compiler)')
         return 77
-    subprocess.run(['cargo', 'build', '--locked', '--manifest-path', os.path.join(HERE, 'Cargo.toml'), '--target-dir', folder],
+    subprocess.run([CARGO, 'build', '--locked', '--manifest-path', os.path.join(HERE, 'Cargo.toml'), '--target-dir', folder],
                    timeout=BUILD_SECONDS_MAX, check=True)
     with tempfile.TemporaryDirectory() as data, Member(os.path.abspath(server), os.path.join(data, 'data')) as member:
         program = os.path.join(folder, 'debug', 'lockstep-interop')
