@@ -8,7 +8,7 @@ A skipped case must say why, or it counts as a failure. A program prints `SKIP: 
 MESSAGE("SKIP: REASON") before it returns, and unittest prints its reasons with `verbosity=2`.
 
 In a strict run a skipped case counts as a failure, unless its reason begins with `this machine`. Those words are for what no package can
-supply, such as the privilege to mount a file system.
+supply, such as the privilege to mount a file system. A program that ran no case fails there too.
 """
 import json
 import re
@@ -109,6 +109,9 @@ def tally(log: Path, label: str, is_strict: bool = False) -> Tally:
         if failed:
             title = f'--- {label}: {name}: {result}, exit {program.get("returncode")}, {failed} failed'
             total.report_failure('\n    '.join([title, *output.strip().splitlines()[-SHOWN_LINES:]]))
+        if is_strict and result == 'OK' and passed + skipped == 0:
+            total.report_failure(f'--- {label}: {name} ran no case. Check the names or filters in its arguments.')
+            total.failed += 1
         if skipped:
             total.add_skipped(f'{label}: {name}', skipped, output, is_strict)
     print(f'{label}: {total.passed} passed, {total.failed} failed, {total.skipped} skipped in {len(total.seconds)} programs')

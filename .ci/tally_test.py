@@ -81,6 +81,11 @@ class Log(unittest.TestCase):
         self.assertEqual((total.passed, total.failed, total.skipped), (1, 2, 1))
         self.assertEqual([report.rpartition(': ')[2] for report in total.failures], ['needs gdb', 'needs flake8', 'needs mypy'])
 
+    def test_a_strict_run_fails_for_a_program_whose_filter_selects_no_case(self) -> None:
+        none = '[doctest] test cases: 0 | 0 passed | 0 failed | 12 skipped\n'
+        program = {'name': 'a', 'result': 'OK', 'duration': 1, 'stdout': none}
+        self.assertEqual((self.tally(program).failed, self.tally(program, is_strict=True).failed), (0, 1))
+
     def test_a_skipped_case_without_a_reason_is_a_failure(self) -> None:
         total = self.tally({'name': 'a', 'result': 'OK', 'duration': 1, 'stderr': 'Ran 2 tests in 0.1s\n\nOK (skipped=1)\n'},
                            {'name': 'b', 'result': 'SKIP', 'duration': 1, 'stdout': ''})
