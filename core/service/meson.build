@@ -50,7 +50,7 @@ kinds_proto = custom_target('kinds_proto', input: 'kinds.proto', output: ['kinds
 kinds_dep = declare_dependency(sources: kinds_proto[1], dependencies: features_dep,
   link_with: static_library('kinds', kinds_proto, dependencies: protobuf_dep, build_by_default: false))
 
-# Two programs, so that ./test compiles only the first: the replicated state, and everything around it.
+# `service` tests the replicated state, and `service_member` the rest. They are two programs, so that ./test compiles only the first.
 test('service', executable('service_test',
   'schema_test.cc',
   'state/drops_test.cc', 'state/garbage_test.cc', 'state/idempotency_keys_test.cc',
