@@ -55,7 +55,7 @@ Outcome run_cursor(const Method& method, Write& at, Message& request, std::strin
   const std::unique_ptr<Message> message(method.response->New());
   changed->CopyFrom(request);
   Outcome outcome = method.cursor(at, *changed, *message);
-  if (outcome.index() != 0 && !std::holds_alternative<Skip>(outcome)) return outcome;
+  if (!is_success(outcome) && !std::holds_alternative<Skip>(outcome)) return outcome;
   const std::string& field = method.position_field;
   const std::string before = encode(request, FieldOrder::unknown_last);
   const std::string after = encode(*changed, FieldOrder::unknown_last);
@@ -68,7 +68,7 @@ Outcome run_cursor(const Method& method, Write& at, Message& request, std::strin
                                      "`, so it could not be resumed; make that field a message with all of its state"};
   }
   copy_position(request, *message, field);
-  if (outcome.index() == 0) append_message(response, *message, FieldOrder::unknown_last);
+  if (is_success(outcome)) append_message(response, *message, FieldOrder::unknown_last);
   return outcome;
 }
 

@@ -34,7 +34,9 @@ enum class Seek : std::uint8_t { at_or_after, after, before, last };
 
 struct KeyRange;  // scan.h
 
-using Outcome = std::variant<std::monostate, Error, Wait, Skip, End>;  // the first: success
+using Success = std::monostate;
+using Outcome = std::variant<Success, Error, Wait, Skip, End>;
+inline bool is_success(const Outcome& outcome) { return std::holds_alternative<Success>(outcome); }
 
 // The tables as the running handler sees them, in bytes. A view is valid until the next call.
 class Rows {

@@ -84,7 +84,7 @@ class Bisection {
     broken_ = nullptr;
     for (const Invariant& invariant : invariants_) {
       bool holds = false;
-      const base::Result<lockstep::detail::Outcome> outcome = machine.inspect(
+      const base::Result<lockstep::detail::Outcome> outcome = machine.handlers().inspect(
           {"predicate", invariant.name}, [&](const lockstep::Read& at) { holds = invariant.holds(*machine.schema().service(), at); });
       if (!outcome) return base::fail(outcome.error());
       // It has used an index that is being filled.

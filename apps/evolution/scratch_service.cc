@@ -43,8 +43,8 @@ base::Status ScratchService::open(const service::BackupFile& backup,
   machine().open({node::kRestoredGeneration, last.index}, last.index.next(), *this, *this);
   while (!status_) world_.run_turn(kScratchPoll);
   if (!*status_) return *status_;
-  if (machine().too_old_version() == 0) return found_cluster();
-  const service::BreakingChange why = service::too_old(machine().too_old_version(), machine().declared_schema().oldest_version);
+  if (machine().versions().too_old_version() == 0) return found_cluster();
+  const service::BreakingChange why = service::too_old(machine().versions().too_old_version(), machine().declared_schema().oldest_version);
   return base::fail(base::Code::invalid, why.change + "; " + why.remedy);
 }
 
@@ -65,7 +65,7 @@ base::Status ScratchService::found_cluster() {
   for (std::string& command : commands) {
     if (base::Status applied = apply(std::move(command)); !applied) return applied;
   }
-  ASSERT(!machine().holds_work());
+  ASSERT(!machine().work().holds_work());
   return {};
 }
 

@@ -70,7 +70,7 @@ class UpgradeCheck final : private service::WorkObserver {
     }
     const std::map<std::string, std::size_t> before = row_counts();
 
-    machine_.set_work_observer(this);
+    machine_.handlers().set_work_observer(this);
     done = decode_rows();
     // A migration could hide that a function has changed, or drop its index.
     if (done) done = compare_indexes();
@@ -214,7 +214,7 @@ class UpgradeCheck final : private service::WorkObserver {
     const std::optional<service::DropObstacle> obstacle = next ? service::drop_obstacle(machine_, *next) : std::nullopt;
     if (next && !obstacle) return service::schema_command(machine_, *next);
 
-    const std::optional<service::Deadline> timer = machine_.next_timer(true);
+    const std::optional<service::Deadline> timer = machine_.work().next(true);
     if (has_tasks() && timer && timer->at <= machine_.header().now) return encode(service::Command{service::CommandKind::tick, 0, 4});
     if (std::optional<std::string> command = service::next_upgrade_command(machine_)) return command;
 
@@ -243,13 +243,13 @@ class UpgradeCheck final : private service::WorkObserver {
   base::Status check_invariants() {
     for (const archive::Invariant& invariant : invariants_) {
       bool holds = false;
-      const base::Result<lockstep::detail::Outcome> outcome = machine_.inspect(
+      const base::Result<lockstep::detail::Outcome> outcome = machine_.handlers().inspect(
           {"predicate", invariant.name}, [&](const lockstep::Read& at) { holds = invariant.holds(*machine_.schema().service(), at); });
       if (!outcome) return base::fail(outcome.error());
       const auto* const error = std::get_if<lockstep::Error>(&*outcome);
       const std::string text = "the invariant \"" + invariant.name +
                                (error != nullptr ? "\" fails: " + error->message : "\" does not hold") + "\n" + last_reads_.text();
-      if (holds && outcome->index() == 0) print_note("the invariant \"" + invariant.name + "\" holds");
+      if (holds && lockstep::detail::is_success(*outcome)) print_note("the invariant \"" + invariant.name + "\" holds");
       else add_problem(text.substr(0, text.size() - 1));
       last_reads_.clear();
     }

@@ -29,11 +29,12 @@ BUGS = {
 QUEUE, BANK = 'apps/examples/queue/queue.h', 'apps/examples/bank/bank.cc'
 ORDERS = 'apps/examples/orders/orders.h'
 KEYS, METHODS = 'core/service/state/idempotency_keys.cc', 'core/service/request/methods.cc'
+SCHEDULER = 'core/service/state/scheduler.cc'
 # The file, the correct text, and a text that is wrong only if `BUG` is true.
 SWITCHED = {
     # The cluster's clock compares a new leader's first stamp with its predecessor's last one.
-    'old-stamp': ('core/service/state/machine.cc', 'if (std::exchange(store().header().last_stamp, std::nullopt))',
-                  'if (!BUG && std::exchange(store().header().last_stamp, std::nullopt))'),
+    'old-stamp': ('core/service/state/machine.cc', 'if (std::exchange(state_.header().last_stamp',
+                  'if (!BUG && std::exchange(state_.header().last_stamp'),
     # The leader stamps entries with a clock that is updated ten times a second, so timers fire up to 100 ms early.
     'coarse-stamp': ('core/service/state/machine.cc', '{world_.clock.now(), world_.clock.wall_now()}',
                      '{world_.clock.now() + -world_.clock.now().since_start() % base::Duration(BUG ? 100000000 : 1), '
@@ -47,16 +48,16 @@ SWITCHED = {
     'new-session': ('core/service/client/client.cc', 'if (call_->is_in_doubt) return finish(status);',
                     'if (!BUG && call_->is_in_doubt) return finish(status);'),
     # Waiting calls miss the notifications of the entries that a snapshot replaces.
-    'snapshot-wakes-none': ('core/service/state/machine.cc', 'if (listener_ != nullptr) listener_->on_all_changed();',
-                            'if (!BUG && listener_ != nullptr) listener_->on_all_changed();'),
+    'snapshot-wakes-none': ('core/service/state/machine.cc', 'state_.listener()->on_all_changed();',
+                            'BUG ? void() : state_.listener()->on_all_changed();'),
     # Erasing a key leaves its garbage row, so the key returns after a restart.
     'garbage-stays': ('core/service/state/tables.cc', 'if (change.after.contains(id)) {',
                       'if (change.after.contains(id) || (BUG && was_garbage && !change.is_put())) {'),
     # A read does not wait for a read index.
     'no-read-index': ('core/service/request/read_call.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
     # The changes of a handler that fails are kept. No handler of the queue fails after a change.
-    'bank-no-rollback': ('core/service/state/transaction.cc', 'if (outcome.index() != 0) tables_.roll_back();',
-                         'if (!BUG && outcome.index() != 0) tables_.roll_back();'),
+    'bank-no-rollback': ('core/service/state/transaction.cc', 'is_success(outcome)) tables_.roll_back();',
+                         'is_success(outcome) && !BUG) tables_.roll_back();'),
 
     # A member that has crashed while it replayed an entry claims that it was its first attempt.
     'features-replay-is-proof': ('core/service/crash/gate.cc', 'std::min(never_completed_from_, request.first_new);',
@@ -68,8 +69,7 @@ SWITCHED = {
     'features-own-proof-for-all': ('core/service/crash/judgement.cc', '  if (!member.report) return nullptr;',
                                     '  if (!member.report || BUG) return member.report ? &own : nullptr;'),
     # A member runs an entry again without a `retry` in the log, so an earlier promise of its own may still skip it.
-    'features-retry-at-once': ('core/service/crash/gate.cc', 'if (machine_.members().level() < node::Level::crashes) return true;',
-                               'if (BUG || machine_.members().level() < node::Level::crashes) return true;'),
+    'features-retry-at-once': ('core/service/crash/gate.cc', 'if (!Rules::at(', 'if (BUG || !Rules::at('),
     # Only the members that have crashed in an entry honour its skip.
     'features-skip-needs-record': ('core/service/crash/gate.cc', 'if (command.kind == CommandKind::skip) skips_.push_back(command);',
                                    'if (command.kind == CommandKind::skip && !(BUG && records_.empty())) skips_.push_back(command);'),
@@ -96,14 +96,14 @@ SWITCHED = {
     'accounts-hook-not-retried': ('core/service/leader/versions.cc', 'if (!hook ||',
                                   'if (BUG || !hook ||'),
     # The version rises during a CORRUPT alarm.
-    'accounts-version-ignores-alarm': ('core/service/state/machine_work.cc', 'is_version_frozen() const { return',
-                                       'is_version_frozen() const { return !BUG &&'),
+    'accounts-version-ignores-alarm': ('core/service/state/version_keeper.cc', 'is_frozen() const { return',
+                                       'is_frozen() const { return !BUG &&'),
     # A timer that must wait is set again for later.
-    'accounts-timers-lose-deadline': ('core/service/state/machine_work.cc', 'if (keeps_work() || header()',
-                                      'if ((!BUG && keeps_work()) || header()'),
+    'accounts-timers-lose-deadline': ('core/service/state/earlier/earlier_work.cc', 'if (entry.rules.keeps_work || header',
+                                      'if ((!BUG && entry.rules.keeps_work) || header'),
     # A timer or a result whose handler has crashed is gone.
-    'accounts-failed-work-dropped': ('core/service/state/machine_work.cc', '== 0 || !keeps_work())',
-                                     '== 0 || !keeps_work() || BUG)'),
+    'accounts-failed-work-dropped': ('core/service/state/earlier/earlier_work.cc', 'if (!entry.rules.keeps_work) {',
+                                     'if (BUG || !entry.rules.keeps_work) {'),
     # The metrics, and so doctor, do not show stuck work.
     'accounts-failed-work-hidden': ('core/service/recovery/unfinished_work.cc', 'UnfinishedWork& one : work) {',
                                     'UnfinishedWork& one : work) {\n    if (BUG) break;'),
@@ -111,8 +111,8 @@ SWITCHED = {
     'accounts-lagging-lacks-method': ('core/service/request/methods.cc', '  begin_waiting();',
                                       '  BUG ? on_read_allowed() : begin_waiting();'),
     # A held copy delivers its outbox.
-    'accounts-held-copy-delivers': ('core/service/leader/outbox_sender.cc', 'machine.holds_work() ||',
-                                    '(!BUG && machine.holds_work()) ||'),
+    'accounts-held-copy-delivers': ('core/service/leader/outbox_sender.cc', 'machine.work().holds_work() ||',
+                                    '(!BUG && machine.work().holds_work()) ||'),
     # A stream resumes in a restored cluster.
     'accounts-stream-crosses-restore': ('core/service/client/stream_client.cc', 'if (!history_.empty())',
                                         'if (!BUG && !history_.empty())'),
@@ -132,8 +132,7 @@ SWITCHED = {
     'profiles-index-not-sampled': ('core/service/state/index_comparison.cc', 'if (is_entry ? expected',
                                    'if (BUG) return "";\n  if (is_entry ? expected'),
     # A build runs calls below its oldest version.
-    'profiles-old-state-runs': ('core/service/state/machine_schema.cc', 'if (too_old_version() == 0) return',
-                                'if (BUG || too_old_version() == 0) return'),
+    'profiles-old-state-runs': ('core/service/state/machine.cc', 'if (old_version == 0) return', 'if (BUG || old_version == 0) return'),
     # A member drops the key from a write.
     'keys-header-is-ignored': (METHODS, 'if (!header) return', 'if (BUG || !header) return'),
     # All callers share their keys.
@@ -158,8 +157,7 @@ SWITCHED = {
     'profiles-drop-is-not-erased': ('core/service/leader/drop_eraser.cc', 'if (tables.empty())',
                                     'if (BUG || tables.empty())'),
     # A retired write still runs.
-    'profiles-retired-method-runs': ('core/service/state/machine_handlers.cc', '!known && is_retired',
-                                     '!BUG && !known && is_retired'),
+    'profiles-retired-method-runs': ('core/service/state/calls.cc', '!known && state_.is_retired', '!BUG && !known && state_.is_retired'),
     # An edit overwrites a row that has changed since its preview.
     'profiles-edit-overwrites': ('core/service/state/edits.cc', 'if (row_digest(',
                                  'if (!BUG && row_digest('),
@@ -167,7 +165,8 @@ SWITCHED = {
     'last-profiles-edit-skips-index': ('core/service/state/edits.cc', 'follow_in_indexes(table, row.key(), std',
                                        'if (!BUG) follow_in_indexes(table, row.key(), std'),
     # A skip drops all timers of its tick.
-    'skips-whole-tick': ('core/service/state/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
+    'skips-whole-tick': ('core/service/state/crash_counter.cc', 'return skip.step == entry.step;',
+                         'return BUG || skip.step == entry.step;'),
     # Crashes outside the log are not counted, so a read kills members for ever.
     'features-reads-not-counted': ('core/service/crash/gate.cc', 'if (record.build == build_ && std::find',
                                    'if (!BUG && record.build == build_ && std::find'),
@@ -200,8 +199,7 @@ SWITCHED = {
     'features-key-per-attempt': ('core/service/leader/outbox_sender.cc', '  attempt.key = row->key;',
                                  '  attempt.key = row->key + (BUG && attempt.request.attempt > 1 ? "-again" : "");'),
     # A result leaves its request in the outbox, so the next leader delivers it again and its handler runs twice.
-    'features-request-stays': ('core/service/state/machine_work.cc', '  if (!request) return {};\n  rows.erase(',
-                               '  if (!request) return {};\n  if (!BUG) rows.erase('),
+    'features-request-stays': (SCHEDULER, '  entry.rows.erase(table, result.row);', '  if (!BUG) entry.rows.erase(table, result.row);'),
     # A row whose index key changes keeps its old entry.
     'features-old-entry-stays': ('lockstep/index.cc', 'if (before) rows.erase(', 'if (before && !(BUG && after)) rows.erase('),
     # Each step that fills an index begins one row too late.
@@ -210,7 +208,7 @@ SWITCHED = {
     'features-not-unique': ('lockstep/index.cc', 'if (index.is_unique && require_complete(',
                             'if (!BUG && index.is_unique && require_complete('),
     # An upgrade runs the handlers of the earlier versions again.
-    'features-hook-runs-again': ('core/service/state/machine_work.cc', 'if (hook.version <= before) continue;',
+    'features-hook-runs-again': ('core/service/state/version_keeper.cc', 'if (hook.version <= before) continue;',
                                  'if (!BUG && hook.version <= before) continue;'),
     # A stream opens although the authenticator has rejected it.
     'orders-stream-let-in': ('core/service/request/methods.cc', '  if (!caller) {\n    call.finish(',

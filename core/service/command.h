@@ -29,7 +29,7 @@ enum class CommandKind : std::uint8_t {
   retry = 71,        // the member that drew the ID may run the entry again
   count_crash = 72,  // the handler `name` has crashed outside the log
   enable = 73,       // forgets the crashes of the handler `name`
-  // These commands need feature level 17 (state/work_tables.h).
+  // These commands need feature level 17 (state/earlier/earlier_work.h).
   retry_work = 74,    // runs the failed work `number` of the handler `name` again
   discard_work = 75,  // removes the failed work `number` from the list; 0 forgets the count of lost work
   resume_fill = 76,   // starts the task `name` again, if its index is incomplete

@@ -18,7 +18,7 @@ service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', c
   input: ui_shared_files + files('ui/page.html', 'ui/page.css', 'ui/metrics.js', 'ui/health.js', 'ui/methods.js', 'ui/tables.js', 'ui/main.js'))
 service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_dep]
 service_lib = static_library('lockstep_service',
-  'command.cc', 'fingerprint.cc', 'schema.cc', 'validation.cc',
+  'command.cc', 'fingerprint.cc', 'rules.cc', 'schema.cc', 'validation.cc',
   'backup/backup.cc', 'backup/backup_file.cc',
   'crash/applied_note.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc', 'crash/running_note.cc',
   'evolution/comparison.cc', 'evolution/declared_schema.cc', 'evolution/merge.cc', 'evolution/row_check.cc', 'evolution/stored_schema.cc',
@@ -31,11 +31,11 @@ service_lib = static_library('lockstep_service',
   'request/call_context.cc', 'request/callers.cc', 'request/cursor_stream.cc', 'request/held_calls.cc', 'request/live_query.cc',
   'request/methods.cc', 'request/read_call.cc', 'request/stream.cc', 'request/waiters.cc', 'request/write_call.cc',
   'server/application.cc', 'server/running_service.cc',
-  'state/change_history.cc', 'state/crash_tables.cc', 'state/growth.cc', 'state/handler_reports.cc', 'state/header.cc', 'state/machine.cc',
-  'state/machine_crashes.cc', 'state/machine_handlers.cc', 'state/read_set.cc', 'state/sessions.cc', 'state/store.cc', 'state/tables.cc',
-  'state/deadlines.cc', 'state/machine_work.cc', 'state/transaction.cc', 'state/work_tables.cc',
-  'state/build_check.cc', 'state/drops.cc', 'state/edits.cc', 'state/index_comparison.cc', 'state/machine_schema.cc',
-  'state/idempotency_keys.cc',
+  'state/build_check.cc', 'state/calls.cc', 'state/change_history.cc', 'state/crash_counter.cc', 'state/crash_tables.cc', 'state/deadlines.cc',
+  'state/drops.cc', 'state/edits.cc', 'state/growth.cc', 'state/handler_reports.cc', 'state/handler_runner.cc', 'state/header.cc',
+  'state/idempotency_keys.cc', 'state/index_comparison.cc', 'state/invariants.cc', 'state/machine.cc', 'state/read_set.cc', 'state/scheduler.cc',
+  'state/sessions.cc', 'state/state.cc', 'state/store.cc', 'state/tables.cc', 'state/transaction.cc', 'state/version_keeper.cc',
+  'state/earlier/earlier_work.cc', 'state/earlier/failed_list.cc',
   'ui/rows_endpoint.cc', 'ui/ui.cc',
   service_ui_assets, kwargs: library_settings + {'override_options': library_options + small_units}, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)

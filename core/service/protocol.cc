@@ -67,6 +67,20 @@ rpc::Status no_such_work() {
   return failure(rpc::StatusCode::not_found, "no failed work has that ID; `lockstep crashes list` shows the IDs");
 }
 
+rpc::Status no_such_handler() {
+  return failure(rpc::StatusCode::failed_precondition, "this build lacks that handler, so the work can only be discarded");
+}
+
+rpc::Status earlier_hook_first() { return failure(rpc::StatusCode::failed_precondition, "an earlier hook must run first"); }
+
+rpc::Status work_must_wait() {
+  return failure(rpc::StatusCode::failed_precondition, "the handler is disabled, or needs an index that is not complete");
+}
+
+rpc::Status failed_again(std::string_view error) {
+  return failure(rpc::StatusCode::aborted, "the handler has failed again: " + std::string(error));
+}
+
 rpc::Status invalid_position() {
   return failure(rpc::StatusCode::invalid_argument, "lockstep-position must be the unchanged value from an earlier response");
 }

@@ -53,6 +53,10 @@ rpc::Status invalid_key();
 rpc::Status foreign_position();
 rpc::Status invalid_position();
 rpc::Status no_such_work();
+rpc::Status no_such_handler();
+rpc::Status earlier_hook_first();
+rpc::Status work_must_wait();
+rpc::Status failed_again(std::string_view error);
 rpc::Status method_retired(std::string_view method);
 // These three are final, and the call has had no effect.
 rpc::Status handler_crashed();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/base/utf8.h"
 
 namespace service::inline lockstep_internal {
 
@@ -31,6 +32,32 @@ std::vector<std::string> Schema::table_names() const {
   names.insert(names.end(), {"$deadlines", "$sessions", "$session_timeouts", "$skipped", "$crashes", "$parked", "$failed", "$lost",
                              "$failed_timers", "$keys", "$key_timer", "$schema"});
   return names;
+}
+
+bool Schema::has_handler(WorkKind kind, std::string_view name) const {
+  switch (kind) {
+    case WorkKind::hook: return find_hook(definition_, name) != nullptr;
+    case WorkKind::result: return find_outbox(definition_, name) != nullptr;
+    case WorkKind::timer: break;
+  }
+  const auto has_its_timers = [name](const lockstep::detail::TableDefinition& table) { return table.name == name && table.on_timer; };
+  return std::any_of(definition_.tables.begin(), definition_.tables.end(), has_its_timers);
+}
+
+std::string Schema::timer_key_text(std::string_view handler, std::string_view key) const {
+  for (const lockstep::detail::TableDefinition& table : definition_.tables) {
+    if (table.name == handler && table.on_timer && table.key_text != nullptr) return base::to_valid_utf8(table.key_text(key));
+  }
+  return {};
+}
+
+base::Status Schema::foreign_command() const {
+  return base::fail(base::Code::invalid, "the log holds a command that is not for " + definition_.name + "; run the program that wrote it");
+}
+
+base::Status Schema::missing_handler(std::string_view name) const {
+  return base::fail(base::Code::invalid, "the log runs `" + std::string(name) + "` of " + definition_.name +
+                                             ", which this build lacks; declare it as in the build that wrote the log");
 }
 
 base::Status Schema::check_data(std::string_view where, std::string_view name, std::uint64_t version) const {

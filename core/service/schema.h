@@ -9,6 +9,7 @@
 
 #include "core/base/result.h"
 #include "core/service/validation.h"
+#include "core/service/work.h"
 #include "lockstep/service.h"
 
 namespace service::inline lockstep_internal {
@@ -37,7 +38,7 @@ class Schema {
   TableId skipped() const { return own_table_count() + 3; }           // see state/crash_tables.h
   TableId crashes() const { return own_table_count() + 4; }           // likewise
   TableId parked() const { return own_table_count() + 5; }            // see state/deadlines.h
-  TableId failed() const { return own_table_count() + 6; }            // see state/work_tables.h
+  TableId failed() const { return own_table_count() + 6; }            // see state/earlier/failed_list.h
   TableId lost() const { return own_table_count() + 7; }              // likewise
   TableId failed_timers() const { return own_table_count() + 8; }     // likewise
   TableId keys() const { return own_table_count() + 9; }              // see state/idempotency_keys.h
@@ -45,6 +46,17 @@ class Schema {
   TableId stored_schema() const { return own_table_count() + 11; }    // its one key is the text (evolution/stored_schema.h)
   std::vector<std::string> table_names() const;
 
+  // Whether this build can run such work.
+  bool has_handler(WorkKind kind, std::string_view name) const;
+  bool has_work_handler(std::string_view name) const {
+    return has_handler(WorkKind::timer, name) || has_handler(WorkKind::hook, name) || has_handler(WorkKind::result, name);
+  }
+  // Returns an empty string unless the handler belongs to timers or tasks.
+  std::string timer_key_text(std::string_view handler, std::string_view key) const;
+
+  // The errors for a command in the log that this build cannot apply.
+  base::Status foreign_command() const;
+  base::Status missing_handler(std::string_view name) const;
   // The error for data of another service, or of a later version. `where` is such as "this data directory".
   base::Status check_data(std::string_view where, std::string_view name, std::uint64_t version) const;
 

@@ -136,7 +136,7 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
     has_returned = true;  // an exception after the interruption is its consequence
   }
   out.notified = std::move(effects.notified);
-  if (outcome.index() == 0) return out;
+  if (lockstep::detail::is_success(outcome)) return out;
   Execution failed;
   failed.bug = out.bug;
   failed.system_reads = out.system_reads;

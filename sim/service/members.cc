@@ -64,6 +64,7 @@ class ServiceMember final : public MemberSetup {
     ::service::Options options = settings_.options;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
     options.has_edits = true;
+    options.checks_invariants = true;
     options.config.tools = std::make_shared<SimulatedTools>();
     // The replay of a recording must not count twice.
     if (!world.random.replay_hook().is_replaying()) {

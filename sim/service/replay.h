@@ -121,7 +121,7 @@ class Replay {
     std::set<std::string> rows = {};  // their keys
   };
 
-  // These types mirror those of core/service/state/work_tables.h.
+  // These types mirror those of core/service/work.h.
   enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
   enum class Cause : std::uint8_t { error = 1, crash = 2, wait = 3 };
   struct Failed {

@@ -135,6 +135,7 @@ class RestoredService final : public Restoration {
     }
     ::service::Options options;
     options.config = config;
+    options.checks_invariants = true;
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
     options.handler_watch = std::make_shared<CrashingWatch>(handlers_, config.name, world.disk);

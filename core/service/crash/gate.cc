@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/hash.h"
-#include "core/node/level_list.h"
+#include "core/service/rules.h"
 
 namespace service::inline lockstep_internal {
 
@@ -163,7 +163,7 @@ bool CrashGate::is_released(const CrashRecord& record, const Request& request) {
   if (record.build != build_) retry();
   if (retry_id() == 0) return false;
   // All members have this level before this entry, and below it no leader decides anything.
-  if (machine_.members().level() < node::Level::crashes) return true;
+  if (!Rules::at(machine_.members().level()).skips_crashes) return true;
   return std::any_of(request.amendments.begin(), request.amendments.end(), [this](std::string_view amendment) {
     const CrashCommand command = *decode_crash_command(amendment);
     return command.kind == CommandKind::retry && command.id == retry_id_;

@@ -6,7 +6,6 @@
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
 #include "core/base/utf8.h"
-#include "core/node/level_list.h"
 #include "core/node/request/quota.h"
 #include "core/service/protocol.h"
 #include "core/service/state/sessions.h"
@@ -68,9 +67,9 @@ bool OutboxSender::may_deliver() {
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
   if (!machine.has_accepted_build() || machine.is_dropped(name())) return false;
-  if (machine.holds_work() || !machine.may_run_outside_log(name(), HandlerRole::delivery)) return false;
+  if (machine.work().holds_work() || !machine.crashes().may_run_outside_log(name(), HandlerRole::delivery)) return false;
   if (machine.crash_tables().is_disabled(name(), HandlerRole::uncalled)) return false;  // no result could be applied
-  if (machine.members().level() >= node::Level::outboxes) return true;
+  if (machine.rules().has_outboxes) return true;
   warn("an outbox waits for the cluster's feature level; upgrade, start or remove the members that hold it back", {{"outbox", name()}});
   return false;
 }
@@ -152,7 +151,7 @@ base::Status OutboxSender::start(Request request) {
 
   RunningHandler which{.kind = "delivery", .name = name(), .may_block = true};
   which.record = context_.machine.crash_gate().record_outside_log(name(), HandlerRole::delivery, request_hash({}, request.row));
-  HandlerWatch* const note = context_.machine.handler_watch().get();
+  HandlerWatch* const note = context_.machine.handlers().watch().get();
   const bool is_suspect = context_.world.random.replay_hook().verdict(note != nullptr && note->is_suspect(*which.record));
   if (is_suspect && now() < context_.suspect_runs_until) {
     retries_.insert({now() + context_.config.heartbeat_interval, std::move(request)});
@@ -169,7 +168,7 @@ base::Status OutboxSender::start(Request request) {
 
   // The thread may outlive this member, so it shares the ownership of the service, which holds the function.
   auto deliver = [service = context_.machine.schema().service(), &outbox = outbox_, bytes = std::move(row->request),
-                  delivery = lockstep::Delivery{attempt.key, attempt.request.attempt}, watch = context_.machine.handler_watch(), which] {
+                  delivery = lockstep::Delivery{attempt.key, attempt.request.attempt}, watch = context_.machine.handlers().watch(), which] {
     const WatchedHandler watched(watch.get(), which);
     const lockstep::Result<std::string> response = lockstep::detail::run_outside_handlers([&] { return outbox.deliver(bytes, delivery); });
     return response ? kDelivered + *response : kNotDelivered + response.error().message.substr(0, kFailureBytesMax);
@@ -222,7 +221,7 @@ void OutboxSender::propose(Attempt& attempt) {
                          context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
   const bool may_grow = context_.quota->has_reserve();
   if (attempt.lacks_space && !may_grow) context_.quota->begin_alarm();  // an operator may have disarmed it without making space
-  const bool lacks_index = attempt.lacks_index && !context_.machine.work_tables().incomplete_indexes().empty();
+  const bool lacks_index = attempt.lacks_index && !context_.machine.state().incomplete_indexes().empty();
   if (is_paused || lacks_index || (attempt.lacks_space && !may_grow)) return defer(attempt);
   if (!context_.replica.propose(encode_result(name(), {attempt.request.row, attempt.response, may_grow}), {}, 0, attempt)) defer(attempt);
 }
@@ -262,7 +261,7 @@ OutboxSender::Trouble OutboxSender::trouble() const {
   const Tables& tables = context_.machine.tables();
   const std::size_t size = tables.size(outbox_.table);
   if (!term_ || size == 0 || context_.machine.is_dropped(name())) return {};
-  if (context_.machine.members().level() < node::Level::outboxes) return {size, "the cluster lacks feature level 13", true};
+  if (!context_.machine.rules().has_outboxes) return {size, "the cluster lacks feature level 13", true};
   if (count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; }) >= kOverdueAttemptsMax) {
     return {size, "too many calls of its function have not returned", true};
   }

@@ -11,13 +11,13 @@ lockstep::SchemaReport schema_report(const Machine& machine) {
   report.set_member_id(machine.member().value());
   report.set_version(machine.header().version);
   if (machine.has_accepted_build()) report.set_schema_hash(machine.declared_hash());
-  if (machine.too_old_version() != 0) report.set_needed_version(machine.declared_schema().oldest_version);
+  if (machine.versions().too_old_version() != 0) report.set_needed_version(machine.declared_schema().oldest_version);
   return report;
 }
 
 bool SchemaMonitor::is_reached() const {
   const Machine& machine = context_.machine;
-  return !machine.is_founded() || !machine.stores_schema() || has_own_schema(machine);
+  return !machine.is_founded() || !machine.rules().stores_schema || has_own_schema(machine);
 }
 
 std::optional<std::string> SchemaMonitor::next(const std::vector<std::optional<std::string>>& answers) {

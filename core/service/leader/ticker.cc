@@ -46,7 +46,7 @@ std::optional<base::Instant> Ticker::next_tick() const {
   // before it serves, and a new cluster needs only those that fill its indexes.
   const bool may_fill = context_.has_feature_level && !context_.is_restored;
   if (!may_fill && !context_.machine.is_founded()) return std::nullopt;
-  const std::optional<Deadline> timer = context_.machine.next_timer(may_unpark());
+  const std::optional<Deadline> timer = context_.machine.work().next(may_unpark());
   if (!timer) return std::nullopt;
   const Header& header = context_.machine.header();
   if (!header.last_stamp || timer->at <= header.now) return std::max(context_.world.clock.now(), rests_until_);
@@ -74,12 +74,12 @@ std::uint64_t Ticker::plan_round() {
   const lockstep::Time cluster_now = header.now + (now - header.last_stamp.value_or(now));
   std::uint64_t count = 0;
   round_cost_ = {};
-  std::optional<Deadline> next = machine.next_timer(may_unpark());
+  std::optional<Deadline> next = machine.work().next(may_unpark());
   for (; next && next->at <= cluster_now && count < kTimersPerTick * (extra_ticks_.size() + 1); ++count) {
-    const base::Duration cost = machine.timer_cost(next->table);
+    const base::Duration cost = machine.work().cost(next->table);
     if (count > 0 && round_cost_ + cost > io::kTurnShare) break;
     round_cost_ += cost;
-    next = machine.next_timer(may_unpark(), &*next);
+    next = machine.work().next(may_unpark(), &*next);
   }
   return std::max<std::uint64_t>(count, 1);
 }

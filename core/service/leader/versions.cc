@@ -18,8 +18,7 @@ std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definitio
 }
 
 bool must_wait(const Machine& machine) {
-  const WorkTables work = machine.work_tables();
-  return machine.is_version_frozen() || !work.incomplete_indexes().empty() || work.first_pending_hook();
+  return machine.versions().is_frozen() || !machine.state().incomplete_indexes().empty() || machine.work().has_pending_hook();
 }
 
 // It also stops before a drop, so that the handlers of that version can finish with the table.
@@ -43,7 +42,7 @@ std::string version_command(const Machine& machine, std::uint32_t version, std::
 
 // The leader of a new cluster does not wait for absent founders, so it takes its own schema if their version is its own.
 bool founds_with_schema(const Machine& machine, std::uint32_t target) {
-  return !machine.is_founded() && machine.stores_schema() && target == machine.declared_schema().version;
+  return !machine.is_founded() && machine.rules().stores_schema && target == machine.declared_schema().version;
 }
 
 // Chooses the next version for the node's version monitor, which leaves a running cluster with feature level 18 to SchemaMonitor.
@@ -52,7 +51,7 @@ std::optional<std::uint32_t> next_version(const Machine& machine, std::uint32_t 
   if (must_wait(machine)) return std::nullopt;
   std::uint32_t version = next_stop(machine, target);
   if (!founds_with_schema(machine, target)) {
-    const bool needs_schema = machine.is_founded() && (machine.stores_schema() || !definition.drops.empty());
+    const bool needs_schema = machine.is_founded() && (machine.rules().stores_schema || !definition.drops.empty());
     if (needs_schema || machine.stored_schema() != nullptr) return std::nullopt;
     // Only a schema could tell this new cluster from an old one.
     version = std::max(version, std::min(definition.oldest_version, target));
@@ -65,7 +64,7 @@ bool has_crashed(const Machine& machine, std::string_view handler) { return !mac
 // A new cluster runs all hooks before any call. A restored one serves as soon as its upgrade must wait, as a running cluster does.
 bool may_serve(const CallContext& context, bool has_target, bool has_step) {
   const Machine& machine = context.machine;
-  if (has_target && !machine.work_tables().first_pending_hook()) return true;
+  if (has_target && !machine.work().has_pending_hook()) return true;
   if (has_step || machine.header().version == 0) return false;
   if (context.is_restored) return true;
   // It waits for another build, or a drop waits for work, which only a running cluster does.
@@ -73,7 +72,7 @@ bool may_serve(const CallContext& context, bool has_target, bool has_step) {
 
   // No command below feature level 17 resumes a fill that has crashed.
   const auto has_no_task = [&machine](const lockstep::detail::IndexDefinition* index) { return machine.tables().size(index->fill) == 0; };
-  return !machine.keeps_work() && std::ranges::any_of(machine.work_tables().incomplete_indexes(), has_no_task);
+  return !machine.rules().keeps_work && std::ranges::any_of(machine.state().incomplete_indexes(), has_no_task);
 }
 
 }  // namespace
@@ -100,7 +99,7 @@ std::vector<std::string> unstarted_indexes(const Machine& machine) {
   for (const lockstep::detail::IndexDefinition& index : machine.schema().definition().indexes) {
     const std::string& name = machine.tables().name(index.entries);
     if (index.since > machine.header().version || machine.tables().size(index.state) > 0 || machine.is_dropped(name)) continue;
-    if (!machine.work_tables().first_pending_hook()) names.push_back(name);
+    if (!machine.work().has_pending_hook()) names.push_back(name);
   }
   return names;
 }
@@ -113,8 +112,8 @@ bool has_own_schema(const Machine& machine) {
 
 std::optional<StoredSchema> next_schema(const Machine& machine) {
   const std::uint32_t target = machine.declared_schema().version;
-  const bool waits = target > machine.header().version ? must_wait(machine) : machine.is_version_frozen();
-  if (!machine.stores_schema() || has_own_schema(machine) || waits || machine.too_old_version() != 0) return std::nullopt;
+  const bool waits = target > machine.header().version ? must_wait(machine) : machine.versions().is_frozen();
+  if (!machine.rules().stores_schema || has_own_schema(machine) || waits || machine.versions().too_old_version() != 0) return std::nullopt;
   return schema_at(machine, next_stop(machine, target));
 }
 
@@ -144,15 +143,15 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
 }
 
 std::optional<std::string> next_upgrade_command(const Machine& machine) {
-  if (!machine.keeps_work() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
+  if (!machine.rules().keeps_work || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
 
-  const std::vector<const lockstep::detail::IndexDefinition*> incomplete = machine.work_tables().incomplete_indexes();
+  const std::vector<const lockstep::detail::IndexDefinition*> incomplete = machine.state().incomplete_indexes();
   for (const lockstep::detail::IndexDefinition* const index : incomplete) {
     const std::string& task = machine.tables().name(index->fill);
     if (machine.tables().size(index->fill) == 0 && !has_crashed(machine, task)) return encode({CommandKind::resume_fill, 0, 0, task});
   }
 
-  const std::optional<FailedWork> hook = machine.work_tables().first_pending_hook();
+  const std::optional<FailedWork> hook = machine.work().earlier().list().first_pending_hook();
   if (!hook || has_crashed(machine, hook->handler) || find_hook(machine.schema().definition(), hook->handler) == nullptr)
     return std::nullopt;
   if (hook->cause == FailureCause::wait && !incomplete.empty()) return std::nullopt;

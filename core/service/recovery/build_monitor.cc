@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <set>
 
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/service/recovery/recovery.h"
 
@@ -14,7 +13,7 @@ BuildMonitor::BuildMonitor(CallContext& context) : Agreement(context, kPeerCrash
 
 std::optional<std::string> BuildMonitor::next(const std::vector<std::optional<std::string>>& answers) {
   // A restored cluster has the rows of its backup before it has the level.
-  if (machine_.members().level() < node::Level::crashes) return std::nullopt;
+  if (!machine_.rules().skips_crashes) return std::nullopt;
   std::set<std::uint64_t> running = {machine_.crash_gate().build()};
   for (const std::optional<std::string>& answer : answers) {
     lockstep::CrashReport report;

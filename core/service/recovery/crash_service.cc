@@ -39,7 +39,7 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     lockstep::ListCrashesResponse::Skipped& skipped = *response.add_skipped();
     skipped.set_entry(one.entry.value());
     skipped.set_handler(base::to_valid_utf8(one.handler));
-    skipped.set_key(machine.timer_key_text(one.handler, one.key));
+    skipped.set_key(machine.schema().timer_key_text(one.handler, one.key));
     skipped.set_by_operator(one.is_by_operator);
   }
   for (const CrashedHandler& one : machine.crash_tables().all_crashed()) {
@@ -49,11 +49,11 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     handler.set_disabled(one.is_disabled());
     handler.set_refused_requests(static_cast<std::uint32_t>(one.refused_request_count()));
   }
-  for (const FailedWork& one : machine.work_tables().failed()) {
+  for (const FailedWork& one : machine.work().failed()) {
     lockstep::ListCrashesResponse::Failed& failed = *response.add_failed();
     failed.set_id(one.id);
     failed.set_handler(base::to_valid_utf8(one.handler));
-    failed.set_key(one.kind == WorkKind::timer ? machine.timer_key_text(one.handler, one.key_start) : one.key_start);
+    failed.set_key(one.kind == WorkKind::timer ? machine.schema().timer_key_text(one.handler, one.key_start) : one.key_start);
     failed.set_cause(one.cause == FailureCause::error ? "error" : one.cause == FailureCause::crash ? "crash" : "wait");
   }
   for (UnfinishedWork& one : unfinished_work(context_, senders_)) *response.add_unfinished() = std::move(one);
@@ -94,7 +94,7 @@ void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerReq
 }
 
 void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
-  const std::optional<FailedWork> failed = context_.machine.work_tables().find(request.id());
+  const std::optional<FailedWork> failed = context_.machine.work().earlier().list().find(request.id());
   if (!failed) return call.fail(no_such_work());
   const std::string command = encode({CommandKind::retry_work, 0, failed->id, failed->handler});
   if (!context_.machine.is_applicable(command)) {

@@ -46,12 +46,12 @@ void OldStateRecovery::on_timer() {
   const std::uint32_t oldest = machine.declared_schema().oldest_version;
   // The version of a state never falls.
   if (context_.is_stopped || oldest == 1 || machine.header().version >= oldest) return;
-  if (machine.too_old_version() == 0 || context_.replica.is_installing()) return wait_one_heartbeat();
+  if (machine.versions().too_old_version() == 0 || context_.replica.is_installing()) return wait_one_heartbeat();
 
   if (!refuses_at_) {
     refuses_at_ = context_.world.clock.now() + kElectionTimeoutsForPeers * context_.config.election_timeout;
     context_.world.observer.log(io::Level::warn, "this member's state is below the build's oldest_version(); requesting a snapshot",
-                                {{"version", std::to_string(machine.too_old_version())}});
+                                {{"version", std::to_string(machine.versions().too_old_version())}});
   }
   context_.world.observer.reached(base::Mark::service_state_too_old);
   round_.follow(node::peers_of(context_.replica.configuration(), machine.member()));
@@ -61,7 +61,7 @@ void OldStateRecovery::on_timer() {
 void OldStateRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
   const Machine& machine = context_.machine;
   wait_one_heartbeat();
-  if (context_.is_stopped || machine.too_old_version() == 0 || context_.replica.is_installing()) return;
+  if (context_.is_stopped || machine.versions().too_old_version() == 0 || context_.replica.is_installing()) return;
 
   const std::uint32_t oldest = machine.declared_schema().oldest_version;
   const base::Instant now = context_.world.clock.now();
@@ -79,7 +79,7 @@ void OldStateRecovery::on_round_over(std::vector<node::PeerResponse> responses) 
 
   if (newer.empty()) {
     if (may_have_newer && now < *refuses_at_) return;
-    const BreakingChange why = too_old(machine.too_old_version(), oldest);
+    const BreakingChange why = too_old(machine.versions().too_old_version(), oldest);
     return context_.failure.on_read_failed({base::Code::invalid, why.change + ", and no other member offers newer data; " + why.remedy});
   }
   refuses_at_ = now + kElectionTimeoutsForPeers * context_.config.election_timeout;

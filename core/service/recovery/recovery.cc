@@ -5,7 +5,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/hash.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/server/client_port.h"
 
@@ -56,7 +55,7 @@ void CrashRecovery::on_timer() {
   context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
 }
 
-bool CrashRecovery::has_feature_level() const { return context_.machine.members().level() >= node::Level::crashes; }
+bool CrashRecovery::has_feature_level() const { return context_.machine.rules().skips_crashes; }
 
 std::string CrashRecovery::handler_name(const CrashRecord& record) const {
   return service::handler_name(context_.machine.schema().definition(), record.handler);

@@ -86,7 +86,7 @@ void StartCheck::on_timer() {
   BuildCheck& check = context_.machine.build_check();
   const base::Duration poll_interval = context_.config.heartbeat_interval / 20;
   if (context_.is_stopped) return;
-  if (check.is_replaying() || context_.machine.too_old_version() != 0 || context_.replica.is_installing())
+  if (check.is_replaying() || context_.machine.versions().too_old_version() != 0 || context_.replica.is_installing())
     return retry_after(poll_interval);
 
   if (!check.has_passed()) {
@@ -101,7 +101,7 @@ void StartCheck::on_timer() {
       context_.world.observer.log(io::Level::warn, text);
     }
     check.pass(!check.skipped().indexes && context_.index_faults.empty());
-    context_.machine.report_schema();
+    context_.machine.versions().report_schema();
     serves_by_ = context_.world.clock.now() + 3 * context_.config.election_timeout;
     on_passed_();
   }

@@ -44,7 +44,7 @@ std::string parked_text(const std::string& reason) {
 void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
   const Machine& machine = context.machine;
   const Tables& tables = machine.tables();
-  if (machine.stores_schema() && machine.is_founded() && !has_own_schema(machine)) {
+  if (machine.rules().stores_schema && machine.is_founded() && !has_own_schema(machine)) {
     const std::optional<StoredSchema> next = machine.schema().definition().drops.empty() ? std::nullopt : next_schema(machine);
     const std::optional<DropObstacle> obstacle = next ? drop_obstacle(machine, *next) : std::nullopt;
     if (obstacle) add_unfinished(all, obstacle->is_running_task ? "migrating" : "drop", obstacle->table, 1, obstacle->reason);
@@ -81,23 +81,23 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   if (!machine.is_founded()) add_unfinished(all, "founding", "", 1, "a new cluster runs all hooks before any call");
   if (machine.header().is_held) add_unfinished(all, "held", "", 1, "a restore holds all timers, tasks and outboxes");
 
-  for (const lockstep::detail::IndexDefinition* const index : machine.work_tables().incomplete_indexes()) {
+  for (const lockstep::detail::IndexDefinition* const index : machine.state().incomplete_indexes()) {
     const std::string& name = tables.name(index->entries);
     if (tables.size(index->fill) > 0) add_unfinished(all, "filling", name, 1, "it is being filled");
-    else if (machine.keeps_work()) add_unfinished(all, "index", name, 1, "a step of its filling has crashed");
+    else if (machine.rules().keeps_work) add_unfinished(all, "index", name, 1, "a step of its filling has crashed");
     else add_unfinished(all, "index", name, 1, "a step of its filling has crashed, and the cluster lacks feature level 17");
   }
 
-  for (const FailedWork& failed : machine.work_tables().failed()) {
-    const std::string_view reason = machine.has_work_handler(failed.handler)
+  for (const FailedWork& failed : machine.work().failed()) {
+    const std::string_view reason = machine.schema().has_work_handler(failed.handler)
                                         ? cause_text(failed.cause)
                                         : "this build lacks its handler; declare that again, or use `lockstep crashes discard-work`";
     add_unfinished(all, failed.is_pending_hook() ? "hook" : "failed", failed.handler, 1, reason);
   }
-  add_unfinished(all, "lost", "", machine.work_tables().lost_count(), "the list of failed work had no space for it");
+  add_unfinished(all, "lost", "", machine.work().earlier().list().lost_count(), "the list of failed work had no space for it");
 
   for (const Deadline& first : first_parked(machine.schema(), tables)) {
-    if (first.reason == kParkedWhileHeld || !machine.still_waits(first, context.quota->has_reserve())) continue;
+    if (first.reason == kParkedWhileHeld || !machine.work().still_waits(first, context.quota->has_reserve())) continue;
     add_unfinished(all, "timers", first.table, 1, parked_text(first.reason));
   }
 

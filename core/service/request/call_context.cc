@@ -14,7 +14,7 @@ std::string CallContext::read(std::size_t method, std::string& request, std::str
   }
   const Method& own = machine.schema().definition().methods[method];
   if (own.until <= machine.header().version) return answer_of(method_retired(own.name));
-  base::Result<std::string> answer = machine.read(method, request, caller);
+  base::Result<std::string> answer = machine.handlers().read(method, request, caller);
   if (answer) return std::move(*answer);
   failure.on_read_failed(answer.error());
   return answer_of(status_of(node::ErrorId::stopped));
@@ -24,7 +24,7 @@ std::optional<rpc::Status> CallContext::check_version(const Method& method) cons
   const std::uint64_t version = machine.header().version;
   if (method.since <= version) {
     // A member that lacks the handler would stop at the call.
-    const StoredSchema* const stored = method.is_write && machine.stores_schema() ? machine.stored_schema() : nullptr;
+    const StoredSchema* const stored = method.is_write && machine.rules().stores_schema ? machine.stored_schema() : nullptr;
     if (stored == nullptr || stored->writes.contains(method.name)) return std::nullopt;
     return service::failure(rpc::StatusCode::unimplemented, method.name + " is new, and not every member has it yet; finish the upgrade");
   }

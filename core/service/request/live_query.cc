@@ -91,7 +91,7 @@ void LiveQuery::run_handler() {
   const auto& [method, caller, request] = self_->first;
   std::string unchanged = request;
   const std::string answer = context_.read(method, unchanged, caller);
-  context_.waiters.park(*this, Waiters::Kind::read, context_.machine.last_reads());
+  context_.waiters.park(*this, Waiters::Kind::read, context_.machine.handlers().last_reads());
   is_waiting_ = answer.front() == kWaitAnswer;
   if (is_waiting_) {
     hash_.reset();

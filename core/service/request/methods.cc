@@ -5,7 +5,6 @@
 
 #include "core/base/release.h"
 #include "core/base/utf8.h"
-#include "core/node/level_list.h"
 #include "core/service/fingerprint.h"
 #include "core/service/protocol.h"
 #include "lockstep/sessions.pb.h"
@@ -105,8 +104,7 @@ std::optional<rpc::Status> Methods::check_version(const Method& method, const rp
 
   // The stored schema keeps out the builds that ignore keys, also if a release without a schema had the same version.
   const StoredSchema* const stored = machine.stored_schema();
-  const bool has_keys =
-      stored != nullptr && stored->keys_since <= stored->version && machine.members().level() >= node::Level::idempotency_keys;
+  const bool has_keys = stored != nullptr && stored->keys_since <= stored->version && machine.rules().has_idempotency_keys;
   if (has_keys || !call.metadata(kKeyHeader)) return std::nullopt;
 
   // UNAVAILABLE would send the client to a member that ignores the key.
@@ -185,7 +183,7 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   if (command.key) {
     command.fingerprint = exact_fingerprint_of(method.name, request);
     key_lifetime = command.key->lifetime;
-  } else if (command.session != 0 && context_.machine.members().level() >= node::Level::canonical_bytes) {
+  } else if (command.session != 0 && context_.machine.rules().has_canonical_bytes) {
     command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
   }
   std::string bytes = encode(command);

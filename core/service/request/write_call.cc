@@ -38,7 +38,7 @@ void WriteCall::attempt() {
   const bool has_room = has_disk_space && context_.quota->has_room_for(command_.size());
   bool needs_space = false;
   if (is_call(command_) && (may_wait_ || !has_room)) {
-    base::Result<Machine::Trial> trial = context_.machine.try_call(command_, caller_, !has_room);
+    base::Result<Calls::Trial> trial = context_.machine.calls().try_call(command_, caller_, !has_room);
     if (!trial) {
       fail(node::ErrorId::stopped);
       return context_.failure.on_read_failed(trial.error());

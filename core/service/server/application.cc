@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/node/level_list.h"
 #include "core/node/server/options.h"
 #include "core/node/server/peer_service.h"
 #include "core/service/leader/schema_monitor.h"
@@ -21,7 +20,9 @@ class ServiceApplication final : public node::Application {
         schema_(std::move(service)),
         machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level,
                  options_.config.build + options_.libraries) {
-    machine_.set_observers(options_.handler_watch, options_.on_change);
+    machine_.handlers().set_watch(options_.handler_watch);
+    machine_.state().set_change_observer(options_.on_change);
+    if (options_.checks_invariants) machine_.check_invariants_always();
     machine_.build_check().configure(options_.handler_watch != nullptr ? options_.handler_watch->applied_note() : nullptr,
                                      options_.skipped_checks);
   }
@@ -43,7 +44,7 @@ class ServiceApplication final : public node::Application {
       observer_.log(io::Level::warn,
                     "while an index is being filled, it looks empty to a handler that must wait for it; see reads_may_throw()");
     }
-    machine_.reports().warn_of_renamed();
+    machine_.handlers().reports().warn_of_renamed();
     for (int i = 0; i < schema_.descriptor().method_count(); ++i) {
       const std::string method(schema_.descriptor().method(i)->name());
       if (!schema_.find_method(method))
@@ -54,11 +55,12 @@ class ServiceApplication final : public node::Application {
   void add_to(node::PeerService& peers) override {
     peers.add_constant(version_path(schema_), std::to_string(schema_.definition().version));
     peers.add(kPeerChangesPath, [this](rpc::UnaryCall& call, std::string_view request) { serve_changes(machine_, call, request); });
-    if (options_.config.understood_level < node::Level::crashes) return;
+    const Rules understood = Rules::at(options_.config.understood_level);
+    if (!understood.skips_crashes) return;
     peers.add_ungated(kPeerCrashPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->crash_recovery().respond(request) : std::nullopt;
     });
-    if (options_.config.understood_level < node::Level::stored_schema) return;
+    if (!understood.stores_schema) return;
     peers.add_ungated(kPeerSchemaPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->old_state().respond(request) : std::nullopt;
     });

@@ -27,7 +27,8 @@ struct Options {
   bool skips_crashed_entries = true;                 // automatically, if all members agree (crash/judgement.h)
   std::shared_ptr<HandlerWatch> handler_watch = {};  // null: a crash leaves no record
   ChangeObserver on_change = {};
-  std::string libraries = {};  // identifies the shared ones, because a fix of a crash may lie in one
+  bool checks_invariants = false;  // after each entry (state/invariants.h)
+  std::string libraries = {};      // identifies the shared ones, because a fix of a crash may lie in one
 
   // Returns a service's defaults, which have no quota unless the operator sets one.
   static node::Tuning default_tuning();

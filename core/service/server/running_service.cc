@@ -43,7 +43,7 @@ std::string version_path(const Schema& schema) { return "/lockstep.service.Peers
 RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
     : has_ui_rows_(options.has_ui_rows),
       has_edits_(options.has_edits),
-      callers_(parts.world, machine.schema().definition(), options.admins, machine.handler_watch().get()),
+      callers_(parts.world, machine.schema().definition(), options.admins, machine.handlers().watch().get()),
       context_(parts, machine, callers_, options.unread_bytes_max),
       version_path_(version_path(machine.schema())),
       version_(service_version(context_, version_path_)),
@@ -52,13 +52,13 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       search_(context_),
       crash_recovery_(context_, options.skips_crashed_entries) {
   for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
-  machine.set_listener(this);
+  machine.state().set_listener(this);
   context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
 }
 
 RunningService::~RunningService() {
   context_.world.clock.disarm(*this);
-  context_.machine.set_listener(nullptr);
+  context_.machine.state().set_listener(nullptr);
 }
 
 // Looks after the work whose wait can end without an entry.
@@ -169,12 +169,12 @@ void RunningService::add_metrics(node::MetricsText& text) {
   for (const OutboxSender& sender : senders_) sender.add_metrics(text);
   add_crash_metrics(machine, text);
   add_work_metrics(unfinished_work(context_, senders_), text);
-  machine.reports().add_to(text);
+  machine.handlers().reports().add_to(text);
   for (const lockstep::detail::Gauge& gauge : definition.gauges) {
     if (context_.is_stopped) return;
-    const base::Result<std::optional<double>> value = machine.measure(gauge);
+    const base::Result<std::optional<double>> value = machine.handlers().measure(gauge);
     if (!value) return context_.failure.on_read_failed(value.error());
-    if (*value) text.add(node::MetricsText::Kind::gauge, machine.reports().exported_name(gauge.name), gauge.help, **value);
+    if (*value) text.add(node::MetricsText::Kind::gauge, machine.handlers().reports().exported_name(gauge.name), gauge.help, **value);
   }
 }
 
@@ -190,7 +190,7 @@ void RunningService::stop() {
   start_check_.stop();
   for (OutboxSender& sender : senders_) sender.stop();
   context_.held.stop();
-  if (context_.machine.handler_watch() != nullptr) context_.machine.handler_watch()->on_stopping();
+  if (context_.machine.handlers().watch() != nullptr) context_.machine.handlers().watch()->on_stopping();
 }
 
 node::RequestSummary RunningService::Observer::describe(std::string_view /*path*/, std::string_view /*bytes*/, std::size_t size,

@@ -20,8 +20,6 @@ namespace service::inline lockstep_internal {
 
 // Two crashes add up only within this much cluster time. What they have caused lasts until the handler is enabled.
 inline constexpr lockstep::Duration kCrashLifetime = std::chrono::hours(1);
-// Below feature level 17, the timers and tasks of a disabled handler are set again, this much later.
-inline constexpr lockstep::Duration kDisabledTimerDelay = std::chrono::seconds(10);
 inline constexpr std::size_t kSkippedKeyBytesMax = 256;
 
 struct SkippedHandler {

@@ -31,6 +31,11 @@ std::optional<Deadline> parked_after(const Schema& schema, const Tables& tables,
 
 }  // namespace
 
+FailureCause cause_of(std::string_view reason) {
+  if (reason == kParkedAfterError) return FailureCause::error;
+  return reason == kParkedAfterCrash ? FailureCause::crash : FailureCause::wait;
+}
+
 std::string key_of(const Deadline& deadline) {
   if (deadline.reason.empty()) return lockstep::detail::encode(DeadlineKey(deadline.at, deadline.table, deadline.key));
   return lockstep::detail::encode(ParkedKey(deadline.table, deadline.reason, deadline.at, deadline.key));
@@ -40,6 +45,16 @@ std::string scheduled_table(const RowParts& row) {
   if (DeadlineKey key; row.table == "$deadlines" && lockstep::detail::decode(row.key, key)) return std::get<1>(key);
   if (ParkedKey key; row.table == "$parked" && lockstep::detail::decode(row.key, key)) return std::get<0>(key);
   return {};
+}
+
+std::vector<Deadline> all_deadlines(const Schema& schema, const Tables& tables) {
+  std::vector<Deadline> all;
+  const auto waits = [](const Deadline& /*parked*/) { return true; };
+  while (std::optional<Deadline> ready = first_deadline(schema, tables, waits, all.empty() ? nullptr : &all.back()))
+    all.push_back(std::move(*ready));
+  for (std::optional<Deadline> one = parked_from(schema, tables, {}); one; one = parked_from(schema, tables, key_of(all.back()) + '\0'))
+    all.push_back(std::move(*one));
+  return all;
 }
 
 std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables) {

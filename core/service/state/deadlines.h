@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/service/state/tables.h"
+#include "core/service/work.h"
 
 namespace service::inline lockstep_internal {
 
@@ -22,6 +23,12 @@ class Schema;
 inline constexpr std::string_view kParkedWhileDisabled = "disabled";
 inline constexpr std::string_view kParkedWhileFull = "full";
 inline constexpr std::string_view kParkedWhileHeld = "held";
+inline constexpr std::string_view kParkedWhileQueued = "queued";  // a hook is behind an earlier one
+inline constexpr std::string_view kParkedAfterError = "error";
+inline constexpr std::string_view kParkedAfterCrash = "crash";
+
+inline bool is_failure(std::string_view reason) { return reason == kParkedAfterError || reason == kParkedAfterCrash; }
+FailureCause cause_of(std::string_view reason);
 
 struct Deadline {
   lockstep::Time at;
@@ -37,6 +44,7 @@ std::string key_of(const Deadline& deadline);
 // The table of the timer that such a row schedules. Empty for any other row.
 std::string scheduled_table(const RowParts& row);
 
+std::vector<Deadline> all_deadlines(const Schema& schema, const Tables& tables);
 // The first parked timer of each table and reason.
 std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables);
 

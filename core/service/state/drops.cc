@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/service/state/work_tables.h"
+#include "core/service/state/earlier/failed_list.h"
 
 namespace service::inline lockstep_internal {
 
@@ -61,7 +61,7 @@ std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& ta
   std::optional<DropObstacle> first;
   for (const auto& [name, table] : after.tables) {
     if (table.kind == TableKind::unknown || !after.is_dropped(name) || (before != nullptr && before->is_dropped(name))) continue;
-    if (!work) work = Unfinished{WorkTables(schema, tables).failed(), WorkTables(schema, tables).lost_count()};
+    if (!work) work = Unfinished{FailedList(schema, tables).failed(), FailedList(schema, tables).lost_count()};
     std::optional<DropObstacle> obstacle =
         table.has_work() ? why_work_stays(*work, tables, after, name) : why_rows_stay(*work, tables, after, name);
     if (obstacle && table.is_plain()) return obstacle;

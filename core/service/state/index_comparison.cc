@@ -29,7 +29,7 @@ base::Result<std::string> IndexComparison::fault_at(TableId table, const std::st
   std::optional<std::string> expected;
   if (*value) {
     const WatchedHandler watched(
-        machine_.handler_watch().get(),
+        machine_.handlers().watch().get(),
         {.kind = "index", .name = machine_.tables().name(index_.entries), .key = *row_key, .key_text = rows.key_text});
     static_cast<void>(lockstep::detail::run_outside_handlers([&] {
       expected = index_.prefix_of(**value);

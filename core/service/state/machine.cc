@@ -1,18 +1,16 @@
 #include "core/service/state/machine.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "core/base/assert.h"
 #include "core/node/answer.h"
 #include "core/node/command.h"
-#include "core/node/level_list.h"
 #include "core/node/state/cluster_change_log.h"
 #include "core/node/state/node_commands.h"
 #include "core/node/state/response_header.h"
-#include "core/service/protocol.h"
+#include "core/service/evolution/comparison.h"
 #include "core/service/state/drops.h"
-#include "core/service/state/sessions.h"
-#include "lockstep/sessions.pb.h"
+#include "core/service/state/invariants.h"
 
 namespace service::inline lockstep_internal {
 
@@ -31,25 +29,11 @@ std::optional<Command> decode_checked(std::string_view bytes) {
 Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
                  std::string_view build)
     : node::Machine(world, std::move(options), bulk_of),
-      schema_(schema),
-      declared_(service::declared_schema(schema)),
-      declared_hash_(declared_.hash()),
+      state_(schema, stores_),
+      declared_hash_(state_.declared_schema().hash()),
       understood_(understood),
-      reports_(world_, schema.definition()),
-      timer_costs_(schema.table_names().size(), io::kTurnShare),
       crash_gate_(world_, *this, build),
-      build_check_(world_, *this, base::mix64(crash_gate_.build(), declared_hash_)) {
-  for (const Method& method : schema.definition().methods) requests_.emplace_back(method.request->New());
-}
-
-node::Level Machine::level_of_command(std::uint8_t kind) const {
-  if (kind == kCallWithKey) return node::Level::idempotency_keys;
-  if (CommandKind{kind} == CommandKind::outbox_result) return node::Level::outboxes;
-  if (CommandKind{kind} >= CommandKind::erase_dropped) return node::Level::stored_schema;
-  if (CommandKind{kind} >= CommandKind::retry_work) return node::Level::kept_work;
-  if (is_about_crash(CommandKind{kind})) return node::Level::crashes;
-  return kind == node::kAlarmCommand ? node::Level::alarms : node::Level::first;
-}
+      build_check_(world_, *this, base::mix64(crash_gate_.build(), declared_hash_)) {}
 
 std::string_view Machine::name_of_command(std::uint8_t kind) const {
   if (kind == kCallWithKey) return "CallWithKey";
@@ -86,137 +70,45 @@ std::map<base::LogIndex, base::Hash128> Machine::reported_hashes() const {
   return state_marks().all();
 }
 
-Transaction Machine::begin() {
-  return {schema_, store().tables(), world_.loop.budget(), this, stores_schema() ? &store().row_check() : nullptr, work_observer_};
+std::unique_ptr<node::Store> Machine::make_store() {
+  return std::make_unique<Store>(world_, options_, *queue_, schema(), build_check_.skipped().schema ? nullptr : &declared_schema());
 }
 
 void Machine::on_store_replaced() {
-  held_version_ = 0;
+  versions_.on_store_replaced();
   build_check_.on_store_replaced();
-  report_schema();
-  history_.restart(applied());
-  if (listener_ != nullptr) listener_->on_all_changed();
+  versions_.report_schema();
+  state_.history().restart(applied());
+  if (state_.listener() != nullptr) state_.listener()->on_all_changed();
   node::Machine::on_store_replaced();
   state_marks().note(applied(), state_hash());
   if (crash_gate_.is_snapshot_confirmed()) copied_at_ = {};
 }
 
-bool Machine::has_precise_limits() const { return members().level() >= node::Level::precise_limits; }
-
-void Machine::commit(std::uint16_t method) {
-  Header& header = store().header();
-  ++header.write_count;
-  store().tables().commit([&](TableId table, std::string_view key, std::optional<std::string_view> value, std::uint64_t hash) {
-    if (on_change_) on_change_(tables().name(table), key, value);
-    if (table == schema_.keys()) store().key_index().on_committed(key, value.has_value());
-    header.changes = base::mix64(header.changes, hash);
-    history_.add(applied().next(), method, table, hash);
-    if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, value.has_value());
-  });
-  for (const std::string& condition : effects_.notified) {
-    if (listener_ != nullptr) listener_->on_notified(condition);
-  }
-  reports_.report(effects_);
-  drop_effects();
-}
-
-base::Status Machine::execute(const Command& command, std::string_view caller, std::string& answer) {
-  schema_.definition().field_order = members().level() >= node::Level::canonical_bytes ? FieldOrder::by_number : FieldOrder::unknown_last;
-  if (members().level() >= node::Level::superseded_rows) store().tables().allow_several_garbage_rows();
-  Transaction rows = begin();
-  Sessions sessions(schema_, rows, caller, header().now);
-  std::uint16_t method = ChangeHistory::kNoMethod;
-  if (command.kind != CommandKind::call) node::begin_ok(answer);
-  switch (command.kind) {
-    case CommandKind::call:
-      method = static_cast<std::uint16_t>(schema_.find_method(command.name).value_or(method));
-      if (base::Status called = call(rows, command, caller, answer); !called) return called;
-      break;
-    case CommandKind::tick:
-      if (base::Status fired = fire_timers(rows, command); !fired) return fired;
-      break;
-    case CommandKind::open_session:
-      if (const std::optional<std::uint64_t> id = sessions.open(command.session, std::chrono::milliseconds(command.number))) {
-        lockstep::OpenSessionResponse response;
-        response.set_id(session_text(*id));
-        response.set_timeout_ms(command.number);
-        static_cast<void>(response.AppendToString(&answer));
-      } else {
-        answer = answer_of(failure(rpc::StatusCode::resource_exhausted, "too many sessions are open; reuse sessions, and close them"));
-      }
-      break;
-    case CommandKind::close_session: sessions.close(command.session); break;
-    case CommandKind::set_version:
-      if (base::Status set = set_version(rows, command); !set) return set;
-      break;
-    case CommandKind::outbox_result:
-      if (base::Status taken = take_result(rows, command, answer); !taken) return taken;
-      break;
-    case CommandKind::skip:
-    case CommandKind::retry: break;  // they have had their effect at the entry that they amend
-    case CommandKind::count_crash: {
-      const CrashCommand crash = *decode_crash_command(applying_command_->bytes);
-      count_crash(rows, crash, crash_now(crash.step, crash.request));
-      break;
-    }
-    case CommandKind::enable: enable(rows, command.name); break;
-    case CommandKind::retry_work:
-      if (base::Status retried = retry_work(rows, command, answer); !retried) return retried;
-      break;
-    case CommandKind::discard_work: discard_work(rows, command.number, answer); break;
-    case CommandKind::resume_fill: resume_fill(rows, command.name); break;
-    case CommandKind::release: store().header().is_held = false; break;
-    case CommandKind::erase_dropped:
-      if (binding_schema() != nullptr) erase_dropped(rows, tables(), *binding_schema(), command.name, command.number);
-      break;
-    case CommandKind::edit:
-      if (base::Status edited = edit(rows, command, caller, answer); !edited) return edited;
-      break;
-  }
-  add_skips(rows);
-  if (!rows.status()) return rows.status();
-  commit(method);
-  if (command.retry_id() != 0 && answer.front() != kWaitAnswer && listener_ != nullptr) listener_->on_session_changed(command.retry_id());
-  return {};
-}
+// --- before an entry ----------------------------------------------------------------------------------
 
 // Returns the reason why this build cannot apply the command.
 base::Status Machine::check(const std::optional<Command>& command) const {
-  const std::string& name = schema_.definition().name;
-  if (!command)
-    return base::fail(base::Code::invalid, "the log holds a command that is not for " + name + "; run the program that wrote it");
-  if (command->kind == CommandKind::set_version) return check_version(*command);
+  if (!command) return schema().foreign_command();
+  const std::string_view name = command->name;
+  if (command->kind == CommandKind::set_version) return versions_.check(*command);
+  if (command->kind == CommandKind::call) {
+    const std::optional<std::size_t> method = schema().find_method(name);
+    if ((method && schema().definition().methods[*method].is_write) || state_.is_retired(name)) return {};
+    return base::fail(base::Code::invalid, "the log holds a call of " + schema().definition().name + "/" + std::string(name) +
+                                               ", for which this build has no write handler; run the build that wrote it, and declare "
+                                               "new methods with since()");
+  }
   // Such an entry was under way when the version rose, and runs no handler.
-  if (command->kind != CommandKind::call && is_dropped(command->name)) return {};
+  if (is_dropped(name)) return {};
   if (command->kind == CommandKind::outbox_result) {
-    if (find_outbox(schema_.definition(), command->name) != nullptr && decode_result(*command)) return {};
-    return base::fail(base::Code::invalid, "the log holds a result for the outbox \"" + std::string(command->name) +
+    if (schema().has_handler(WorkKind::result, name) && decode_result(*command)) return {};
+    return base::fail(base::Code::invalid, "the log holds a result for the outbox \"" + std::string(name) +
                                                "\", which this build lacks; run the build that wrote it, and raise the service's "
                                                "version when you add an outbox");
   }
   const bool names_handler = command->kind == CommandKind::retry_work || command->kind == CommandKind::resume_fill;
-  if (names_handler && !has_work_handler(command->name)) {
-    return base::fail(base::Code::invalid, "the log runs `" + std::string(command->name) + "` of " + name +
-                                               ", which this build lacks; declare it as in the build that wrote the log");
-  }
-  if (command->kind != CommandKind::call) return {};
-  const std::optional<std::size_t> method = schema_.find_method(command->name);
-  if (method && schema_.definition().methods[*method].is_write) return {};
-  if (is_retired(command->name)) return {};
-  return base::fail(base::Code::invalid, "the log holds a call of " + name + "/" + std::string(command->name) +
-                                             ", for which this build has no write handler; run the build that wrote it, and declare "
-                                             "new methods with since()");
-}
-
-base::Status Machine::check_hooks(const Command& command) const {
-  const std::optional<std::vector<NamedHook>> hooks = decode_hooks(command.payload);
-  if (!hooks) return check(std::nullopt);
-  for (const NamedHook& hook : *hooks) {
-    if (hook.version <= header().version || find_hook(schema_.definition(), hook.name) != nullptr) continue;
-    return base::fail(base::Code::invalid, "the log runs `" + std::string(hook.name) + "` of " + schema_.definition().name +
-                                               ", which this build lacks; declare it as in the build that wrote the log");
-  }
-  return {};
+  return names_handler && !schema().has_work_handler(name) ? schema().missing_handler(name) : base::Status();
 }
 
 bool Machine::is_applicable(std::string_view command) const {
@@ -229,65 +121,121 @@ void Machine::stamp(std::span<char> command) {
   if (is_service_command({command.data(), command.size()})) write_stamp(command, {world_.clock.now(), world_.clock.wall_now()});
 }
 
-base::Status Machine::apply_for_node(std::string_view command, std::string* response) {
-  if (command.empty()) return check(std::nullopt);
-  const auto kind = static_cast<std::uint8_t>(command.front());
-  const node::ClusterChangeLog changes(world_.observer, store(), cluster(), member());
-  etcdserverpb::ResponseHeader response_header;
-  node::fill_header(*this, response_header);
-  const node::Level level_before = members().level();
-  if (!node::apply_node_command(store(), kind, command.substr(1), response_header, response)) return check(std::nullopt);
-  changes.log_members();
-  if (kind == node::kAlarmCommand) changes.log_alarm(command.substr(1));
+base::Result<bool> Machine::admit(const Request& request) {
+  versions_.look_ahead(request.command.bytes);
+  const std::uint64_t old_version = versions_.too_old_version();
+  if (old_version == 0) return crash_gate_.admit(request);
+  if (request.self != base::MemberId::none) return false;
 
-  // No cluster skips an entry below that level, so these rows come from a backup.
-  if (level_before < node::Level::crashes && keeps_work() && crash_tables().skipped_count() > 0) {
-    Transaction rows = begin();
-    crash_tables().forget_entries(rows);
-    commit(ChangeHistory::kNoMethod);
-    store().write_header();
-  }
-  return {};
+  // The replay of an archive can get no snapshot.
+  return base::fail(base::Code::invalid, too_old(old_version, declared_schema().oldest_version).change +
+                                             "; use an earlier build for this part of the archive, or begin at a later base with --from");
 }
 
+// --- applying it --------------------------------------------------------------------------------------
+
 base::Result<replica::Effect> Machine::apply(const replica::Command& command, std::string* response) {
-  if (!std::exchange(has_history_, true)) {
-    history_.restart(applied());
+  if (!std::exchange(has_applied_command_, true)) {
+    state_.history().restart(applied());
     state_marks().note(applied(), state_hash());  // members that this entry blocks have no later hash to compare
   }
   build_check_.begin();
   begin_command(command);
   unwanted_answer_.clear();
   std::string& answer = response != nullptr ? *response : unwanted_answer_;
-  if (is_service_command(command.bytes)) {
-    const std::optional<Command> decoded = decode_checked(command.bytes);
-    if (base::Status known = check(decoded); !known) return base::fail(known.error());
-    if (base::Status seen = check_skip_was_seen(command.bytes); !seen) return base::fail(seen.error());
-    store().header().advance(decoded->stamp.monotonic);
-    is_entry_reported_ = command.id.term == led_term_;
-    applying_command_ = &command;
-    step_ = 0;
-    const base::Status executed = execute(*decoded, command.requester.user, answer);
-    applying_command_ = nullptr;
-    is_entry_reported_ = false;
-    if (!executed) return base::fail(executed.error());
-    store().write_header();
-  } else if (base::Status executed = apply_for_node(command.bytes, &answer); !executed) {
-    return base::fail(executed.error());
-  }
+  const base::Status executed =
+      is_service_command(command.bytes) ? apply_for_service(command, answer, response != nullptr) : apply_for_node(command.bytes, answer);
+  if (!executed) return base::fail(executed.error());
+  if (checks_invariants_) check_invariants(state_);
+
   const replica::Effect effect = finish_command(answer.front() == 0 || answer.front() == kWaitAnswer);
   if (base::Status repeated = build_check_.on_applied(); !repeated) return base::fail(repeated.error());
-  if (storing_bytes_ > 0 && !CommitWait::is_linked() && !wait_for_commit(*this)) on_committed();
-  if (listener_ != nullptr) listener_->on_applied();
+  handlers_.on_applied();
+  if (state_.listener() != nullptr) state_.listener()->on_applied();
   return effect;
 }
 
 // Each leader begins its term with an empty entry, and its clock has nothing to do with its predecessor's.
 replica::Effect Machine::apply_empty(base::EntryId id) {
-  if (std::exchange(store().header().last_stamp, std::nullopt)) store().write_header();
+  if (std::exchange(state_.header().last_stamp, std::nullopt)) state_.store().write_header();
   const replica::Effect effect = node::Machine::apply_empty(id);
-  if (listener_ != nullptr) listener_->on_applied();
+  if (state_.listener() != nullptr) state_.listener()->on_applied();
   return effect;
+}
+
+base::Status Machine::apply_for_node(std::string_view command, std::string& answer) {
+  if (command.empty()) return schema().foreign_command();
+  const auto kind = static_cast<std::uint8_t>(command.front());
+  const node::ClusterChangeLog changes(world_.observer, state_.store(), cluster(), member());
+  etcdserverpb::ResponseHeader response_header;
+  node::fill_header(*this, response_header);
+  const Rules before = rules();
+  if (!node::apply_node_command(state_.store(), kind, command.substr(1), response_header, &answer)) return schema().foreign_command();
+  changes.log_members();
+  if (kind == node::kAlarmCommand) changes.log_alarm(command.substr(1));
+  work_.earlier().on_node_command(before);
+  return {};
+}
+
+base::Status Machine::apply_for_service(const replica::Command& logged, std::string& answer, bool has_client) {
+  const std::optional<Command> command = decode_checked(logged.bytes);
+  if (base::Status known = check(command); !known) return known;
+  if (base::Status seen = crashes_.check_skip_was_seen(logged.bytes); !seen) return seen;
+
+  const Rules current = rules();
+  state_.header().advance(command->stamp.monotonic);
+  schema().definition().field_order = current.has_canonical_bytes ? FieldOrder::by_number : FieldOrder::unknown_last;
+  if (current.keeps_several_rows) state_.tables().allow_several_garbage_rows();
+  Transaction rows = handlers_.begin();
+  EntryContext entry{.rows = rows,
+                     .rules = current,
+                     .command = *command,
+                     .caller = logged.requester.user,
+                     .answer = answer,
+                     .logged = &logged,
+                     .has_client = has_client,
+                     .is_reported = logged.id.term == led_term_};
+  if (base::Status executed = execute(entry); !executed) return executed;
+
+  crashes_.add_skips(entry);
+  if (std::ranges::any_of(crash_gate_.skips(), &CrashCommand::is_by_operator)) build_check_.forget_noted_entry();
+  if (!rows.status()) return rows.status();
+  const std::optional<std::size_t> method = command->kind == CommandKind::call ? schema().find_method(command->name) : std::nullopt;
+  handlers_.commit(static_cast<std::uint16_t>(method.value_or(ChangeHistory::kNoMethod)));
+  if (command->retry_id() != 0 && answer.front() != kWaitAnswer && state_.listener() != nullptr)
+    state_.listener()->on_session_changed(command->retry_id());
+  state_.store().write_header();
+  return {};
+}
+
+base::Status Machine::execute(EntryContext& entry) {
+  const Command& command = entry.command;
+  if (command.kind != CommandKind::call) node::begin_ok(entry.answer);
+  switch (command.kind) {
+    case CommandKind::call: return calls_.call(entry);
+    case CommandKind::open_session: calls_.open_session(entry); break;
+    case CommandKind::close_session: calls_.close_session(entry); break;
+    case CommandKind::edit: return calls_.edit(entry);
+
+    case CommandKind::tick: return work_.tick(entry);
+    case CommandKind::outbox_result: return work_.take_result(entry);
+    case CommandKind::release: state_.header().is_held = false; break;
+    case CommandKind::retry_work: return work_.earlier().retry_work(entry);
+    case CommandKind::discard_work: work_.earlier().discard_work(entry); break;
+    case CommandKind::resume_fill: work_.earlier().resume_fill(entry); break;
+
+    case CommandKind::set_version: return versions_.set_version(entry);
+    case CommandKind::erase_dropped:
+      if (const StoredSchema* const stored = state_.binding_schema())
+        erase_dropped(entry.rows, tables(), *stored, command.name, command.number);
+      break;
+
+    case CommandKind::skip:
+    case CommandKind::retry: break;  // they have had their effect at the entry that they amend
+    case CommandKind::count_crash: crashes_.count_crash(entry); break;
+    case CommandKind::enable: crashes_.enable(entry); break;
+  }
+  return {};
 }
 
 }  // namespace service

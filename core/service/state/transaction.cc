@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/utf8.h"
-#include "core/service/state/work_tables.h"
+#include "core/service/state/earlier/failed_list.h"
 #include "io/work_list.h"
 #include "lockstep/encoding.h"
 
@@ -48,7 +48,7 @@ base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, 
     if (error->code < lockstep::Code::cancelled || error->code > lockstep::Code::unauthenticated) error->code = lockstep::Code::unknown;
     error->message = base::to_valid_utf8(std::string_view(error->message).substr(0, kErrorBytesMax));
   }
-  if (outcome.index() != 0) tables_.roll_back();
+  if (!lockstep::detail::is_success(outcome)) tables_.roll_back();
   return outcome;
 }
 
@@ -103,7 +103,7 @@ bool Transaction::erase(TableId table, std::string_view key) noexcept {
 }
 
 bool Transaction::set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) {
-  WorkTables(schema_, tables_).erase_timer(*this, tables_.name(table), key);
+  FailedList(schema_, tables_).erase_timer(*this, tables_.name(table), key);
   const std::optional<std::string_view> before = get(table, key);
   if (lockstep::Time old; before && lockstep::detail::decode(*before, old)) {
     Deadline timer{old, tables_.name(table), std::string(key)};

@@ -4,7 +4,7 @@
 
 #include "core/node/level_list.h"
 #include "core/service/crash/crashes.pb.h"
-#include "core/service/state/work_tables.h"
+#include "core/service/state/earlier/failed_list.h"
 #include "core/service/testing/features_cluster.h"
 
 namespace service::testing {

@@ -1,7 +1,6 @@
-// core/service/state/work_tables.h: the replicated rows about work that has not been done (docs/decisions/0023-kept-work.md).
+// core/service/state/earlier/failed_list.h: the list into which feature levels 17 to 19 move failed work (earlier_work.h).
 //
-// *Work* is a run of a handler that no client has called: a hook, a timer, a task's step, or an outbox's result. From feature level 17 on,
-// work that fails goes into a list, from which an operator retries or discards it.
+// An item's ID is the lockstep::Write::index of the run that has failed.
 //
 // Invariants:
 //   - Work leaves its table only if it has succeeded, is in the list, or is counted as lost.
@@ -19,42 +18,16 @@
 
 #include "core/service/schema.h"
 #include "core/service/state/transaction.h"
+#include "core/service/work.h"
 
 namespace service::inline lockstep_internal {
 
 inline constexpr std::size_t kFailedWorkMax = 1000;
 inline constexpr std::size_t kFailedWorkBytesMax = 256U << 10U;  // the size limit for the inputs of one failure
 
-// These numbers are part of the stored format.
-enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
-enum class FailureCause : std::uint8_t {
-  error = 1,
-  crash = 2,
-  wait = 3,  // a hook waits for an index, or for an earlier hook
-};
-
-struct Work {
-  WorkKind kind = WorkKind::hook;
-  std::string handler;
-  std::string key = {};       // a timer's key, or a result's lockstep::Delivery::key
-  std::string request = {};   // set for a result
-  std::string response = {};  // likewise
-};
-
-struct FailedWork {
-  std::uint64_t id = 0;  // the lockstep::Write::index of the run that failed
-  WorkKind kind = WorkKind::hook;
-  std::string handler;
-  FailureCause cause = FailureCause::error;
-  std::string key_start;  // the first bytes of the key
-
-  // The leader runs it again by itself, and the next version waits for that.
-  bool is_pending_hook() const { return kind == WorkKind::hook && cause != FailureCause::error; }
-};
-
-class WorkTables {
+class FailedList {
  public:
-  WorkTables(const Schema& schema, const Tables& tables) : schema_(schema), tables_(tables) {}
+  FailedList(const Schema& schema, const Tables& tables) : schema_(schema), tables_(tables) {}
 
   // Returns the failed work, the oldest first.
   std::vector<FailedWork> failed() const;
@@ -62,9 +35,6 @@ class WorkTables {
   std::optional<FailedWork> first_pending_hook() const;
   // The work that did not fit into the list.
   std::uint64_t lost_count() const;
-
-  // The indexes that are active, but not complete.
-  std::vector<const lockstep::detail::IndexDefinition*> incomplete_indexes() const;
 
   // `rows` is a transaction on the same tables. Returns false if the work is lost.
   bool add(Transaction& rows, std::uint64_t id, const Work& work, FailureCause cause) const;

@@ -1,4 +1,4 @@
-#include "core/service/state/work_tables.h"
+#include "core/service/state/earlier/failed_list.h"
 
 #include <tuple>
 #include <utility>
@@ -24,7 +24,7 @@ std::string failed_timer_key(const std::string& table, std::string_view key) {
 
 }  // namespace
 
-std::optional<FailedWork> WorkTables::first_from(std::uint64_t id) const {
+std::optional<FailedWork> FailedList::first_from(std::uint64_t id) const {
   const std::optional<std::string> key = tables_.seek(schema_.failed(), lockstep::detail::encode(id), lockstep::detail::Seek::at_or_after);
   FailedKey parts;
   if (!key || !lockstep::detail::decode(*key, parts)) return std::nullopt;
@@ -32,40 +32,31 @@ std::optional<FailedWork> WorkTables::first_from(std::uint64_t id) const {
   return FailedWork{own_id, kind, std::move(handler), cause, std::move(key_start)};
 }
 
-std::vector<FailedWork> WorkTables::failed() const {
+std::vector<FailedWork> FailedList::failed() const {
   std::vector<FailedWork> all;
   for (std::optional<FailedWork> one = first_from(0); one; one = first_from(all.back().id + 1)) all.push_back(std::move(*one));
   return all;
 }
 
-std::optional<FailedWork> WorkTables::find(std::uint64_t id) const {
+std::optional<FailedWork> FailedList::find(std::uint64_t id) const {
   const std::optional<FailedWork> found = first_from(id);
   return found && found->id == id ? found : std::nullopt;
 }
 
-std::optional<FailedWork> WorkTables::first_pending_hook() const {
+std::optional<FailedWork> FailedList::first_pending_hook() const {
   for (FailedWork& one : failed()) {
     if (one.is_pending_hook()) return std::move(one);
   }
   return std::nullopt;
 }
 
-std::uint64_t WorkTables::lost_count() const {
+std::uint64_t FailedList::lost_count() const {
   const std::optional<std::string> key = tables_.seek(schema_.lost(), {}, lockstep::detail::Seek::last);
   std::uint64_t count = 0;
   return key && lockstep::detail::decode(*key, count) ? count : 0;
 }
 
-std::vector<const lockstep::detail::IndexDefinition*> WorkTables::incomplete_indexes() const {
-  std::vector<const lockstep::detail::IndexDefinition*> incomplete;
-  for (const lockstep::detail::IndexDefinition& index : schema_.definition().indexes) {
-    const bool is_active = tables_.contains(index.state, lockstep::detail::kIndexActiveRow);
-    if (is_active && !tables_.contains(index.state, lockstep::detail::kIndexCompleteRow)) incomplete.push_back(&index);
-  }
-  return incomplete;
-}
-
-bool WorkTables::add(Transaction& rows, std::uint64_t id, const Work& work, FailureCause cause) const {
+bool FailedList::add(Transaction& rows, std::uint64_t id, const Work& work, FailureCause cause) const {
   ASSERT(!find(id));
   ASSERT(cause != FailureCause::wait || work.kind == WorkKind::hook);
   const bool is_small = work.key.size() + work.request.size() + work.response.size() <= kFailedWorkBytesMax;
@@ -83,7 +74,7 @@ bool WorkTables::add(Transaction& rows, std::uint64_t id, const Work& work, Fail
 }
 
 // After an error of the disk the inputs are empty, and `rows` has that error.
-Work WorkTables::inputs_of(Transaction& rows, const FailedWork& failed) const {
+Work FailedList::inputs_of(Transaction& rows, const FailedWork& failed) const {
   WorkInputs inputs;
   const bool is_decoded = lockstep::detail::decode(rows.get(schema_.failed(), failed_key(failed)).value_or(""), inputs);
   ASSERT(is_decoded || !rows.status());
@@ -91,13 +82,13 @@ Work WorkTables::inputs_of(Transaction& rows, const FailedWork& failed) const {
   return {failed.kind, failed.handler, std::move(key), std::move(request), std::move(response)};
 }
 
-void WorkTables::erase(Transaction& rows, const FailedWork& failed) const {
+void FailedList::erase(Transaction& rows, const FailedWork& failed) const {
   if (failed.kind == WorkKind::timer) rows.erase(schema_.failed_timers(), failed_timer_key(failed.handler, inputs_of(rows, failed).key));
   const bool existed = rows.erase(schema_.failed(), failed_key(failed));
   ASSERT(existed);
 }
 
-void WorkTables::erase_timer(Transaction& rows, const std::string& table, std::string_view key) const {
+void FailedList::erase_timer(Transaction& rows, const std::string& table, std::string_view key) const {
   if (tables_.size(schema_.failed_timers()) == 0) return;
   const std::string link = failed_timer_key(table, key);
   const std::optional<std::string_view> row = rows.get(schema_.failed_timers(), link);
@@ -106,6 +97,6 @@ void WorkTables::erase_timer(Transaction& rows, const std::string& table, std::s
   rows.erase(schema_.failed_timers(), link);
 }
 
-void WorkTables::forget_lost(Transaction& rows) const { rows.erase(schema_.lost(), lockstep::detail::encode(lost_count())); }
+void FailedList::forget_lost(Transaction& rows) const { rows.erase(schema_.lost(), lockstep::detail::encode(lost_count())); }
 
 }  // namespace service

@@ -1,0 +1,30 @@
+// core/service/rules.h: which of a service's rules apply at a feature level (core/node/level_list.h).
+//
+// An entry is applied by the rules of the level that the cluster has at that entry, also years later in the replay of an archive. No other
+// file of core/service compares feature levels. Each field is true today; the code for a false one lives in state/earlier/ if it is more
+// than a line.
+#pragma once
+
+#include <cstdint>
+
+#include "core/node/level.h"
+
+namespace service::inline lockstep_internal {
+
+struct Rules {
+  static Rules at(node::Level level);
+
+  bool has_canonical_bytes;  // stored messages have sorted fields, and calls in sessions have fingerprints
+  bool has_outboxes;
+  bool skips_crashes;
+  bool keeps_several_rows;  // of one key, in the store
+  bool has_precise_limits;  // crashes count by request and time, and growth counts in bytes
+  bool keeps_work;          // work that fails is not dropped, and a timer that waits keeps its deadline
+  bool stores_schema;
+  bool has_idempotency_keys;
+};
+
+// The level that a cluster needs before a command that begins with this byte may be proposed.
+node::Level level_of_command(std::uint8_t kind);
+
+}  // namespace service

@@ -1,0 +1,121 @@
+#include "core/service/state/calls.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+#include <variant>
+
+#include "core/node/parse.h"
+#include "core/service/protocol.h"
+#include "core/service/state/edits.h"
+#include "core/service/state/sessions.h"
+#include "lockstep/sessions.pb.h"
+
+namespace service::inline lockstep_internal {
+
+// --- writes -------------------------------------------------------------------------------------------
+
+base::Result<Growth> Calls::growth(const Rules& rules) {
+  if (rules.has_precise_limits) return measure_growth(state_.schema(), state_.tables());
+  return state_.tables().growth(state_.schema().own_table_count()) > 0 ? Growth::rows : Growth::none;
+}
+
+base::Status Calls::call(EntryContext& entry) {
+  const Command& command = entry.command;
+  std::string& answer = entry.answer;
+  Sessions sessions(state_.schema(), entry.rows, entry.caller, state_.header().now);
+  IdempotencyKeys keys(state_.schema(), state_.store().key_index(), entry.rows, state_.header().now);
+  std::optional<std::string> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
+  if (command.key) known = keys.begin_write(command, entry.caller);
+  if (!known && state_.is_retired(command.name)) known = answer_of(method_retired(command.name));
+  if (!known && state_.has_alarm(etcdserverpb::CORRUPT)) known = answer_of(status_of(node::ErrorId::corrupt));
+  if (known) {
+    answer = std::move(*known);
+    return entry.rows.status();
+  }
+  if (base::Status ran = handlers_.run_method(entry, *state_.schema().find_method(command.name), command.payload); !ran) return ran;
+
+  // Writes that free space must still work. The refusal is not the session's answer, so a retry can succeed later.
+  const base::Result<Growth> grown = state_.has_alarm(etcdserverpb::NOSPACE) ? growth(entry.rules) : Growth::none;
+  if (!grown) return base::fail(grown.error());
+  if (*grown == Growth::rows) {
+    handlers_.roll_back();
+    answer = answer_of(status_of(node::ErrorId::no_space));
+  } else if (answer.front() == kWaitAnswer) {
+    if (command.session != 0) sessions.renew_if_needed(command.session);
+  } else if (command.key) {
+    keys.end_write(command, entry.caller, answer);
+  } else if (command.session != 0) {
+    sessions.end_write(command, answer);
+  }
+  return {};
+}
+
+base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string_view caller, bool measures_growth) {
+  Transaction rows = handlers_.begin();
+  Command decoded = *decode(command);
+  decoded.stamp.wall = world_.clock.wall_now();
+  const bool renews = decoded.session != 0 && Sessions(state_.schema(), rows, caller, state_.header().now).needs_renewal(decoded.session);
+  std::string answer;
+  EntryContext entry{.rows = rows, .rules = state_.rules(), .command = decoded, .caller = caller, .answer = answer};
+  handlers_.take_lack_of_memory();
+  if (const base::Status called = call(entry); !called) return base::fail(called.error());
+  const base::Result<Growth> grown = measures_growth ? growth(entry.rules) : Growth::none;
+  const bool adds_key = measures_growth && state_.tables().size(state_.schema().keys()) > state_.store().key_index().size();
+  handlers_.roll_back();
+
+  if (!grown) return base::fail(grown.error());
+  if (answer.front() == kWaitAnswer) return renews ? Trial{} : Trial{answer.substr(1)};
+  if (handlers_.take_lack_of_memory()) return Trial{std::nullopt, Growth::none, std::move(answer)};  // in the log it would end every member
+  // A write that frees space must work with a key too, so a key may use the quota's reserve.
+  return Trial{std::nullopt, adds_key ? std::max(*grown, Growth::task_and_rows) : *grown};
+}
+
+// --- sessions -----------------------------------------------------------------------------------------
+
+void Calls::open_session(EntryContext& entry) {
+  Sessions sessions(state_.schema(), entry.rows, entry.caller, state_.header().now);
+  const std::optional<std::uint64_t> id = sessions.open(entry.command.session, std::chrono::milliseconds(entry.command.number));
+  if (!id) {
+    entry.answer = answer_of(failure(rpc::StatusCode::resource_exhausted, "too many sessions are open; reuse sessions, and close them"));
+    return;
+  }
+  lockstep::OpenSessionResponse response;
+  response.set_id(session_text(*id));
+  response.set_timeout_ms(entry.command.number);
+  static_cast<void>(response.AppendToString(&entry.answer));
+}
+
+void Calls::close_session(EntryContext& entry) {
+  Sessions(state_.schema(), entry.rows, entry.caller, state_.header().now).close(entry.command.session);
+}
+
+// --- edits --------------------------------------------------------------------------------------------
+
+base::Status Calls::edit(EntryContext& entry) {
+  const StoredSchema* const stored = state_.binding_schema();
+  lockstep::EditRequest request;
+  if (stored == nullptr || !node::parse(request, entry.command.payload)) return entry.refuse(status_of(node::ErrorId::not_capable));
+  if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
+
+  const RunningHandler which{
+      .kind = "write", .name = kEditHandler, .caller = entry.caller, .role = HandlerRole::method, .request = entry.command.payload};
+  const auto change_rows = [&](lockstep::Write& /*at*/) {
+    return apply_edit(state_.schema(), *stored, state_.tables(), entry.rows, request);
+  };
+  const base::Result<lockstep::detail::Outcome> outcome = handlers_.run(entry, which, change_rows, true);
+  if (!outcome) return base::fail(outcome.error());
+  if (const auto* const error = std::get_if<lockstep::Error>(&*outcome))
+    return entry.refuse({static_cast<rpc::StatusCode>(error->code), error->message});
+  if (std::holds_alternative<lockstep::Wait>(*outcome))
+    return entry.refuse(failure(rpc::StatusCode::failed_precondition, "a unique index is being filled; try again later"));
+
+  // No handler has run that could notify a Condition.
+  if (state_.listener() != nullptr && state_.definition().condition_count > 0) state_.listener()->on_all_changed();
+  world_.observer.log(io::Level::warn, "an operator has edited rows",
+                      {{"rows", std::int64_t{request.rows_size()}}, {"called-by", entry.caller}});
+  return {};
+}
+
+}  // namespace service

@@ -1,0 +1,43 @@
+// core/service/state/calls.h: applies the commands that a client or an operator waits for: writes, sessions and edits.
+//
+// Invariant: the changes of a write and the row that remembers its response, in a session or under a key, are in one transaction.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/service/state/growth.h"
+#include "core/service/state/handler_runner.h"
+
+namespace service::inline lockstep_internal {
+
+class Calls {
+ public:
+  // All references outlive it.
+  Calls(const io::World& world, State& state, HandlerRunner& handlers) : world_(world), state_(state), handlers_(handlers) {}
+
+  // These apply the commands of their names, and leave their changes in the entry's transaction. An error is the disk's.
+  base::Status call(EntryContext& entry);
+  void open_session(EntryContext& entry);
+  void close_session(EntryContext& entry);
+  base::Status edit(EntryContext& entry);
+
+  struct Trial {
+    std::optional<std::string> waits_for;     // an encoded ReadSet
+    Growth growth = Growth::none;             // if it was measured
+    std::optional<std::string> refusal = {};  // an answer: the call must not reach the log
+  };
+  // Finds out what a call would do now, and changes nothing. An error is the disk's.
+  base::Result<Trial> try_call(std::string_view command, std::string_view caller, bool measures_growth);
+
+ private:
+  // Measures how much the open transaction adds. It fails only on a disk error.
+  base::Result<Growth> growth(const Rules& rules);
+
+  const io::World& world_;
+  State& state_;
+  HandlerRunner& handlers_;
+};
+
+}  // namespace service

@@ -1,0 +1,48 @@
+// core/service/state/crash_counter.h: applies the cluster's decisions about handlers that have crashed, and says which may still run.
+//
+// Invariant: each skip of an entry leaves a row in `$skipped` and counts one crash, whether or not the entry has reached that step.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/service/crash/gate.h"
+#include "core/service/state/entry_context.h"
+#include "core/service/state/state.h"
+
+namespace service::inline lockstep_internal {
+
+class CrashCounter {
+ public:
+  // All references outlive it.
+  CrashCounter(const io::World& world, State& state, const CrashGate& gate) : world_(world), state_(state), gate_(gate) {}
+
+  // Returns false if the handler is disabled, or if this member has died in it and the log does not have that yet.
+  bool may_run_outside_log(std::string_view handler, HandlerRole role) const;
+  // The handler's crashes, with those in the earlier steps of `entry`, which may be null.
+  CrashedHandler crashes_of(std::string_view handler, HandlerRole role, const EntryContext* entry) const;
+  bool is_disabled(std::string_view handler, HandlerRole role, const EntryContext* entry) const;
+  // Returns true, and notes that in `entry`, if the cluster has skipped the running step.
+  bool skips_step(EntryContext& entry, const RunningHandler& which) const;
+  // Fails if the command skips an entry that this member has applied.
+  base::Status check_skip_was_seen(std::string_view command) const;
+
+  // Call it at the end of each entry.
+  void add_skips(EntryContext& entry);
+  // These two apply the commands of their names.
+  void count_crash(EntryContext& entry);
+  void enable(EntryContext& entry);
+
+ private:
+  Crash crash_now(std::uint64_t role, std::uint64_t request) const;
+  void count(Transaction& rows, const CrashCommand& command, const Crash& crash);
+
+  const io::World& world_;
+  State& state_;
+  const CrashGate& gate_;
+};
+
+// The request_hash() of a method's run, and otherwise 0.
+std::uint64_t request_of(const RunningHandler& which);
+
+}  // namespace service

@@ -1,0 +1,104 @@
+#include "core/service/state/earlier/earlier_work.h"
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "core/service/protocol.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+// Below feature level 17, the timers and tasks of a disabled handler are set again, this much later.
+constexpr lockstep::Duration kDisabledTimerDelay = std::chrono::seconds(10);
+
+}  // namespace
+
+void EarlierWork::put_aside(EntryContext& entry, const Work& work, const Deadline& place) {
+  const Header& header = state_.header();
+  if (is_failure(place.reason) || work.kind == WorkKind::hook) {
+    if (work.kind == WorkKind::result) entry.rows.erase(*state_.tables().find(place.table), place.key);
+    if (!is_fill(work.handler)) keep_failed(entry, work, cause_of(place.reason), header.write_count + 1);
+  } else if (entry.rules.keeps_work || header.is_held) {
+    entry.rows.park(place);
+  } else {
+    const lockstep::Duration delay = place.reason.starts_with('$') ? lockstep::detail::kTimerRetryDelay : kDisabledTimerDelay;
+    entry.rows.set_timer(*state_.tables().find(place.table), place.key, header.now + delay);
+  }
+}
+
+void EarlierWork::keep_failed(EntryContext& entry, const Work& work, FailureCause cause, std::uint64_t id) {
+  if (!entry.rules.keeps_work) {
+    if (cause != FailureCause::wait) return;
+    return world_.observer.log(io::Level::error,
+                               "a version's handler used an index that is being filled, and its changes were dropped; start a task instead",
+                               {{"handler", work.handler}});
+  }
+  if (list().add(entry.rows, id, work, cause)) {
+    return world_.observer.log(io::Level::warn, "kept a handler's work in the list of failed work; see `lockstep crashes list`",
+                               {{"handler", work.handler}, {"id", std::to_string(id)}});
+  }
+  const std::string key = work.kind == WorkKind::timer ? state_.schema().timer_key_text(work.handler, work.key) : work.key;
+  world_.observer.log(io::Level::error, "the list of failed work is full, or this work is too large for it, so it is lost",
+                      {{"handler", work.handler}, {"key", key}});
+}
+
+// Work that fails again keeps its ID, and so hooks keep their order.
+base::Status EarlierWork::retry_work(EntryContext& entry) {
+  const std::optional<FailedWork> failed = list().find(entry.command.number);
+  if (!failed || failed->handler != entry.command.name) return entry.refuse(no_such_work());
+  if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
+  if (failed->is_pending_hook() && list().first_pending_hook()->id != failed->id) return entry.refuse(earlier_hook_first());
+  if (!state_.schema().has_handler(failed->kind, failed->handler)) return entry.refuse(no_such_handler());
+  const Work work = list().inputs_of(entry.rows, *failed);
+  if (!entry.rows.status()) return entry.rows.status();
+
+  const base::Result<lockstep::detail::Outcome> outcome = handlers_.run_work(entry, work);
+  if (!outcome) return base::fail(outcome.error());
+  std::optional<FailureCause> cause;
+  if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
+    entry.answer = answer_of(failed_again(error->message));
+    cause = entry.is_step_skipped() ? FailureCause::crash : FailureCause::error;
+  } else if (std::holds_alternative<lockstep::Wait>(*outcome)) {
+    entry.answer = answer_of(work_must_wait());
+    if (!failed->is_pending_hook() || crashes_.is_disabled(failed->handler, HandlerRole::uncalled, &entry)) return {};
+    cause = FailureCause::wait;
+  }
+  if (list().find(failed->id)) list().erase(entry.rows, *failed);  // unless the timer has set itself again
+  if (cause) keep_failed(entry, work, *cause, failed->id);
+  return {};
+}
+
+void EarlierWork::discard_work(EntryContext& entry) {
+  const std::uint64_t id = entry.command.number;
+  if (id == 0) return list().forget_lost(entry.rows);
+  const std::optional<FailedWork> failed = list().find(id);
+  if (!failed) {
+    entry.answer = answer_of(no_such_work());
+    return;
+  }
+  list().erase(entry.rows, *failed);
+  world_.observer.log(io::Level::warn, "an operator has discarded failed work", {{"handler", failed->handler}, {"id", std::to_string(id)}});
+}
+
+// The index's own rows say how far it is filled.
+void EarlierWork::resume_fill(EntryContext& entry) {
+  const Tables& tables = state_.tables();
+  for (const lockstep::detail::IndexDefinition* const index : state_.incomplete_indexes()) {
+    if (tables.name(index->fill) == entry.command.name && tables.size(index->fill) == 0)
+      entry.rows.set_timer(index->fill, {}, state_.header().now);
+  }
+}
+
+// No cluster skips an entry below feature level 14, so such rows come from a backup.
+void EarlierWork::on_node_command(const Rules& before) {
+  if (before.skips_crashes || !state_.rules().keeps_work || state_.crash_tables().skipped_count() == 0) return;
+  Transaction rows = handlers_.begin();
+  state_.crash_tables().forget_entries(rows);
+  handlers_.commit();
+  state_.store().write_header();
+}
+
+}  // namespace service

@@ -1,0 +1,42 @@
+// core/service/state/earlier/earlier_work.h: what released feature levels do with work that has not succeeded.
+//
+//   below level 17   Failed work is dropped, and a timer that must wait is set again for later.
+//   from level 17    Failed work leaves its table, and goes into a list (failed_list.h). A fill that fails is dropped, and the leader
+//                    starts it again.
+#pragma once
+
+#include "core/service/state/deadlines.h"
+#include "core/service/state/earlier/failed_list.h"
+#include "core/service/state/handler_runner.h"
+
+namespace service::inline lockstep_internal {
+
+class EarlierWork {
+ public:
+  // All references outlive it.
+  EarlierWork(const io::World& world, State& state, HandlerRunner& handlers, const CrashCounter& crashes)
+      : world_(world), state_(state), handlers_(handlers), crashes_(crashes) {}
+
+  FailedList list() const { return {state_.schema(), state_.tables()}; }
+
+  // Takes the place of parking the work at `place`.
+  void put_aside(EntryContext& entry, const Work& work, const Deadline& place);
+
+  // These apply the commands of their names. An error is the disk's.
+  base::Status retry_work(EntryContext& entry);
+  void discard_work(EntryContext& entry);
+  void resume_fill(EntryContext& entry);
+
+  // Call it after each command of the node, with the rules from before that.
+  void on_node_command(const Rules& before);
+
+ private:
+  void keep_failed(EntryContext& entry, const Work& work, FailureCause cause, std::uint64_t id);
+
+  const io::World& world_;
+  State& state_;
+  HandlerRunner& handlers_;
+  const CrashCounter& crashes_;
+};
+
+}  // namespace service

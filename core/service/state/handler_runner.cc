@@ -1,0 +1,264 @@
+#include "core/service/state/handler_runner.h"
+
+#include <algorithm>
+#include <chrono>
+#include <variant>
+
+#include "core/base/assert.h"
+#include "core/base/log_text.h"
+#include "core/base/overloaded.h"
+#include "core/node/answer.h"
+#include "core/service/protocol.h"
+#include "io/work_list.h"
+#include "lockstep/cursor.h"
+#include "lockstep/outbox.h"
+
+namespace service::inline lockstep_internal {
+
+using lockstep::detail::is_success;
+using lockstep::detail::Outcome;
+
+HandlerRunner::HandlerRunner(const io::World& world, node::Machine& machine, State& state, const CrashGate& gate,
+                             const CrashCounter& crashes)
+    : world_(world), machine_(machine), state_(state), gate_(gate), crashes_(crashes), reports_(world, state.definition()) {
+  for (const Method& method : state.definition().methods) requests_.emplace_back(method.request->New());
+}
+
+// --- transactions -------------------------------------------------------------------------------------
+
+Transaction HandlerRunner::begin() {
+  const RowCheck* const row_check = state_.rules().stores_schema ? &state_.store().row_check() : nullptr;
+  return {state_.schema(), state_.tables(), world_.loop.budget(), this, row_check, work_observer_};
+}
+
+void HandlerRunner::commit(std::uint16_t method) {
+  ASSERT(!watched_);
+  state_.commit(method);
+  for (const std::string& condition : effects_.notified) {
+    if (state_.listener() != nullptr) state_.listener()->on_notified(condition);
+  }
+  reports_.report(effects_);
+  drop_effects();
+}
+
+void HandlerRunner::roll_back() {
+  state_.tables().roll_back();
+  drop_effects();
+}
+
+void HandlerRunner::drop_effects() {
+  effects_.notified.clear();
+  effects_.lines.clear();
+  effects_.samples.clear();
+  effects_.request_count = 0;
+}
+
+// --- any handler --------------------------------------------------------------------------------------
+
+base::Result<Outcome> HandlerRunner::run(EntryContext& entry, const RunningHandler& which,
+                                         const std::function<Outcome(lockstep::Write&)>& handler, bool may_write, ReadSet* reads) {
+  ASSERT(!watched_);
+  lockstep::Write at(effects_);
+  describe(at, entry, which.caller);
+  const auto call = [&] { return handler(at); };
+  const auto run_if_allowed = [&]() -> Outcome {
+    if (std::optional<Outcome> refused = refusal(entry, which)) return std::move(*refused);
+    return run_watched(entry, which, std::cref(call));
+  };
+  base::Result<Outcome> outcome = entry.rows.run(std::cref(run_if_allowed), at, may_write, reads);
+  if (outcome && !is_success(*outcome)) drop_effects();
+  return outcome;
+}
+
+// Fills in `at`, and prepares `effects_` for one handler.
+void HandlerRunner::describe(lockstep::Write& at, const EntryContext& entry, std::string_view caller) {
+  const Header& header = state_.header();
+  const std::int64_t wall = entry.command.stamp.wall.nanoseconds;
+  at.caller = caller;
+  at.version = static_cast<std::uint32_t>(header.version);
+  at.now = header.now;
+  at.index = header.write_count + 1;
+  at.wall_time += base::Duration(wall);
+  drop_effects();
+  effects_.is_reported = entry.is_reported;
+  // A restored cluster may fire timers before it has its new lineage, so the leader's clock counts too.
+  effects_.origin = base::mix64(machine_.members().lineage().id(), static_cast<std::uint64_t>(wall));
+}
+
+// Returns the outcome of a handler that must not run.
+std::optional<Outcome> HandlerRunner::refusal(EntryContext& entry, const RunningHandler& which) const {
+  if (crashes_.skips_step(entry, which)) return lockstep::Error{lockstep::Code::internal, handler_crashed().message};
+  if (crashes_.is_disabled(which.name, which.role, &entry)) {
+    const bool is_work = entry.is_in_log() && which.role == HandlerRole::uncalled;
+    if (is_work) return lockstep::Wait{std::string(kParkedWhileDisabled)};
+    return lockstep::Error{lockstep::Code::failed_precondition, handler_disabled().message};
+  }
+  const CrashTables tables = state_.crash_tables();
+  if (tables.has_crashes() && tables.crashes_of(which.name).refuses(request_of(which))) {
+    return lockstep::Error{lockstep::Code::failed_precondition, request_refused().message};
+  }
+  return std::nullopt;
+}
+
+Outcome HandlerRunner::run_watched(const EntryContext& entry, RunningHandler which, const std::function<Outcome()>& handler) {
+  which.record = entry.is_in_log() ? gate_.record_in_log(which.name, *entry.logged, entry.step)
+                                   : gate_.record_outside_log(which.name, which.role, request_of(which));
+  which.entry = which.record->entry;
+  watched_.emplace(watch_.get(), which);
+  // An exception that ends the process must do so while the watch knows the handler.
+  Outcome outcome = lockstep::detail::catch_exceptions(handler, entry.is_in_log() ? nullptr : &lacked_memory_);
+  if (entry.is_in_log()) watch_large_write(*which.record);
+  watched_.reset();
+  return outcome;
+}
+
+// A handler cannot be interrupted, so only its author can keep it short.
+void HandlerRunner::warn_if_slow(std::string_view handler, base::Duration spent_before) {
+  const base::Duration cost = world_.loop.budget().spent() - spent_before;
+  if (cost <= io::kTurnMax || (warned_at_ && world_.clock.now() < *warned_at_ + std::chrono::seconds(10))) return;
+  warned_at_ = world_.clock.now();
+  world_.observer.log(io::Level::warn, "a handler used so many rows that it delayed all other requests; split its work into several calls",
+                      {{"handler", handler}, {"estimated-time", base::duration_text(cost)}});
+}
+
+// Leaving the handler ends the process if that reads under `noexcept`. The next process must then blame the store, and not the handler.
+void HandlerRunner::on_row_lost(const base::Error& error) {
+  if (!watched_) return;
+  RunningHandler reader{.kind = "unreadable row", .name = "(the store)", .role = HandlerRole::lost_row};
+  if (error.code == base::Code::damaged) reader.record = gate_.record_outside_log(reader.name, reader.role, machine_.generation().value());
+  watched_.emplace(watch_.get(), reader);
+}
+
+// Storing many rows needs more memory than their handler did, so the process may be killed only then. Of several writes the largest counts.
+void HandlerRunner::watch_large_write(const CrashRecord& place) {
+  constexpr std::size_t kLargeWriteBytes = 8U << 20U;
+  if (watch_ == nullptr) return;
+  const std::size_t bytes = state_.tables().changed_bytes();
+  if (bytes <= std::max(kLargeWriteBytes, storing_bytes_)) return;
+
+  storing_bytes_ = bytes;
+  CommitWait::unlink();  // on_applied() waits for this entry's batch instead
+  watch_->set_storing(place);
+}
+
+void HandlerRunner::on_applied() {
+  if (storing_bytes_ > 0 && !CommitWait::is_linked() && !machine_.wait_for_commit(*this)) on_committed();
+}
+
+void HandlerRunner::on_committed() {
+  storing_bytes_ = 0;
+  watch_->set_storing(std::nullopt);
+}
+
+// --- methods ------------------------------------------------------------------------------------------
+
+base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, std::string_view request) {
+  const Method& handler = state_.definition().methods[method];
+  google::protobuf::Message& message = *requests_[method];
+  std::string& answer = entry.answer;
+  const base::Duration spent_before = world_.loop.budget().spent();
+  world_.loop.budget().pay(io::Work::kilobyte, request.size() / 1024);
+  node::begin_ok(answer);
+  const auto parse_and_run = [&](lockstep::Write& at) -> Outcome {
+    if (!lockstep::detail::parse_message(request, message)) {
+      return lockstep::Error{lockstep::Code::invalid_argument, malformed(*message.GetDescriptor()).message};
+    }
+    return handler.cursor ? run_cursor(handler, at, message, answer) : handler.handler(at, message, answer);
+  };
+  const std::string_view write_kind = entry.is_in_log() ? "write" : "trial";
+  const RunningHandler which{.kind = handler.is_write ? write_kind : "read",
+                             .name = handler.name,
+                             .caller = entry.caller,
+                             .role = HandlerRole::method,
+                             .request = request,
+                             .sees_caller = handler.is_write || handler.sees_caller};
+  // Only the member that has the call needs its read set.
+  const bool tracks_reads = (handler.may_wait || handler.is_stream) && entry.has_client;
+  reads_.clear();
+  const base::Result<Outcome> outcome = run(entry, which, std::cref(parse_and_run), handler.is_write, tracks_reads ? &reads_ : nullptr);
+  if (!outcome) return base::fail(outcome.error());
+
+  const auto on_wait = [&](const lockstep::Wait& wait) {
+    if (!wait.condition.empty()) {
+      reads_.clear();
+      reads_.add_condition(wait.condition);
+    }
+    answer = kWaitAnswer + reads_.encode();
+  };
+  std::visit(base::Overloaded{[](lockstep::detail::Success /*success*/) {},
+                              [&](const lockstep::Error& error) { answer = static_cast<char>(error.code) + error.message; }, on_wait,
+                              [&](lockstep::Skip /*skip*/) { answer = kSkipAnswer; }, [&](lockstep::End /*end*/) { answer = kEndAnswer; }},
+             *outcome);
+  world_.loop.budget().pay(io::Work::kilobyte, answer.size() / 1024);
+  warn_if_slow(handler.name, spent_before);
+  return {};
+}
+
+base::Result<std::string> HandlerRunner::read(std::size_t method, std::string& request, std::string_view caller) {
+  Transaction rows = begin();
+  const Command no_command;
+  std::string answer;
+  EntryContext entry{.rows = rows, .rules = state_.rules(), .command = no_command, .caller = caller, .answer = answer, .is_reported = true};
+  if (base::Status ran = run_method(entry, method, request); !ran) return base::fail(ran.error());
+  reports_.report(effects_);
+  drop_effects();
+  const bool has_moved = state_.definition().methods[method].cursor && (answer.front() == 0 || answer.front() == kSkipAnswer);
+  if (has_moved) request = lockstep::detail::encode(*requests_[method], lockstep::detail::FieldOrder::unknown_last);
+  return answer;
+}
+
+// --- other handlers -----------------------------------------------------------------------------------
+
+base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& work) {
+  ASSERT(entry.is_in_log());
+  const lockstep::detail::Definition& definition = state_.definition();
+  const auto* const timers = work.kind == WorkKind::timer ? &definition.tables[*state_.tables().find(work.handler)] : nullptr;
+  RunningHandler which{.kind = work.kind == WorkKind::hook ? "version" : "result", .name = work.handler};
+  if (timers != nullptr)
+    which = {.kind = timers->has_tasks ? "task" : "timer", .name = work.handler, .key = work.key, .key_text = timers->key_text};
+
+  const base::Duration spent_before = world_.loop.budget().spent();
+  const auto handler = [&](lockstep::Write& at) -> Outcome {
+    switch (work.kind) {
+      case WorkKind::hook: find_hook(definition, work.handler)->run(at); break;
+      case WorkKind::timer: timers->on_timer(at, work.key); break;
+      case WorkKind::result: find_outbox(definition, work.handler)->on_result(at, work.request, work.response); break;
+    }
+    return {};
+  };
+  base::Result<Outcome> outcome = run(entry, which, std::cref(handler), true);
+  if (!outcome) return outcome;
+
+  const auto* const error = std::get_if<lockstep::Error>(&*outcome);
+  if (work_observer_ != nullptr) work_observer_->on_work(which, error != nullptr ? &error->message : nullptr);
+  if (error != nullptr) {
+    const std::string whose = work.kind == WorkKind::result ? "an outbox's result" : "a " + std::string(which.kind) + "'s";
+    world_.observer.log(io::Level::error, whose + " handler failed, and its changes were dropped",
+                        {{"table", which.name}, {"error", error->message}});
+  }
+  warn_if_slow(which.name, spent_before);
+  return outcome;
+}
+
+base::Result<Outcome> HandlerRunner::inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader) {
+  Transaction rows = begin();
+  const Command no_command;
+  std::string no_answer;
+  EntryContext entry{.rows = rows, .rules = state_.rules(), .command = no_command, .caller = {}, .answer = no_answer};
+  const auto read = [&reader](lockstep::Write& at) -> Outcome {
+    reader(at);
+    return {};
+  };
+  return run(entry, which, read, false);
+}
+
+base::Result<std::optional<double>> HandlerRunner::measure(const lockstep::detail::Gauge& gauge) {
+  if (!crashes_.may_run_outside_log(gauge.name, HandlerRole::gauge)) return std::nullopt;
+  double value = 0;
+  const base::Result<Outcome> outcome = inspect({.kind = "gauge", .name = gauge.name, .role = HandlerRole::gauge},
+                                                [&](const lockstep::Read& /*at*/) { value = gauge.value(); });
+  if (!outcome) return base::fail(outcome.error());
+  return is_success(*outcome) ? std::optional(value) : std::nullopt;
+}
+
+}  // namespace service

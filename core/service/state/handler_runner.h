@@ -1,0 +1,99 @@
+// core/service/state/handler_runner.h: runs the user's functions, one at a time, in a transaction and under the process's watch.
+//
+// A handler's *effects* are its notifications, log lines and metric samples. They share the fate of its changes of rows.
+//
+// Invariants:
+//   - After a handler that has not succeeded, the transaction has no changes and there are no effects.
+//   - A handler that the cluster has skipped or disabled does not run.
+//   - If the process dies while a handler runs, the watch has that handler's crash record.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/node/state/machine.h"
+#include "core/service/state/crash_counter.h"
+#include "core/service/state/handler_reports.h"
+#include "core/service/state/read_set.h"
+#include "core/service/work.h"
+
+namespace service::inline lockstep_internal {
+
+class HandlerRunner final : private RowLossListener, private node::CommitWait {
+ public:
+  using Outcome = lockstep::detail::Outcome;
+
+  // All references outlive it.
+  HandlerRunner(const io::World& world, node::Machine& machine, State& state, const CrashGate& gate, const CrashCounter& crashes);
+
+  // Either may be null.
+  void set_watch(std::shared_ptr<HandlerWatch> watch) { watch_ = std::move(watch); }
+  void set_work_observer(WorkObserver* observer) { work_observer_ = observer; }
+  const std::shared_ptr<HandlerWatch>& watch() const { return watch_; }
+  const HandlerReports& reports() const { return reports_; }
+
+  Transaction begin();
+  // Makes the changes and the effects final.
+  void commit(std::uint16_t method = ChangeHistory::kNoMethod);
+  void roll_back();
+  // Call it after each entry.
+  void on_applied();
+
+  // Each error below is the disk's, and the member must stop.
+
+  // Runs a method's handler, and sets the entry's answer.
+  base::Status run_method(EntryContext& entry, std::size_t method, std::string_view request);
+  // Runs a handler that no client has called, and logs its failure. The outcome is a success, an error or a wait.
+  base::Result<Outcome> run_work(EntryContext& entry, const Work& work);
+  // Runs any function as the handler `which`.
+  base::Result<Outcome> run(EntryContext& entry, const RunningHandler& which, const std::function<Outcome(lockstep::Write&)>& handler,
+                            bool may_write, ReadSet* reads = nullptr);
+  // Whether the last handler outside the log has failed for lack of memory.
+  bool take_lack_of_memory() { return std::exchange(lacked_memory_, false); }
+
+  // Runs a read handler, and returns its answer. A cursor also changes `request`.
+  base::Result<std::string> read(std::size_t method, std::string& request, std::string_view caller);
+  // The encoded ReadSet of the last read(), if that was of a stream.
+  std::string last_reads() { return reads_.encode(); }
+  // Runs a function that may read the tables.
+  base::Result<Outcome> inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader);
+  // Returns nullopt if the gauge's function fails.
+  base::Result<std::optional<double>> measure(const lockstep::detail::Gauge& gauge);
+
+ private:
+  void describe(lockstep::Write& at, const EntryContext& entry, std::string_view caller);
+  std::optional<Outcome> refusal(EntryContext& entry, const RunningHandler& which) const;
+  Outcome run_watched(const EntryContext& entry, RunningHandler which, const std::function<Outcome()>& handler);
+  void drop_effects();
+  void warn_if_slow(std::string_view handler, base::Duration spent_before);
+  void watch_large_write(const CrashRecord& place);
+  void on_row_lost(const base::Error& error) override;
+  void on_committed() override;
+
+  const io::World& world_;
+  node::Machine& machine_;
+  State& state_;
+  const CrashGate& gate_;
+  const CrashCounter& crashes_;
+  std::shared_ptr<HandlerWatch> watch_;
+  WorkObserver* work_observer_ = nullptr;
+  HandlerReports reports_;
+  std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
+  std::optional<base::Instant> warned_at_;
+  std::size_t storing_bytes_ = 0;  // the size of the large write that the watch knows; 0: none
+
+  // These belong to the running handler, or to the last one.
+  std::optional<WatchedHandler> watched_;
+  lockstep::detail::Effects effects_;
+  ReadSet reads_;  // if it may wait
+  bool lacked_memory_ = false;
+};
+
+}  // namespace service

@@ -1,0 +1,150 @@
+#include "core/service/state/scheduler.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <variant>
+
+#include "core/base/assert.h"
+#include "core/service/protocol.h"
+#include "core/service/state/sessions.h"
+#include "lockstep/outbox.h"
+
+namespace service::inline lockstep_internal {
+
+Scheduler::Scheduler(const io::World& world, State& state, HandlerRunner& handlers, CrashCounter& crashes)
+    : world_(world),
+      state_(state),
+      handlers_(handlers),
+      crashes_(crashes),
+      earlier_(world, state, handlers, crashes),
+      costs_(state.schema().table_names().size(), io::kTurnShare) {}
+
+// --- what may run -------------------------------------------------------------------------------------
+
+bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryContext* entry) const {
+  if (parked.reason == kParkedWhileHeld) return holds_work();
+  if (parked.reason == kParkedWhileFull) return !may_grow;
+  if (parked.reason == kParkedWhileDisabled) return crashes_.is_disabled(parked.table, HandlerRole::uncalled, entry);
+  const std::optional<TableId> index = state_.tables().find(parked.reason + ".state");
+  return index && !state_.tables().contains(*index, lockstep::detail::kIndexCompleteRow);
+}
+
+std::optional<Deadline> Scheduler::next(bool may_grow, const Deadline* after, const EntryContext* entry) const {
+  if (state_.has_alarm(etcdserverpb::CORRUPT)) return std::nullopt;
+  const auto waits = [&](const Deadline& parked) { return still_waits(parked, may_grow, entry); };
+  return first_deadline(state_.schema(), state_.tables(), std::cref(waits), after);
+}
+
+base::Duration Scheduler::cost(std::string_view table) const {
+  const std::optional<TableId> id = state_.tables().find(table);
+  return id && *id < costs_.size() ? costs_[*id] : base::Duration();  // this build has no handler for the others
+}
+
+std::vector<FailedWork> Scheduler::failed() const { return earlier_.list().failed(); }
+
+bool Scheduler::has_pending_hook() const { return earlier_.list().first_pending_hook().has_value(); }
+
+// --- one piece of work --------------------------------------------------------------------------------
+
+// Runs the handler. Returns an empty string if it has succeeded. Otherwise it returns the reason, and the transaction has no changes.
+base::Result<std::string> Scheduler::attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes) {
+  const base::Result<lockstep::detail::Outcome> outcome = handlers_.run_work(entry, work);
+  if (!outcome) return base::fail(outcome.error());
+  if (const auto* const wait = std::get_if<lockstep::Wait>(&*outcome)) return wait->condition;
+  if (!lockstep::detail::is_success(*outcome)) return std::string(entry.is_step_skipped() ? kParkedAfterCrash : kParkedAfterError);
+  if (!allowed_bytes || !entry.rules.has_precise_limits) return std::string();
+
+  const TableId own_count = state_.schema().own_table_count();
+  const base::Result<std::size_t> added = state_.tables().added_bytes([own_count](TableId table) { return table < own_count; });
+  if (!added) return base::fail(added.error());
+  if (*added <= *allowed_bytes) return std::string();
+  handlers_.roll_back();
+  return std::string(kParkedWhileFull);
+}
+
+void Scheduler::park(EntryContext& entry, const Work& work, const Deadline& place) {
+  ASSERT(!place.reason.empty());
+  earlier_.put_aside(entry, work, place);
+}
+
+// --- timers and tasks ---------------------------------------------------------------------------------
+
+// Requires: the timer's removal is committed.
+base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
+  const Work work{WorkKind::timer, timer.table, timer.key};
+  if (!state_.schema().has_handler(WorkKind::timer, timer.table)) {
+    timer.reason = kParkedAfterError;
+  } else if (holds_work() && !is_fill(timer.table)) {
+    timer.reason = kParkedWhileHeld;
+  } else {
+    // Its own row has made that much space.
+    const bool is_full = entry.command.name == kTickWithoutGrowth;
+    base::Result<std::string> reason = attempt(entry, work, is_full ? std::optional(timer.key.size() + sizeof timer.at) : std::nullopt);
+    if (!reason) return base::fail(reason.error());
+    timer.reason = std::move(*reason);
+  }
+  if (!timer.reason.empty()) park(entry, work, timer);
+  return {};
+}
+
+// Each timer is atomic by itself.
+base::Status Scheduler::tick(EntryContext& entry) {
+  const Schema& schema = state_.schema();
+  const lockstep::Time now = state_.header().now;
+  for (entry.step = 0; entry.step < entry.command.number; ++entry.step) {
+    const std::optional<Deadline> due = next(entry.command.name != kTickWithoutGrowth, nullptr, &entry);
+    if (!due || due->at > now) break;
+    const base::Duration spent_before = world_.loop.budget().spent();
+    entry.rows.remove(*due);
+    handlers_.commit();
+
+    const std::optional<TableId> table = state_.tables().find(due->table);
+    if (table == schema.session_timeouts()) {
+      const std::optional<std::uint64_t> expired = Sessions(schema, entry.rows, {}, now).on_timer(due->key);
+      if (expired && state_.listener() != nullptr) state_.listener()->on_session_changed(*expired);
+    } else if (table == schema.key_timer()) {
+      IdempotencyKeys(schema, state_.store().key_index(), entry.rows, now).on_timer();
+    } else if (!state_.is_dropped(due->table)) {  // a drop discards its table's work
+      if (base::Status fired = fire(entry, *due); !fired) return fired;
+    }
+    handlers_.commit();
+    // The estimate rises at once, and halves with each cheaper timer.
+    if (table && *table < costs_.size()) costs_[*table] = std::max(world_.loop.budget().spent() - spent_before, costs_[*table] / 2);
+  }
+  return {};
+}
+
+// --- hooks and results --------------------------------------------------------------------------------
+
+base::Status Scheduler::start_hook(EntryContext& entry, std::string_view name) {
+  const Work work{WorkKind::hook, std::string(name)};
+  const bool must_queue = entry.rules.keeps_work && has_pending_hook();
+  const base::Result<std::string> reason = must_queue ? std::string(kParkedWhileQueued) : attempt(entry, work, std::nullopt);
+  if (!reason) return base::fail(reason.error());
+  if (!reason->empty()) park(entry, work, {{}, work.handler, {}, *reason});
+  return {};
+}
+
+// Only the first result of a request finds its row.
+base::Status Scheduler::take_result(EntryContext& entry) {
+  const std::string name(entry.command.name);
+  if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
+  if (state_.is_dropped(name)) return {};
+  const TableId table = find_outbox(state_.definition(), name)->table;
+  const OutboxResult result = *decode_result(entry.command);
+  const std::optional<std::string_view> value = entry.rows.get(table, result.row);
+  const std::optional<lockstep::detail::OutboxRow> request = value ? lockstep::detail::decode_outbox_row(*value) : std::nullopt;
+  if (!request) return {};
+
+  entry.rows.erase(table, result.row);
+  const Work work{WorkKind::result, name, request->key, request->request, std::string(result.response)};
+  const base::Result<std::string> reason = attempt(entry, work, result.may_grow ? std::nullopt : std::optional<std::size_t>(0));
+  if (!reason) return base::fail(reason.error());
+  if (is_failure(*reason)) park(entry, work, {{}, name, result.row, *reason});
+  else if (*reason == kParkedWhileFull) return entry.refuse(status_of(node::ErrorId::no_space));
+  else if (!reason->empty()) entry.answer = kWaitAnswer;  // the leader proposes the result again
+  return {};
+}
+
+}  // namespace service

@@ -1,0 +1,47 @@
+#include "core/service/state/state.h"
+
+#include <optional>
+
+#include "core/node/cluster/founding.h"
+
+namespace service::inline lockstep_internal {
+
+bool State::is_founded() const { return node::is_founded(store().members()); }
+
+// The comparison makes every build agree with a stored schema on these two. Without one, the version says that all members declare them.
+bool State::is_dropped(std::string_view table) const {
+  if (const StoredSchema* const stored = binding_schema()) return stored->is_dropped(table);
+  const StoredTable* const declared = declared_.find(table);
+  return declared != nullptr && declared->dropped_since <= header().version;
+}
+
+bool State::is_retired(std::string_view method) const {
+  if (const StoredSchema* const stored = binding_schema()) return stored->is_retired(method);
+  const auto declared = declared_.writes.find(method);
+  return declared != declared_.writes.end() && declared->second.until <= header().version;
+}
+
+std::vector<const lockstep::detail::IndexDefinition*> State::incomplete_indexes() const {
+  std::vector<const lockstep::detail::IndexDefinition*> incomplete;
+  for (const lockstep::detail::IndexDefinition& index : definition().indexes) {
+    const bool is_active = tables().contains(index.state, lockstep::detail::kIndexActiveRow);
+    if (is_active && !tables().contains(index.state, lockstep::detail::kIndexCompleteRow)) incomplete.push_back(&index);
+  }
+  return incomplete;
+}
+
+void State::commit(std::uint16_t method) {
+  Store& own = store();
+  Header& header = own.header();
+  const base::LogIndex entry = own.backend().applied().next();
+  ++header.write_count;
+  own.tables().commit([&](TableId table, std::string_view key, std::optional<std::string_view> value, std::uint64_t hash) {
+    if (on_change_) on_change_(own.tables().name(table), key, value);
+    if (table == schema_.keys()) own.key_index().on_committed(key, value.has_value());
+    header.changes = base::mix64(header.changes, hash);
+    history_.add(entry, method, table, hash);
+    if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, value.has_value());
+  });
+}
+
+}  // namespace service

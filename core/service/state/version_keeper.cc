@@ -1,0 +1,131 @@
+#include "core/service/state/version_keeper.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/assert.h"
+#include "core/service/evolution/comparison.h"
+#include "core/service/state/drops.h"
+
+namespace service::inline lockstep_internal {
+
+bool VersionKeeper::is_frozen() const { return state_.has_alarm(etcdserverpb::CORRUPT); }
+
+void VersionKeeper::report_schema() const {
+  const StoredSchema* const stored = state_.store().stored_schema();
+  if (handlers_.watch() != nullptr) handlers_.watch()->on_schema(stored != nullptr ? to_text(*stored) : "");
+}
+
+// --- versions that are too old ------------------------------------------------------------------------
+
+std::uint64_t VersionKeeper::too_old_version() const {
+  const std::uint64_t version = state_.header().version;
+  return is_too_old(version, state_.store().stored_schema(), state_.declared_schema()) ? version : held_version_;
+}
+
+void VersionKeeper::look_ahead(std::string_view command) {
+  const std::uint32_t oldest = state_.declared_schema().oldest_version;
+  if (oldest <= 1 || state_.header().version >= oldest || too_old_version() != 0) return;
+  const std::optional<Command> next = decode(command);
+  if (next && next->kind == CommandKind::set_version && sets_too_old_version(*next)) held_version_ = next->number;
+}
+
+// A member that joins reads the log from its start. This build may have deleted the hooks up to its oldest version.
+bool VersionKeeper::sets_too_old_version(const Command& command) const {
+  const StoredSchema& declared = state_.declared_schema();
+  const std::uint64_t version = state_.header().version;
+  if (command.number <= version || command.name != declared.service) return false;
+  const base::Result<StoredSchema> next = parse_schema(schema_in(command.payload));
+  const auto is_deleted = [&](const NamedHook& hook) {
+    return hook.version > version && hook.version <= declared.oldest_version && find_hook(state_.definition(), hook.name) == nullptr;
+  };
+  return is_too_old(command.number, next ? &*next : nullptr, declared) ||
+         std::ranges::any_of(decode_hooks(command.payload).value_or(std::vector<NamedHook>()), is_deleted);
+}
+
+// --- checking a command -------------------------------------------------------------------------------
+
+// The leader has made the command from its state, which other entries may have changed since.
+bool VersionKeeper::takes_effect(const StoredSchema& next) const {
+  const StoredSchema* const stored = state_.store().stored_schema();
+  const std::uint64_t generation = stored != nullptr ? stored->generation : 0;
+  return next.generation == generation + 1 && next.version >= state_.header().version && !is_frozen() &&
+         !drop_obstacle(state_.schema(), state_.tables(), stored, next);
+}
+
+base::Status VersionKeeper::check(const Command& command) const {
+  const std::string_view text = schema_in(command.payload);
+  const base::Result<StoredSchema> next = parse_schema(text);
+  if (!text.empty() && (!next || next->version != command.number)) return state_.schema().foreign_command();
+  // Such a command does not end the chance to roll back.
+  if (next && next->service == state_.declared_schema().service && !takes_effect(*next)) return {};
+
+  base::Status fits = state_.schema().check_data("the cluster", command.name, command.number);
+  if (fits && next && !build_check_.skipped().schema) fits = check_fit(*next, state_.declared_schema());
+  return fits ? check_hooks(command) : fits;
+}
+
+base::Status VersionKeeper::check_hooks(const Command& command) const {
+  const std::optional<std::vector<NamedHook>> hooks = decode_hooks(command.payload);
+  if (!hooks) return state_.schema().foreign_command();
+  for (const NamedHook& hook : *hooks) {
+    if (hook.version > state_.header().version && find_hook(state_.definition(), hook.name) == nullptr)
+      return state_.schema().missing_handler(hook.name);
+  }
+  return {};
+}
+
+// --- applying it --------------------------------------------------------------------------------------
+
+// Returns false if the command must have no effect.
+bool VersionKeeper::store_schema(EntryContext& entry) {
+  const std::string_view text = schema_in(entry.command.payload);
+  if (text.empty()) {
+    if (state_.binding_schema() != nullptr) return false;
+    if (entry.command.number > state_.header().version) state_.store().use_schema(std::nullopt);
+    return true;
+  }
+  StoredSchema next = *parse_schema(text);
+  if (!takes_effect(next)) return false;
+
+  const TableId table = state_.schema().stored_schema();
+  if (const std::optional<std::string> old = state_.tables().seek(table, {}, lockstep::detail::Seek::last)) entry.rows.erase(table, *old);
+  entry.rows.put(table, text, {});
+  ASSERT(state_.tables().size(table) == 1);
+  handlers_.commit();  // a hook that fails must not take the schema with it
+
+  for (const auto& [name, stored] : next.tables) {
+    if (stored.kind != TableKind::unknown || stored.dropped_since != kNoVersion) continue;
+    world_.observer.log(io::Level::warn, "the store has rows of a table that no build declares; declare it again, or drop() it",
+                        {{"table", name}});
+  }
+  state_.store().use_schema(std::move(next));
+  report_schema();
+  return true;
+}
+
+base::Status VersionKeeper::set_version(EntryContext& entry) {
+  const Command& command = entry.command;
+  Header& header = state_.header();
+  const std::uint64_t before = header.version;
+  header.name = command.name;
+  if (entry.rules.keeps_work && is_frozen()) return {};
+  if (!store_schema(entry) || command.number <= before) return {};  // two leaders may have proposed it
+
+  const std::vector<NamedHook> hooks = *decode_hooks(command.payload);
+  for (const NamedHook& hook : hooks) {
+    if (hook.version <= before) continue;
+    header.version = hook.version;
+    if (base::Status started = work_.start_hook(entry, hook.name); !started) return started;
+    ++entry.step;
+    handlers_.commit();
+  }
+  header.version = command.number;
+  if (state_.listener() != nullptr) state_.listener()->on_all_changed();
+  return {};
+}
+
+}  // namespace service

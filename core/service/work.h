@@ -1,0 +1,43 @@
+// core/service/work.h: one run of a handler that no client has called: a hook, a timer, a task's step, or an outbox's result.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace service::inline lockstep_internal {
+
+// These numbers are part of the stored format.
+enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
+enum class FailureCause : std::uint8_t {
+  error = 1,
+  crash = 2,
+  wait = 3,  // a hook waits for an index, or for an earlier hook
+};
+
+// The names of tables have only letters, digits and `_`, so a handler's name says whether it is one of these.
+inline bool is_hook(std::string_view handler) { return handler.ends_with(')'); }
+inline bool is_fill(std::string_view handler) { return handler.ends_with(".fill"); }
+
+// The handler and its inputs.
+struct Work {
+  WorkKind kind = WorkKind::hook;
+  std::string handler;
+  std::string key = {};       // a timer's key, or a result's lockstep::Delivery::key
+  std::string request = {};   // set for a result
+  std::string response = {};  // likewise
+};
+
+// Work as an operator sees it.
+struct FailedWork {
+  std::uint64_t id = 0;
+  WorkKind kind = WorkKind::hook;
+  std::string handler;
+  FailureCause cause = FailureCause::error;
+  std::string key_start;  // the first bytes of the key
+
+  // The cluster runs it again by itself, and the next version waits for that.
+  bool is_pending_hook() const { return kind == WorkKind::hook && cause != FailureCause::error; }
+};
+
+}  // namespace service
