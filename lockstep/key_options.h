@@ -14,6 +14,8 @@ struct KeyOptions {
   Duration lifetime = std::chrono::minutes(10);
   // While the cluster has this many keys within their lifetime, a write with a new one fails with RESOURCE_EXHAUSTED.
   std::uint32_t count_max = 1'000'000;
+  // While one caller has this many keys, its writes with new ones fail in the same way. That leaves keys for the other callers.
+  std::uint32_t caller_count_max = UINT32_MAX;
 };
 
 }  // namespace lockstep

@@ -72,9 +72,9 @@ detail::Outcome detail::catch_exceptions(const std::function<Outcome()>& handler
     *lacked_memory = true;
     return Error{Code::resource_exhausted, "the handler could not allocate the memory that this request needs"};
   } catch (const std::exception& exception) {
-    return Error{Code::internal, std::string("the handler threw an exception: ") + exception.what()};
+    return Error{Code::internal, std::string(kExceptionText) + ": " + exception.what()};
   } catch (...) {
-    return Error{Code::internal, "the handler threw an exception"};
+    return Error{Code::internal, std::string(kExceptionText)};
   }
 }
 

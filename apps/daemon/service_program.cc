@@ -95,7 +95,7 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
         "let the cluster fail a request or drop a timer by itself if its handler has crashed on every member in the first "
         "attempt; otherwise an operator decides"},
        {"handler-timeout", Kind::duration, Support::used, "0s",
-        "end the process if a handler runs for this long, and count that as a crash of the handler; at least 100ms; 0: no limit"},
+        "end the process if a handler runs for this long outside the store's reads, and count that as its crash; at least 100ms; 0: no limit"},
        {"unsafe-skip-schema-check", Kind::boolean, Support::used, "false",
         "start even if this build does not fit the stored schema, and replace that once all members run it; rows are not converted"},
        {"unsafe-skip-replay-check", Kind::boolean, Support::used, "false",

@@ -188,9 +188,13 @@ class UpgradeCheck final : private service::WorkObserver {
            std::ranges::count(definition_.drops, decoded.number, &lockstep::detail::Drop::since) > 0;
   }
 
+  // A task that has failed before the backup waits for an operator.
   bool has_tasks() const {
+    const std::vector<service::FailedWork> failed = machine_.work().failed();
     for (service::TableId id = 0; id < definition_.tables.size(); ++id) {
-      if (definition_.tables[id].has_tasks && machine_.tables().size(id) > 0) return true;
+      const auto is_in_it = [&](const service::FailedWork& work) { return work.parked && work.handler == definition_.tables[id].name; };
+      if (definition_.tables[id].has_tasks && std::cmp_greater(machine_.tables().size(id), std::ranges::count_if(failed, is_in_it)))
+        return true;
     }
     return false;
   }

@@ -72,7 +72,7 @@ class HistoryChecker {
     commit();
     if (!write) return;
     const sim::service::Replay::Effect& effect = *oracle_.effect_of(entry.id.index);
-    if (effect.fate != sim::service::Replay::Fate::executed) return oracle_.on_client_gone(kEarlierClient);
+    if (effect.fate != sim::service::Replay::Fate::executed) return oracle_.on_client_gone(kEarlierClient, {});
     oracle_.on_ended(kEarlierClient, {static_cast<rpc::StatusCode>(effect.answer.code), {}}, effect.answer.response, now_);
   }
 
@@ -82,7 +82,7 @@ class HistoryChecker {
   void on_event(const CallBegan& began) { oracle_.on_called({began.client, 0}, began.call, now_); }
   void on_event(const CheckFailed& failed) { findings_.safety(sim::service::ActionRun::kName, failed.message); }
   void on_event(const CallEnded& ended) {
-    if (!is_from_handler(ended.status)) return oracle_.on_client_gone(ended.client);
+    if (!is_from_handler(ended.status)) return oracle_.on_client_gone(ended.client, {});
     const std::string obstacle = commit_until_explained(ended);
     if (!findings_.is_clean()) return;
     oracle_.on_ended(ended.client, ended.status, ended.response, now_);

@@ -29,8 +29,9 @@ enum class Level : std::uint32_t {
   kept_work = 17,         // a service keeps its failed work in a list, and its waiting timers keep their deadlines
   stored_schema = 18,     // a service stores its schema, and has the commands that erase dropped tables and edit rows
   idempotency_keys = 19,  // a call of a service may have an idempotency key
+  parked_work = 20,       // a service parks failed work, stores its level, and refuses a call that is too old for its key
 };
-inline constexpr Level kNewestLevel = Level::idempotency_keys;
+inline constexpr Level kNewestLevel = Level::parked_work;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

@@ -49,7 +49,7 @@ std::string_view take_schema(std::string_view& payload) {
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind{kCallWithKey};
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::discard_parked;
 }
 
 bool is_call(std::string_view bytes) {
@@ -144,9 +144,9 @@ std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload) {
   return hooks;
 }
 
-std::string encode_result(std::string_view outbox, const OutboxResult& result) {
+std::string encode_result(std::string_view outbox, const OutboxResult& result, std::uint64_t build) {
   ASSERT(!result.row.empty());
-  std::string bytes = encode({CommandKind::outbox_result, 0, result.may_grow ? 0U : 1U, outbox});
+  std::string bytes = encode({CommandKind::outbox_result, build, result.may_grow ? 0U : 1U, outbox});
   base::append_varint(bytes, result.row.size());
   bytes.append(result.row).append(result.response);
   return bytes;
@@ -157,6 +157,22 @@ std::optional<OutboxResult> decode_result(const Command& command) {
   const std::optional<std::uint64_t> size = base::take_varint(payload);
   if (!size || *size > payload.size()) return std::nullopt;
   return OutboxResult{std::string(payload.substr(0, *size)), payload.substr(*size), command.number == 0};
+}
+
+std::string encode_place(const WorkPlace& place) {
+  std::string payload;
+  base::append_varint(payload, place.key.size() + 1);
+  base::append_varint(payload.append(place.key), static_cast<std::uint64_t>(place.deadline));
+  return payload;
+}
+
+std::optional<WorkPlace> decode_place(std::string_view payload) {
+  const std::optional<std::uint64_t> size = base::take_varint(payload);
+  if (!size || *size == 0 || *size > payload.size()) return std::nullopt;
+  const std::string_view key = payload.substr(0, *size - 1);
+  payload.remove_prefix(key.size());
+  const std::optional<std::uint64_t> deadline = base::take_varint(payload);
+  return deadline && payload.empty() ? std::optional(WorkPlace{static_cast<std::int64_t>(*deadline), key}) : std::nullopt;
 }
 
 std::string encode_crash_command(const CrashCommand& command) {

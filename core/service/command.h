@@ -29,7 +29,7 @@ enum class CommandKind : std::uint8_t {
   retry = 71,        // the member that drew the ID may run the entry again
   count_crash = 72,  // the handler `name` has crashed outside the log
   enable = 73,       // forgets the crashes of the handler `name`
-  // These commands need feature level 17 (state/earlier/earlier_work.h).
+  // These commands need feature level 17. The first three are for what levels before 20 have left (state/earlier/earlier_work.h).
   retry_work = 74,    // runs the failed work `number` of the handler `name` again
   discard_work = 75,  // removes the failed work `number` from the list; 0 forgets the count of lost work
   resume_fill = 76,   // starts the task `name` again, if its index is incomplete
@@ -38,6 +38,10 @@ enum class CommandKind : std::uint8_t {
   // These commands need feature level 18.
   erase_dropped = 78,  // erases the first `number` rows of the table `name`, if that is dropped
   edit = 79,           // `payload` is a lockstep::EditRequest
+
+  // 80 is kCallWithKey. These commands need feature level 20. `name` is the handler, and `payload` says which of its work is meant.
+  retry_parked = 81,
+  discard_parked = 82,
 };
 
 // From feature level 19 on, a call with an idempotency key begins with this byte. decode() gives it the kind `call`.
@@ -74,6 +78,10 @@ struct Command {
 
   // What the attempts of one call have in common; 0 if it must not be retried.
   std::uint64_t retry_id() const { return key ? key->id : session; }
+  // Of a call with a key: the cluster time, in nanoseconds, that its member knew when the request arrived (request/known_time.h).
+  std::uint64_t known_time() const { return number; }
+  // Of a command that runs work: the build of the member that has proposed it, which an exception is counted against.
+  std::uint64_t build() const { return session; }
 };
 
 bool is_service_command(std::string_view bytes);
@@ -102,9 +110,18 @@ struct OutboxResult {
   std::string_view response;
   bool may_grow = true;  // false: from feature level 16 on, it has no effect if its handler makes the tables grow
 };
-std::string encode_result(std::string_view outbox, const OutboxResult& result);
+std::string encode_result(std::string_view outbox, const OutboxResult& result, std::uint64_t build = 0);
 // The result points into the command. nullopt: malformed.
 std::optional<OutboxResult> decode_result(const Command& command);
+
+// Names parked work among that of its handler, as its Deadline does (state/deadlines.h).
+struct WorkPlace {
+  std::int64_t deadline = 0;  // in nanoseconds
+  std::string_view key;
+};
+std::string encode_place(const WorkPlace& place);
+// The result points into `payload`. nullopt: malformed.
+std::optional<WorkPlace> decode_place(std::string_view payload);
 
 struct CrashCommand {
   CommandKind kind = CommandKind::skip;

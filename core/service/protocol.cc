@@ -50,6 +50,16 @@ rpc::Status too_many_keys() {
                  "the cluster holds too many idempotency keys; retry when some have expired, or raise the service's count_max");
 }
 
+rpc::Status too_many_keys_of_caller() {
+  return failure(rpc::StatusCode::resource_exhausted,
+                 "this caller has too many idempotency keys; retry when some have expired, or raise the service's caller_count_max");
+}
+
+rpc::Status command_too_old() {
+  return failure(rpc::StatusCode::unavailable,
+                 "this member has stalled or lagged for so long that the request's key may have expired; retry at another member");
+}
+
 rpc::Status key_reused() {
   return failure(rpc::StatusCode::invalid_argument,
                  "this Idempotency-Key was used for a different request; a retry must be unchanged, and a new write needs a new key");

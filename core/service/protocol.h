@@ -48,6 +48,8 @@ rpc::Status failure(rpc::StatusCode code, std::string_view text);
 // This attempt had no effect. An earlier attempt of the same write may have had one.
 rpc::Status session_expired();
 rpc::Status too_many_keys();
+rpc::Status too_many_keys_of_caller();
+rpc::Status command_too_old();
 rpc::Status key_reused();
 rpc::Status invalid_key();
 rpc::Status foreign_position();
@@ -58,7 +60,7 @@ rpc::Status earlier_hook_first();
 rpc::Status work_must_wait();
 rpc::Status failed_again(std::string_view error);
 rpc::Status method_retired(std::string_view method);
-// These three are final, and the call has had no effect.
+// These three are final, and the call has had no effect. Sessions store their texts, so a new text needs a feature level.
 rpc::Status handler_crashed();
 rpc::Status handler_disabled();
 rpc::Status request_refused();

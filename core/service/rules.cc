@@ -16,10 +16,23 @@ Rules Rules::at(Level level) {
           .has_precise_limits = level >= Level::precise_limits,
           .keeps_work = level >= Level::kept_work,
           .stores_schema = level >= Level::stored_schema,
-          .has_idempotency_keys = level >= Level::idempotency_keys};
+          .has_idempotency_keys = level >= Level::idempotency_keys,
+          .parks_failed_work = level >= Level::parked_work,
+          .hides_exceptions = level >= Level::parked_work,
+          .expires_commands = level >= Level::parked_work,
+          .stores_level = level >= Level::parked_work};
+}
+
+// The releases that have services support the levels up to 10, 15 and 19. So any release that knows the table can run at the result.
+Level lowest_level_with(std::string_view table) {
+  for (const std::string_view name : {"$schema", "$keys", "$parked", "$failed", "$lost"}) {
+    if (table == name) return Level::idempotency_keys;
+  }
+  return table == "$skipped" || table == "$crashes" ? Level::superseded_rows : Level::planned_restarts;
 }
 
 Level level_of_command(std::uint8_t kind) {
+  if (CommandKind{kind} >= CommandKind::retry_parked) return Level::parked_work;
   if (kind == kCallWithKey) return Level::idempotency_keys;
   if (CommandKind{kind} >= CommandKind::erase_dropped) return Level::stored_schema;
   if (CommandKind{kind} >= CommandKind::retry_work) return Level::kept_work;

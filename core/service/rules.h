@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "core/node/level.h"
 
@@ -22,7 +23,14 @@ struct Rules {
   bool keeps_work;          // work that fails is not dropped, and a timer that waits keeps its deadline
   bool stores_schema;
   bool has_idempotency_keys;
+  bool parks_failed_work;  // it stays in its table, and exceptions count like crashes
+  bool hides_exceptions;   // a stored response lacks the exception's text
+  bool expires_commands;   // a call whose key may have been erased on its way has no effect
+  bool stores_level;       // in the header, which a backup has
 };
+
+// The lowest level of a cluster that has written a backup without a level. `table` is any that has a row there.
+node::Level lowest_level_with(std::string_view table);
 
 // The level that a cluster needs before a command that begins with this byte may be proposed.
 node::Level level_of_command(std::uint8_t kind);

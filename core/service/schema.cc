@@ -34,6 +34,11 @@ std::vector<std::string> Schema::table_names() const {
   return names;
 }
 
+WorkKind Schema::kind_of_work(std::string_view handler) const {
+  if (is_hook(handler)) return WorkKind::hook;
+  return has_handler(WorkKind::result, handler) ? WorkKind::result : WorkKind::timer;
+}
+
 bool Schema::has_handler(WorkKind kind, std::string_view name) const {
   switch (kind) {
     case WorkKind::hook: return find_hook(definition_, name) != nullptr;

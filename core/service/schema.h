@@ -46,6 +46,8 @@ class Schema {
   TableId stored_schema() const { return own_table_count() + 11; }    // its one key is the text (evolution/stored_schema.h)
   std::vector<std::string> table_names() const;
 
+  // The work of a handler that this build lacks counts as a timer, unless it is a hook.
+  WorkKind kind_of_work(std::string_view handler) const;
   // Whether this build can run such work.
   bool has_handler(WorkKind kind, std::string_view name) const;
   bool has_work_handler(std::string_view name) const {

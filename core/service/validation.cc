@@ -161,6 +161,7 @@ std::string check_keys(const Definition& definition) {
   if (definition.keys.lifetime < std::chrono::seconds(1) || definition.keys.lifetime > std::chrono::years(1)) {
     return "the lifetime of idempotency keys must be between a second and a year";
   }
+  if (definition.keys.caller_count_max == 0) return "idempotency_keys() needs a caller_count_max of at least 1";
   return definition.keys.count_max == 0 ? "idempotency_keys() needs a count_max of at least 1" : "";
 }
 

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+
+#include "lockstep/context.h"
 
 namespace service::inline lockstep_internal {
 
@@ -28,13 +31,24 @@ struct Work {
   std::string response = {};  // likewise
 };
 
+// Where work waits for its turn (state/deadlines.h).
+struct Deadline {
+  lockstep::Time at;
+  std::string table;  // or a hook's name
+  std::string key;
+  std::string reason = {};  // empty unless it is parked
+
+  friend auto operator<=>(const Deadline&, const Deadline&) = default;
+};
+
 // Work as an operator sees it.
 struct FailedWork {
   std::uint64_t id = 0;
   WorkKind kind = WorkKind::hook;
   std::string handler;
   FailureCause cause = FailureCause::error;
-  std::string key_start;  // the first bytes of the key
+  std::string key_start;                // the first bytes of the key; empty for a parked result
+  std::optional<Deadline> parked = {};  // nullopt: it is in the list of earlier feature levels
 
   // The cluster runs it again by itself, and the next version waits for that.
   bool is_pending_hook() const { return kind == WorkKind::hook && cause != FailureCause::error; }

@@ -11,6 +11,7 @@
 #include "core/service/crash/record.h"
 #include "core/service/crash/running_note.h"
 #include "core/service/fingerprint.h"
+#include "core/service/protocol.h"
 #include "core/service/state/deadlines.h"
 #include "core/service/state/edits.h"
 #include "core/service/state/header.h"
@@ -190,6 +191,32 @@ TEST_CASE("a call with an idempotency key is that of feature level 19") {
   CHECK(service::encode(service::decode(golden["call"]).value()) == golden["call"]);
   CHECK(service::decode(golden["call"]).value().key.value().text == "order-7");
   CHECK(service::parse_schema(golden["schema"]).value().keys_since == 2);
+}
+
+TEST_CASE("parked work and a header with a level are those of feature level 20") {
+  using service::CommandKind;
+  const service::Deadline parked{lockstep::Time(std::chrono::seconds(5)), "due", "key", "error"};
+  const std::string place = service::encode_place({parked.at.time_since_epoch().count(), parked.key});
+  service::Header header;
+  header.name = "jobs.Queue";
+  header.is_held = true;
+  header.level = 20;
+  header.keys_erased_until = lockstep::Time(std::chrono::seconds(7));
+
+  Pieces pieces("docs/formats/service.md, feature level 20");
+  pieces.add("retry", service::encode({CommandKind::retry_parked, 0xb1d, 0, "due", place}));
+  pieces.add("discard", service::encode({CommandKind::discard_parked, 0, 0, "due", place}));
+  pieces.add("parked", service::key_of(parked));
+  pieces.add("id", std::to_string(service::id_of(parked)));
+  pieces.add("header", encode(header));
+  // Sessions store these.
+  pieces.add("exception", std::string(lockstep::detail::kExceptionText));
+  pieces.add("refusals", service::handler_crashed().message + service::handler_disabled().message + service::request_refused().message);
+  check_golden("service-level-20.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-20.txt"));
+  CHECK(service::decode_place(service::decode(golden["retry"]).value().payload).value().key == "key");
+  CHECK(encode(service::decode_header(golden["header"]).value()) == golden["header"]);
 }
 
 }  // namespace formats

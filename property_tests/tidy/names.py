@@ -13,6 +13,8 @@ DETERMINISTIC = ['core', 'storage', 'sim', 'io', 'apps/examples']
 # which notes per thread whose call SQLite is performing. A tape notes likewise whose job a thread runs.
 THREADS_ALLOWED = {'storage/sqlite/shm.cc': '', 'storage/sqlite/shm.h': '', 'storage/sqlite/shm_stress_test.cc': '',
                    'storage/sqlite/vfs.cc': 'thread_local', 'io/recording/log.h': 'thread_local'}  # path: the one word allowed, or all
+# The simulator throws on behalf of a user's handler.
+THROWS_ALLOWED = {'sim/service/execution.cc': 'throw'}
 
 
 def _words(*words):
@@ -79,7 +81,7 @@ def check(source):
             yield Finding(source.path, line, f'<{path}>: {LANGUAGE_HEADERS[path]}')
     if under(source.path, DETERMINISTIC) and room_of(source.path) != 'io/real':
         for rule in IN_BOTH_WORLDS:
-            allowed = THREADS_ALLOWED.get(source.path) if rule is THREADS else None
+            allowed = {THREADS: THREADS_ALLOWED, THROWS: THROWS_ALLOWED}.get(rule, {}).get(source.path)
             is_simulated_sleep = rule is SLEEP_CALL and source.path == 'sim/service/action_run.h'  # lockstep::TestClient's
             if allowed != '' and not is_simulated_sleep:
                 yield from find(source, rule, allowed)

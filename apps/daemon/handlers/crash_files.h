@@ -30,6 +30,10 @@ class CrashFiles {
   // These work like the functions of service::RunningNote, but any thread may call them.
   service::RunningNote::Slot* enter(const service::CrashRecord& place, bool is_delivery);
   void leave(service::RunningNote::Slot& slot, bool is_delivery);
+  // This is for the watchdog.
+  void set_waiting_for_disk(bool is_waiting) {
+    if (note_) note_->set_waiting_for_disk(is_waiting);
+  }
   // These are for the loop.
   void set_storing(const std::optional<service::CrashRecord>& place);
   bool is_suspect(const service::CrashRecord& delivery);

@@ -224,7 +224,10 @@ void HandlerMonitor::start_watchdog(base::Duration limit) {
 // It counts its own intervals instead of reading a clock, so a pause of the whole process does not make a handler slow.
 void HandlerMonitor::watch(base::Duration limit) {
   std::uint64_t run = 0;
+  std::uint64_t read = 0;
   base::Duration run_time{};
+  base::Duration own_time{};  // that part of it which is not in the store's reads
+  bool waited_for_disk = false;
   for (;;) {
     const bool has_report = wait_for(report_filled_, kWatchdogInterval);
     if (is_stopping_) return;
@@ -237,7 +240,16 @@ void HandlerMonitor::watch(base::Duration limit) {
     const std::uint64_t last_run = std::exchange(run, runs_.load());
     const bool is_same_run = run == last_run && run % 2 == 1;
     run_time = is_same_run ? run_time + kWatchdogInterval : base::Duration();
-    if (limit > base::Duration() && run_time >= limit) interrupt(run, HandlerReport::Event::timed_out);
+    const std::uint64_t last_read = std::exchange(read, reads_.load());
+    const bool is_reading = read % 2 == 1;
+    if (!is_same_run) own_time = {};
+    else if (!is_reading) own_time += kWatchdogInterval;
+
+    // A supervisor may kill the process for that wait.
+    const bool waits_for_disk = is_same_run && is_reading && read == last_read;
+    if (std::exchange(waited_for_disk, waits_for_disk) != waits_for_disk && files_) files_->set_waiting_for_disk(waits_for_disk);
+
+    if (limit > base::Duration() && own_time >= limit) interrupt(run, HandlerReport::Event::timed_out);
     else if (run_time == kSlowHandlerTime) interrupt(run, HandlerReport::Event::is_slow);
   }
 }

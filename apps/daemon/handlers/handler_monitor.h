@@ -40,13 +40,14 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
 
   // Crash records go into this data directory from now on. Later calls have no effect.
   void record_in(const std::string& data_directory, const lockstep::detail::Definition& definition);
-  // Starts a thread that reports a handler after five seconds. With a `limit`, one that runs for longer counts as crashed. Later calls have
-  // no effect.
+  // Starts a thread that reports a handler after five seconds. With a `limit`, one that spends more time outside the store's reads counts as
+  // crashed. Later calls have no effect.
   void start_watchdog(base::Duration limit);
 
   void enter(const service::RunningHandler& handler) override;
   void leave() override;
   void set_storing(const std::optional<service::CrashRecord>& place) override;
+  void set_reading(bool /*is_reading*/) override { reads_.store(reads_.load(std::memory_order_relaxed) + 1, std::memory_order_release); }
   bool is_suspect(const service::CrashRecord& delivery) override { return files_ && files_->is_suspect(delivery); }
   service::AppliedNote* applied_note() override { return notes_ ? notes_->applied_note() : nullptr; }
   void on_schema(const std::string& schema) override {
@@ -72,7 +73,8 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   const pid_t loop_thread_id_ = ::gettid();
   std::optional<CrashFiles> files_;
   std::optional<BuildNotes> notes_;
-  std::atomic<std::uint64_t> runs_ = 0;  // counts each enter() and leave() of the loop's thread, so it is odd within a handler
+  std::atomic<std::uint64_t> runs_ = 0;   // counts each enter() and leave() of the loop's thread, so it is odd within a handler
+  std::atomic<std::uint64_t> reads_ = 0;  // likewise, it is odd within one of the store's reads
 
   // What the watchdog wants of the loop's thread, if that is still in this run.
   std::atomic<std::uint64_t> interrupted_run_ = 0;

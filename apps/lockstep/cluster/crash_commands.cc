@@ -374,7 +374,7 @@ runs::Command crashes_skip_command() {
           .summary = "fail a log entry whose handler crashes",
           .description =
               "Makes the entry's handler fail with INTERNAL on all members, without running it. Take care: " + std::string(kSkipWarning) +
-              ". It is refused if a member that responds has applied the entry. First start the "
+              ". It is refused if a member that responds has applied the entry, or was killed while it stored its rows. First start the "
               "members that are down, or go back to the previous build.",
           .flags = admin_flags({{"accept-data-loss", "", "confirm that an acknowledged write may be lost"}}),
           .example = "crashes skip 118 --accept-data-loss --endpoints 10.0.0.1:2379,10.0.0.2:2379",
@@ -413,7 +413,7 @@ runs::Command crashes_enable_command() {
   return {
       .name = "crashes enable",
       .arguments = "HANDLER",
-      .summary = "enable a handler that has crashed twice",
+      .summary = "enable a handler that has crashed or failed twice",
       .description =
           "Forgets the crashes of a method, a table of timers or tasks, an outbox, a hook or a gauge, so that it runs again. A new build on "
           "all members does so by itself.",
@@ -424,30 +424,29 @@ runs::Command crashes_enable_command() {
 }
 
 runs::Command crashes_retry_work_command() {
-  return {
-      .name = "crashes retry-work",
-      .arguments = "[ID]",
-      .summary = "run a failed timer, task, hook or outbox result again",
-      .description =
-          "Runs failed work once more, on the current state. It stays in the list unless it succeeds. Deploy a fix to all members first, "
-          "because a handler that still crashes ends all members again.",
-      .flags =
-          admin_flags({{"all", "", "retry all failed work, oldest first, instead of one ID"},
-                       {"allow-other-builds", "", "go on if a member is down or runs another build; it diverges if that lacks the fix"}}),
-      .example = "crashes retry-work 42 --endpoints 10.0.0.1:2379",
-      .exit_codes = kChangeExitCodes,
-      .run = [](const runs::Flags& flags) {
-        return run_on_work(flags.has("allow-other-builds") ? WorkAction::retry_with_any_builds : WorkAction::retry, flags);
-      }};
+  return {.name = "crashes retry-work",
+          .arguments = "[ID]",
+          .summary = "run a failed timer, task, hook or outbox result again",
+          .description =
+              "Runs failed work once more, on the current state. It stays parked unless it succeeds. Deploy a fix to all members first, "
+              "because a handler that still crashes ends all members again.",
+          .flags = admin_flags(
+              {{"all", "", "retry all failed work, oldest first, instead of one ID"},
+               {"allow-other-builds", "", "go on if a member is down or runs another build; it diverges if that lacks the fix"}}),
+          .example = "crashes retry-work 42 --endpoints 10.0.0.1:2379",
+          .exit_codes = kChangeExitCodes,
+          .run = [](const runs::Flags& flags) {
+            return run_on_work(flags.has("allow-other-builds") ? WorkAction::retry_with_any_builds : WorkAction::retry, flags);
+          }};
 }
 
 runs::Command crashes_discard_work_command() {
   return {.name = "crashes discard-work",
           .arguments = "[ID] --accept-data-loss",
           .summary = "remove failed work without running it",
-          .description = "Removes a timer, a task, a hook or an outbox result from the list of failed work. It can never run again.",
+          .description = "Removes a timer, a task, a hook or an outbox result that has failed. It can never run again.",
           .flags = admin_flags({{"all", "", "discard all failed work instead of one ID, except hooks that only wait"},
-                                {"lost", "", "only reset the count of the work that did not fit into the list"},
+                                {"lost", "", "only reset the count of the work that release 0.5.0 has lost"},
                                 {"accept-data-loss", "", "confirm that the work will never be done"}}),
           .example = "crashes discard-work 42 --accept-data-loss --endpoints 10.0.0.1:2379",
           .exit_codes = kChangeExitCodes,

@@ -49,7 +49,7 @@ void judge_crashes(const ClusterFacts& facts, Findings& findings) {
     const std::string name(sample.label("method"));
     findings.push_back(
         {.cause = Cause::method_disabled,
-         .what = "The handler " + name + " is disabled, because it has crashed twice",
+         .what = "The handler " + name + " is disabled, because it has crashed twice, or two of its timers, tasks or results have failed",
          .seen = "its calls are refused, and its timers and outbox requests wait",
          .todo = "Run a fixed build of " + unit_of(facts) + " on all members, which enables it. If the cause is gone, enable it now",
          .commands = {command(facts, "crashes enable " + shell_word(name))}});

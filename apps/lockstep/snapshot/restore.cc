@@ -138,7 +138,7 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
   std::string pending_text;
   const auto rows = [&](node::RowConsumer& consumer) {
     PendingWork pending(consumer);
-    base::Status visited = flags.has("hold") ? file->visit_held(pending) : file->visit(pending);
+    base::Status visited = file->visit_restored(pending, flags.has("hold"));
     pending_text = pending.summary();
     return visited;
   };

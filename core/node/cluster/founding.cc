@@ -10,7 +10,7 @@ namespace {
 // The n-th round waits n times as long.
 constexpr base::Duration kFoundingRoundTimeout = std::chrono::seconds(1);
 constexpr std::uint32_t kFoundingRoundsMax = 3;
-// A founder that has connected, and then does not respond for this long, keeps the level where it is. This is a time and not a number of
+// The leader waits this long for a founder that has connected, and then does not respond. This is a time and not a number of
 // rounds, because a round fails at once while a founder restarts.
 constexpr base::Duration kFounderWaitMax = std::chrono::seconds(6);
 
@@ -58,10 +58,16 @@ void Founding::on_timer() {
 
 void Founding::on_round_over(std::vector<PeerResponse> responses) {
   std::uint32_t lowest = level_.supported;
+  const raft::Configuration& configuration = context_.replica.configuration();
+  const auto is_voter = [&configuration](const PeerResponse& response) { return configuration.is_voter(response.member); };
+  const auto has_voted = [&](const PeerResponse& response) { return is_voter(response) && (response.answer || response.is_unimplemented); };
+  const bool has_majority = 2 * (std::ranges::count_if(responses, has_voted) + 1) > std::ranges::count_if(responses, is_voter) + 1;
   for (const PeerResponse& response : responses) {
     if (!response.answer && !response.is_unimplemented) {
       if (!member_.has_seen(response.member)) continue;
       if (context_.world.clock.now() < first_round_at_ + kFounderWaitMax) return poll_later();
+      if (context_.tuning.ignores_silent_founders && !has_majority) return poll_later();
+      if (context_.tuning.ignores_silent_founders) continue;
     }
     lowest = std::min(lowest, understood_level(response.answer));
   }

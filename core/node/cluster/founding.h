@@ -3,6 +3,9 @@
 // A cluster is new until a member has published itself. Its leader sets the highest level that the initial members support, and ignores
 // those that have neither responded nor ever connected. If such a member runs an earlier release, it stops at the log entry that sets the
 // level. The leader then publishes itself, and the others wait for that. Afterwards only LevelMonitor raises the level.
+//
+// A founder that has connected and then stays silent keeps etcd at its first level. A service would drop failed work there, so its leader
+// ignores that founder too, once a majority has responded.
 #pragma once
 
 #include <cstdint>

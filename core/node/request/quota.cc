@@ -82,6 +82,21 @@ bool Quota::has_reserve() const {
   return bytes_ < 0 || store_size_in_use(backend) + static_cast<std::int64_t>(backend.unmaterialised_bytes()) - leeway_of(bytes_) < bytes_;
 }
 
+Room Quota::room_for(std::uint64_t bytes) {
+  if (!context_.machine.backend().has_room_for(context_.growing_bytes + bytes)) return Room::none;
+  if (has_room_for(std::max<std::uint64_t>(bytes, 1))) return Room::enough;
+  return has_reserve() ? Room::reserve : Room::none;
+}
+
+// Such a store refuses new data as a full disk does: without an alarm, which would outlast its cause.
+bool Quota::is_full_for_a_while() const {
+  if (bytes_ < 0 || !has_key_memory()) return false;
+  const auto expiring = static_cast<std::int64_t>(context_.machine.expiring_bytes());
+  const sqlite::Backend& backend = context_.machine.backend();
+  const std::int64_t used = store_size_in_use(backend) + static_cast<std::int64_t>(backend.unmaterialised_bytes());
+  return expiring > leeway_of(bytes_) && used - expiring < bytes_ - leeway_of(bytes_);
+}
+
 // The delay lets the store write its batch.
 void Quota::check_size_soon() {
   if (!is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + std::chrono::milliseconds(250));
@@ -116,7 +131,7 @@ bool Quota::raise_alarm(QuotaWait& wait) {
 }
 
 bool Quota::begin_alarm() {
-  if (is_alarm_active()) return false;
+  if (is_alarm_active() || (!alarm_.is_pending() && is_full_for_a_while())) return false;
   if (!alarm_.is_pending()) {
     if (Level::alarms > context_.machine.members().level() || !propose_alarm()) return false;
     context_.world.observer.log(io::Level::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", bytes_}});

@@ -18,6 +18,7 @@
 #include "core/node/request/leadership.h"
 #include "core/node/request/reconciler.h"
 #include "core/node/request/request_timeouts.h"
+#include "core/node/request/room.h"
 #include "core/replica/replica.h"
 #include "io/loop.h"
 
@@ -52,8 +53,8 @@ class Quota final : private io::EndOfTurn, private io::Timer {
 
   // Raises the alarm as raise_alarm() does, for work that has no client. Returns whether the alarm is in flight.
   bool begin_alarm();
-  // Returns false once the store is an eighth above its limits. Until then a service may use space in order to clean up.
-  bool has_reserve() const;
+  // What is left if this member adds so many bytes to those in flight.
+  Room room_for(std::uint64_t bytes);
   // Call it when the store grows without a request, or by more than the request's size. Raises the alarm shortly if the store has grown
   // beyond its limits. May be called from within the state machine.
   void check_size_soon();
@@ -64,6 +65,8 @@ class Quota final : private io::EndOfTurn, private io::Timer {
   void choose_quota();
   bool has_key_memory() const { return !limits_keys_ || context_.machine.key_memory_bytes() < key_memory_max(); }
   bool has_key_reserve() const;
+  bool has_reserve() const;
+  bool is_full_for_a_while() const;
   bool is_alarm_active() const;
   bool propose_alarm();  // false: the replica refused it
   void on_alarm_ended(const Reconciler::Result& result);

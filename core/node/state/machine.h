@@ -101,6 +101,8 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   virtual std::int64_t revision() const { return 0; }
   // Obsolete rows are being deleted, so the store is about to shrink.
   virtual bool is_removing() { return false; }
+  // The size of the rows that will be deleted soon without any request.
+  virtual std::uint64_t expiring_bytes() const { return 0; }
   // Reads a little, for health checks. Returns the reason if the read is refused. An error is the disk's.
   virtual base::Result<std::optional<ErrorId>> check_read() = 0;
 

@@ -9,6 +9,13 @@
 
 namespace node::inline lockstep_internal {
 
+sqlite::Row Members::level_row(Level level) {
+  ASSERT(level > Level::first);
+  lockstep::FeatureLevel record;
+  record.set_level(to_number(level));
+  return {sqlite::Bucket::members, kLevelRow, 0, 0, record.SerializeAsString()};
+}
+
 void Members::on_row(const sqlite::RowView& row) {
   ASSERT(row.bucket == sqlite::Bucket::members);
   if (row.id == 0) {

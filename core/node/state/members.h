@@ -29,6 +29,9 @@ class Members {
   // Behind every member's. The first released version takes it for one of them, and refuses the store.
   static constexpr std::uint64_t kLevelRow = std::uint64_t{1} << 62U;
 
+  // The row of a store that has this level, and no lineage yet. Requires: it is above the first.
+  static sqlite::Row level_row(Level level);
+
   explicit Members(sqlite::Backend& backend) : backend_(backend) {}
 
   // While the store opens. What is wrong with a row is remembered and told by loaded().

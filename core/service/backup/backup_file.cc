@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -12,7 +13,10 @@
 #include "core/base/hash.h"
 #include "core/node/backup/sha256.h"
 #include "core/node/restore/checksum.h"
+#include "core/node/state/members.h"
 #include "core/service/backup/backup.h"
+#include "core/service/rules.h"
+#include "core/service/state/crash_tables.h"
 #include "core/service/state/header.h"
 #include "core/service/state/tables.h"
 #include "storage/sqlite/snapshot_format.h"
@@ -82,6 +86,8 @@ class StoreCheck {
     if (row.bucket == sqlite::Bucket::key && is_table_row(row)) {
       last_row_ = row.id;
       ++row_count_;
+      if (const std::string_view table = decode_row(row.value)->table; table.starts_with('$'))
+        level_ = std::max(level_, lowest_level_with(table));
       return {};
     }
     if (row.bucket != Header::kBucket || row.id != Header::kRow) return damaged_backup("has a row that belongs to no table");
@@ -103,7 +109,12 @@ class StoreCheck {
         std::max({header_->next_row, header_->write_count, now}) > kRestoredCounterMax) {
       return damaged_backup("has a header row with an impossible counter");
     }
-    return BackupSummary{.service = header_->name, .version = header_->version, .row_count = row_count_, .is_held = header_->is_held};
+    const node::Level level = header_->level != 0 ? node::Level{header_->level} : level_;
+    if (level > node::newest_level())
+      return later_backup("has feature level " + std::to_string(header_->level) + ", which this release lacks");
+    if (Rules::at(level).stores_level != (header_->level != 0)) return damaged_backup("has a header row with an impossible feature level");
+    return BackupSummary{
+        .service = header_->name, .version = header_->version, .row_count = row_count_, .is_held = header_->is_held, .level = level};
   }
 
  private:
@@ -111,6 +122,35 @@ class StoreCheck {
   std::uint64_t last_row_ = 0;
   std::uint64_t row_count_ = 0;
   std::optional<Header> header_;
+  node::Level level_ = lowest_level_with({});  // that the rows show
+};
+
+// Turns the rows of a backup into those of a restored member.
+class RestoredRows final : public node::RowConsumer {
+ public:
+  RestoredRows(node::RowConsumer& next, node::Level level, bool holds) : next_(next), level_(level), holds_(holds) {}
+
+  base::Status take(const sqlite::RowView& row) override {
+    if (row.bucket == Header::kBucket) return take_header(*decode_header(row.value));
+    const RowParts parts = *decode_row(row.value);
+    if (parts.table != "$skipped") return next_.take(row);
+
+    // Rows come in the order in which they were written, and a superseded one repeats its key.
+    const std::uint64_t position = skips_.try_emplace(std::string(parts.key), skips_.size()).first->second;
+    return next_.take(sqlite::Row{row.bucket, row.id, 0, 0, encode_row({parts.table, restored_skip_key(parts.key, position), {}})}.view());
+  }
+
+ private:
+  base::Status take_header(Header header) {
+    if (base::Status taken = next_.take(node::Members::level_row(level_).view()); !taken) return taken;
+    header.is_held = header.is_held || holds_;
+    return next_.take(sqlite::Row{Header::kBucket, Header::kRow, 0, 0, encode(header)}.view());
+  }
+
+  node::RowConsumer& next_;
+  const node::Level level_;
+  const bool holds_;
+  std::map<std::string, std::uint64_t> skips_;  // their positions, by key
 };
 
 }  // namespace
@@ -172,18 +212,9 @@ base::Result<BackupSummary> BackupFile::read_rows(node::RowConsumer* consumer) c
   return summary;
 }
 
-base::Status BackupFile::visit_held(node::RowConsumer& consumer) const {
-  struct Holder final : node::RowConsumer {
-    explicit Holder(node::RowConsumer& its_next) : next(its_next) {}
-    base::Status take(const sqlite::RowView& row) override {
-      std::optional<Header> header = row.bucket == Header::kBucket ? decode_header(row.value) : std::nullopt;
-      if (!header) return next.take(row);
-      header->is_held = true;
-      return next.take(sqlite::Row{Header::kBucket, Header::kRow, 0, 0, encode(*header)}.view());
-    }
-    node::RowConsumer& next;
-  } holder(consumer);
-  return visit(holder);
+base::Status BackupFile::visit_restored(node::RowConsumer& consumer, bool holds) const {
+  RestoredRows restored(consumer, summary_.level, holds);
+  return visit(restored);
 }
 
 }  // namespace service

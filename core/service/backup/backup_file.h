@@ -9,6 +9,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/base/source.h"
+#include "core/node/level.h"
 #include "core/node/restore/row_consumer.h"
 
 namespace service::inline lockstep_internal {
@@ -23,6 +24,7 @@ struct BackupSummary {
   std::uint64_t file_bytes = 0;
   base::LogIndex applied = {};  // the last log entry whose changes it has
   bool is_held = false;         // Header::is_held
+  node::Level level = {};       // the feature level at which a restore begins
 };
 
 class BackupFile {
@@ -32,10 +34,11 @@ class BackupFile {
   static base::Result<BackupFile> open(base::Source& source, bool skips_checksum = false);
 
   const BackupSummary& summary() const { return summary_; }
-  // Reads the rows again, for node::restore_rows(). It repeats the checks of the rows, in case the file has changed.
+  // Reads the rows again. It repeats the checks of the rows, in case the file has changed.
   base::Status visit(node::RowConsumer& consumer) const;
-  // Reads the rows as visit() does, but makes the restored cluster hold its timers, tasks and outboxes (Header::is_held).
-  base::Status visit_held(node::RowConsumer& consumer) const;
+  // As visit(), but gives the rows of a restored member, for node::restore_rows(). That has the backup's feature level. With `holds`, it
+  // holds its timers, tasks and outboxes (Header::is_held).
+  base::Status visit_restored(node::RowConsumer& consumer, bool holds) const;
 
  private:
   BackupFile(base::Source& source, std::uint64_t snapshot_bytes) : source_(&source), snapshot_bytes_(snapshot_bytes) {}

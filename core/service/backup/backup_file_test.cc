@@ -15,10 +15,12 @@
 #include "core/api/maintenance.pb.h"
 #include "core/base/codec.h"
 #include "core/node/backup/sha256.h"
+#include "core/node/level_list.h"
 #include "core/node/restore/restore.h"
 #include "core/node/server/options.h"
 #include "core/service/backup/backup.h"
 #include "core/service/state/header.h"
+#include "core/service/state/tables.h"
 #include "core/service/testing/test_script.h"
 #include "storage/sqlite/snapshot_format.h"
 
@@ -93,7 +95,7 @@ struct RestoreProgress final : node::RestoreTimeouts {
 base::Status restore_backup(TestMember& member, const BackupFile& file, RestoreProgress progress = {}) {
   const Options& options = member.options;
   const node::RestoreTarget target{initial_ids(options.config), store_options(options.tuning), log_options(options.tuning)};
-  const auto rows = [&file](node::RowConsumer& consumer) { return file.visit(consumer); };
+  const auto rows = [&file](node::RowConsumer& consumer) { return file.visit_restored(consumer, false); };
   return restore_rows(member.machine.world().disk, member.machine.world().random, rows, target, progress);
 }
 
@@ -115,6 +117,42 @@ std::string save_backup(TestCluster& cluster, std::size_t member) {
   cluster.wait_until([&] { return download.status.has_value(); });
   REQUIRE(download.status->code == rpc::StatusCode::ok);
   return download.file;
+}
+
+TEST_CASE("a restore begins at the backup's feature level, or at the lowest whose release can have written an older backup") {
+  const auto level_with = [](std::uint32_t stored, std::string_view table) {
+    const std::string bytes = made_with([&](MadeBackup& backup) {
+      backup.header->level = stored;
+      backup.rows.back().value = encode_row({table, "key", {}});
+    });
+    base::MemorySource source(bytes);
+    const base::Result<BackupFile> file = BackupFile::open(source);
+    return file ? node::to_number(file->summary().level) : 0;
+  };
+  CHECK_EQ(level_with(20, "t"), 20);
+  CHECK_EQ(level_with(0, "t"), 10);
+  CHECK_EQ(level_with(0, "$crashes"), 15);
+  CHECK_EQ(level_with(0, "$schema"), 19);
+  CHECK_EQ(level_with(node::to_number(node::kNewestLevel) + 1, "t"), 0);
+  CHECK_EQ(level_with(3, "t"), 0);
+}
+
+TEST_CASE("a restored cluster limits the memory for keys as its original does") {
+  ScriptCluster cluster(1);
+  cluster[0].options.config.memory_limit_bytes = 12U << 20U;
+  cluster.start();
+  const auto put = [&cluster](int number) { return cluster.write(0, "put " + std::to_string(number) + std::string(200'000, 'k') + " 1"); };
+  int count = 0;
+  while (put(count).empty()) REQUIRE(++count < 50);
+  const std::string bytes = save_backup(cluster, 0);
+  base::MemorySource source(bytes);
+
+  cluster[0].crash();
+  cluster[0].machine.wipe_disk();
+  cluster[0].machine.restart();
+  REQUIRE(restore_backup(cluster[0], *BackupFile::open(source)).has_value());
+  cluster.start();
+  CHECK((put(count) + put(count + 1)).starts_with("RESOURCE_EXHAUSTED"));
 }
 
 TEST_CASE("a backup's summary names its service") {

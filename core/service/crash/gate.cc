@@ -54,6 +54,11 @@ const CrashRecord* CrashGate::pending() const {
   return is_loaded_ && found != records_.end() ? &*found : nullptr;
 }
 
+bool CrashGate::has_pending_returned() const {
+  const auto says_so = [this](const CrashRecord& record) { return record.entry == pending()->entry && record.has_returned(); };
+  return pending() != nullptr && std::any_of(records_.begin(), records_.end(), says_so);
+}
+
 bool CrashGate::has_reached_pending() const { return pending() != nullptr && pending()->entry == held_; }
 
 std::uint64_t CrashGate::retry_id() const { return pending() != nullptr && pending()->entry == retrying_ ? retry_id_ : 0; }

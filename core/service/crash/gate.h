@@ -43,6 +43,8 @@ class CrashGate final : public replica::ApplyGate {
   base::Result<bool> load();
   // The record of the first entry that this member has died in and not passed since. Null if there is none.
   const CrashRecord* pending() const;
+  // A record of that entry says that its handler has returned.
+  bool has_pending_returned() const;
   // That entry is committed, and is the next one to apply.
   bool has_reached_pending() const;
   // Returns a nonzero ID while the pending record is retrying. The `retry` in the log must have this ID.

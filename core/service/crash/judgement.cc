@@ -68,7 +68,12 @@ CrashJudgement judge_crash(const CrashFacts& facts) {
   for (const ReportedMember& member : facts.members) {
     const lockstep::CrashReport::Record* const record = record_of_entry(member, facts.record);
     ASSERT(!has_applied(member, facts.record.entry()));
-    operator_skips = operator_skips || (record != nullptr && record->operator_skips());
+    if (record != nullptr && record->has_returned()) {
+      const std::string why = " was killed while it stored the entry's rows, so the write may be acknowledged, and cannot be skipped";
+      return {Kind::wait, false, {}, member_text(member) + why + "; give it more memory, and run `lockstep crashes retry`"};
+    }
+    // The operator has not seen a later crash in another of the entry's handlers.
+    operator_skips = operator_skips || (record != nullptr && record->operator_skips() && record->step() == facts.record.step());
     const std::string missing = missing_proof(member, facts.record);
     if (obstacle.empty() && !missing.empty()) obstacle = member_text(member) + missing;
   }

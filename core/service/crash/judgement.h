@@ -4,7 +4,7 @@
 // it proves that it never completed it, and promises not to run it.
 //
 // Invariants of a judgement:
-//   - Nothing is skipped if a member that responds has applied the entry, not even by the operator.
+//   - Nothing is skipped if a member that responds has applied the entry or has returned from its handler, not even by the operator.
 //   - An automatic skip has the proof of every voter and learner.
 //   - The judging member hands its leadership only to a voter whose snapshot it accepts (gate.h).
 #pragma once

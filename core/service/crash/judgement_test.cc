@@ -50,6 +50,7 @@ TEST_CASE("an entry is skipped automatically only with a proof from every member
       {"flag", [](auto&, auto& report, auto&) { report.set_skips_automatically(false); }, Kind::needs_operator, Kind::skip},
       {"replaced", [](auto& facts, auto&, auto&) { facts.has_membership_change = true; }, Kind::needs_operator, Kind::skip},
       {"retrying", [](auto&, auto&, auto& record) { record.set_retry_id(1); }, Kind::needs_operator, Kind::skip},
+      {"storing", [](auto&, auto&, auto& record) { record.set_has_returned(true); }, Kind::wait, Kind::wait},
       {"level", [](auto& facts, auto&, auto&) { facts.has_feature_level = false; }, Kind::wait, Kind::wait},
       {"applied", [](auto&, auto& report, auto&) { report.set_applied(10); }, Kind::applied_elsewhere, Kind::applied_elsewhere},
       {"a later entry", [](auto&, auto&, auto& record) { record.set_entry(11); }, Kind::applied_elsewhere, Kind::applied_elsewhere},
@@ -66,6 +67,13 @@ TEST_CASE("an entry is skipped automatically only with a proof from every member
     CHECK(judge_crash(facts).kind == one.with_operator);
     CHECK(judge_crash(facts).is_by_operator == (one.alone == Kind::needs_operator));
   }
+}
+
+TEST_CASE("an operator's skip is not for a later crash in another handler of the entry") {
+  CrashFacts facts = facts_with_proof();
+  facts.members[1].report->mutable_record()->set_operator_skips(true);
+  facts.record.set_step(1);
+  CHECK(judge_crash(facts).kind == CrashJudgement::Kind::needs_operator);
 }
 
 TEST_CASE("only the exact name of a crash record is one") {

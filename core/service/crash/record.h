@@ -36,6 +36,8 @@ std::uint64_t request_hash(std::string_view caller, std::string_view request);
 // Outside the log, `request_id` is the request_hash() or 0, and `step` is the HandlerRole.
 struct CrashRecord {
   static constexpr base::LogIndex kNoPromise{UINT64_MAX};
+  // As kNoPromise, and the handler had returned: the process died while it stored the rows, perhaps after the client had its response.
+  static constexpr base::LogIndex kHasReturned{UINT64_MAX - 1};
 
   base::LogIndex entry;          // 0: the handler ran outside the log, like a read
   std::uint64_t request_id = 0;  // the request ID in the entry's command; it tells the entry from one of another history
@@ -48,7 +50,8 @@ struct CrashRecord {
   // The member has never completed the entry, so it cannot have acknowledged it.
   bool is_first_attempt() const { return never_completed_from <= entry; }
   // It comes from deaths that the process could not record itself (running_note.h). Requires: is_of_entry().
-  bool is_from_note() const { return never_completed_from == kNoPromise; }
+  bool is_from_note() const { return never_completed_from >= kHasReturned; }
+  bool has_returned() const { return never_completed_from == kHasReturned; }
 
   friend auto operator<=>(const CrashRecord&, const CrashRecord&) = default;
 };

@@ -30,8 +30,9 @@ std::size_t gather_suspects(std::span<NoteSlot> slots) {
 }  // namespace
 
 RunningNote::RunningNote(Memory& memory) : memory_(memory) {
+  const bool has_waited_for_disk = memory.series.is_running != 0;
   for (const Activity activity : {Activity::handler, Activity::storing, Activity::delivery}) {
-    if (last_death_.empty()) count_death(slots_of(activity));
+    if (last_death_.empty() && !has_waited_for_disk) count_death(slots_of(activity));
     if (activity == Activity::handler) count_series();
     suspect_counts_[static_cast<std::size_t>(activity)] = gather_suspects(slots_of(activity));
   }
@@ -73,7 +74,10 @@ std::vector<CrashRecord> RunningNote::records() const {
   const std::uint64_t deaths_to_blame = suspect_count > 1 ? kDeathsToBlameSeveral : kDeathsToBlame;
   for (const Slot& slot : last_death_) {
     if (slot.deaths < deaths_to_blame && memory_.series.deaths < kDeathsToBlameSeveral) continue;
-    records.emplace_back(slot.place).never_completed_from = CrashRecord::kNoPromise;
+    // A process that replays the write may die in its handler, where an earlier one had enough memory.
+    const auto has_stored_it = [&slot](const Slot& storing) { return storing.deaths > 0 && is_same_place(storing.place, slot.place); };
+    const bool has_returned = std::any_of(memory_.storing.begin(), memory_.storing.end(), has_stored_it);
+    records.emplace_back(slot.place).never_completed_from = has_returned ? CrashRecord::kHasReturned : CrashRecord::kNoPromise;
   }
   return records;
 }

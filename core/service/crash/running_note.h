@@ -10,6 +10,8 @@
 // Invariant: a slot counts only deaths at one place, between which that place has never returned. So kills that have nothing to do with a
 // handler do not add up. Clients can vary their requests, so the note also counts consecutive deaths in one handler outside the log.
 //
+// A death counts for no place while the loop waits for the disk in one of the store's reads.
+//
 // A kill does not prove that the handler has caused it, and a power loss can bring back an old note. So the records that come from a note
 // promise nothing about the past, and only an operator can skip their entries.
 #pragma once
@@ -50,7 +52,7 @@ class RunningNote {
   struct Memory {
     std::array<Slot, 8> loop;
     std::array<Slot, 4> storing;
-    Slot series;  // the last of the consecutive deaths in one handler, and their number
+    Slot series;  // the last of the consecutive deaths in one handler, and their number; it is running during a wait for the disk
     std::array<Slot, 243> deliveries;
   };
 
@@ -66,6 +68,8 @@ class RunningNote {
   // Calls for deliveries must not overlap each other, but may overlap those of the loop. Returns null if no slot is free.
   Slot* enter(const CrashRecord& place, Activity activity);
   static void leave(Slot& slot);
+  // Any one thread may call it.
+  void set_waiting_for_disk(bool is_waiting) { memory_.series.is_running = is_waiting ? 1 : 0; }
   // An earlier process has died during this delivery, which has not returned since.
   bool is_suspect(const CrashRecord& delivery) const;
   // The member stops for a known reason, so the deliveries and the storing that go on are not to blame.

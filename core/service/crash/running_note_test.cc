@@ -27,6 +27,7 @@ TEST_CASE("the third death at one place and each further one give a record, whic
     REQUIRE(records.size() == 1);
     CHECK(records[0].entry == base::LogIndex(5));
     CHECK_FALSE(records[0].is_first_attempt());
+    CHECK_FALSE(records[0].has_returned());
   }
 }
 
@@ -76,6 +77,26 @@ TEST_CASE("a delivery is blamed although others begin beside it") {
 TEST_CASE("deaths while rows are stored add up, although their handler returns each time") {
   RunningNote::Memory memory{};
   for (const std::size_t count : {0U, 0U, 1U}) CHECK(kill_at(memory, place_in_entry(1), Activity::storing).size() == count);
+}
+
+TEST_CASE("a record says that its handler has returned, also if the last deaths were within that handler") {
+  for (const Activity last : {Activity::storing, Activity::handler}) {
+    RunningNote::Memory memory{};
+    kill_at(memory, place_in_entry(5), Activity::storing);
+    kill_at(memory, place_in_entry(5), last);
+    kill_at(memory, place_in_entry(5), last);
+    CHECK(kill_at(memory, place_in_entry(5), last).at(0).has_returned());
+  }
+}
+
+TEST_CASE("a kill while the loop waits for the disk is no handler's fault") {
+  RunningNote::Memory memory{};
+  for (int process = 0; process < 20; ++process) {
+    RunningNote note(memory);
+    CHECK(note.last_death().empty());
+    note.enter(place_in_entry(5), Activity::handler);
+    note.set_waiting_for_disk(true);
+  }
 }
 
 TEST_CASE("deaths in different requests of one read handler add up only if no other death lies between them") {

@@ -136,6 +136,8 @@ void OutboxSender::advance_attempts() {
 }
 
 base::Status OutboxSender::start(Request request) {
+  // It has its response, and only an operator can run its handler again.
+  if (find_parked(context_.machine.schema(), context_.machine.tables(), {{}, name(), request.row})) return {};
   const base::Result<std::optional<std::string_view>> value = context_.machine.row(outbox_.table, request.row);
   if (!value) return base::fail(value.error());
   // An overdue attempt may have completed the request meanwhile.
@@ -219,11 +221,14 @@ void OutboxSender::propose(Attempt& attempt) {
   attempt.stage = Stage::proposed;
   const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ||
                          context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
-  const bool may_grow = context_.quota->has_reserve();
-  if (attempt.lacks_space && !may_grow) context_.quota->begin_alarm();  // an operator may have disarmed it without making space
+  const bool may_grow = context_.allows(Growth::reserve);
+  // An operator may have disarmed the alarm without making space. A full disk has none.
+  if (attempt.lacks_space && !context_.quota->has_room_for(1)) context_.quota->begin_alarm();
   const bool lacks_index = attempt.lacks_index && !context_.machine.state().incomplete_indexes().empty();
   if (is_paused || lacks_index || (attempt.lacks_space && !may_grow)) return defer(attempt);
-  if (!context_.replica.propose(encode_result(name(), {attempt.request.row, attempt.response, may_grow}), {}, 0, attempt)) defer(attempt);
+  const std::string command =
+      encode_result(name(), {attempt.request.row, attempt.response, may_grow}, context_.machine.crash_gate().build());
+  if (!context_.replica.propose(command, {}, 0, attempt)) defer(attempt);
 }
 
 void OutboxSender::on_applied(Attempt& attempt, std::string_view answer) {

@@ -7,7 +7,7 @@
 //   calling -> overdue -> proposed, gone It has timed out, or its term has ended. Its thread may still return a response.
 //   proposed <-> deferred                The result was refused, or its handler must wait.
 //
-// Invariant: while this member leads, each row up to `newest_` has an attempt that holds a slot, or is in `retries_`.
+// Invariant: while this member leads, each row up to `newest_` has an attempt that holds a slot, is in `retries_`, or is parked.
 //
 // No request takes the outbox from the others. Retries leave some slots and half of the overdue threads to first attempts, and one request
 // has only a few overdue threads. Requests during which an earlier process has died run one at a time, so the next death names its cause.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/mark.h"
-#include "core/node/request/quota.h"
 
 namespace service::inline lockstep_internal {
 
@@ -35,17 +34,15 @@ void Ticker::stop() {
 
 // Whether the timers that wait for space may run. It is called for every entry, and mostly there are none.
 bool Ticker::may_unpark() const {
-  return context_.machine.tables().size(context_.machine.schema().parked()) > 0 && context_.quota->has_reserve();
+  return context_.machine.tables().size(context_.machine.schema().parked()) > 0 && context_.allows(Growth::reserve);
 }
 
 std::optional<base::Instant> Ticker::next_tick() const {
   // Before the first entry of its term is applied, the last stamp is another leader's.
   if (is_proposed_ || term_ != context_.machine.backend().applied_term()) return std::nullopt;
   if (!context_.machine.has_accepted_build()) return std::nullopt;
-  // A restored cluster has timers before it has its feature level, below which it could not skip one that crashes. It needs no tick
-  // before it serves, and a new cluster needs only those that fill its indexes.
-  const bool may_fill = context_.has_feature_level && !context_.is_restored;
-  if (!may_fill && !context_.machine.is_founded()) return std::nullopt;
+  // An old backup has timers, and its founders may yet agree on better rules than it had.
+  if (!context_.has_feature_level && !context_.machine.is_founded()) return std::nullopt;
   const std::optional<Deadline> timer = context_.machine.work().next(may_unpark());
   if (!timer) return std::nullopt;
   const Header& header = context_.machine.header();
@@ -67,7 +64,7 @@ void Ticker::arm(base::Instant at) {
 }
 
 // A timer that sets itself again counts once, so each task does one step in a round.
-std::uint64_t Ticker::plan_round() {
+std::uint64_t Ticker::plan_round(std::size_t tick_count) {
   const Machine& machine = context_.machine;
   const Header& header = machine.header();
   const base::Instant now = context_.world.clock.now();
@@ -75,7 +72,7 @@ std::uint64_t Ticker::plan_round() {
   std::uint64_t count = 0;
   round_cost_ = {};
   std::optional<Deadline> next = machine.work().next(may_unpark());
-  for (; next && next->at <= cluster_now && count < kTimersPerTick * (extra_ticks_.size() + 1); ++count) {
+  for (; next && next->at <= cluster_now && count < kTimersPerTick * tick_count; ++count) {
     const base::Duration cost = machine.work().cost(next->table);
     if (count > 0 && round_cost_ + cost > io::kTurnShare) break;
     round_cost_ += cost;
@@ -89,9 +86,13 @@ void Ticker::on_timer() {
   const base::Instant now = context_.world.clock.now();
   if (!at) return;
   if (*at > now) return arm(*at);
-  const std::string_view mark = context_.quota->has_reserve() ? "" : kTickWithoutGrowth;
-  const auto tick = [mark](std::uint64_t timer_count) { return encode({CommandKind::tick, 0, timer_count, mark}); };
-  std::uint64_t left = plan_round();
+  const bool may_grow = context_.allows(Growth::reserve);
+  const auto tick = [&](std::uint64_t timer_count) {
+    return encode({CommandKind::tick, context_.machine.crash_gate().build(), timer_count, may_grow ? "" : kTickWithoutGrowth});
+  };
+  // Near a limit, the next entry must wait until the size of this one is known.
+  const bool is_near_limit = may_grow && (!context_.allows(Growth::rows) || context_.machine.is_short_of_space());
+  std::uint64_t left = plan_round(is_near_limit ? 1 : extra_ticks_.size() + 1);
   for (ExtraTick& extra : extra_ticks_) {
     if (left <= kTimersPerTick || extra.is_proposed) continue;
     extra.is_proposed = context_.replica.propose(tick(kTimersPerTick), {}, 0, extra).has_value();

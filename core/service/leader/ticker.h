@@ -9,6 +9,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -40,7 +41,7 @@ class Ticker final : private io::Timer, private replica::Proposal {
   bool may_unpark() const;
   std::optional<base::Instant> next_tick() const;
   // Returns the number of timers, and sets `round_cost_`.
-  std::uint64_t plan_round();
+  std::uint64_t plan_round(std::size_t tick_count);
   void arm(base::Instant at);
 
   CallContext& context_;

@@ -18,7 +18,7 @@ std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definitio
 }
 
 bool must_wait(const Machine& machine) {
-  return machine.versions().is_frozen() || !machine.state().incomplete_indexes().empty() || machine.work().has_pending_hook();
+  return machine.versions().is_frozen() || !machine.state().incomplete_indexes().empty() || machine.work().pending_hook();
 }
 
 // It also stops before a drop, so that the handlers of that version can finish with the table.
@@ -37,7 +37,8 @@ std::uint32_t next_stop(const Machine& machine, std::uint32_t target) {
 
 std::string version_command(const Machine& machine, std::uint32_t version, std::string_view schema) {
   const lockstep::detail::Definition& definition = machine.schema().definition();
-  return encode({CommandKind::set_version, 0, version, definition.name, encode_hooks(hooks_up_to(definition, version), schema)});
+  const std::string hooks = encode_hooks(hooks_up_to(definition, version), schema);
+  return encode({CommandKind::set_version, machine.crash_gate().build(), version, definition.name, hooks});
 }
 
 // The leader of a new cluster does not wait for absent founders, so it takes its own schema if their version is its own.
@@ -64,7 +65,7 @@ bool has_crashed(const Machine& machine, std::string_view handler) { return !mac
 // A new cluster runs all hooks before any call. A restored one serves as soon as its upgrade must wait, as a running cluster does.
 bool may_serve(const CallContext& context, bool has_target, bool has_step) {
   const Machine& machine = context.machine;
-  if (has_target && !machine.work().has_pending_hook()) return true;
+  if (has_target && !machine.work().pending_hook()) return true;
   if (has_step || machine.header().version == 0) return false;
   if (context.is_restored) return true;
   // It waits for another build, or a drop waits for work, which only a running cluster does.
@@ -99,7 +100,7 @@ std::vector<std::string> unstarted_indexes(const Machine& machine) {
   for (const lockstep::detail::IndexDefinition& index : machine.schema().definition().indexes) {
     const std::string& name = machine.tables().name(index.entries);
     if (index.since > machine.header().version || machine.tables().size(index.state) > 0 || machine.is_dropped(name)) continue;
-    if (!machine.work().has_pending_hook()) names.push_back(name);
+    if (!machine.work().pending_hook()) names.push_back(name);
   }
   return names;
 }
@@ -145,17 +146,17 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
 std::optional<std::string> next_upgrade_command(const Machine& machine) {
   if (!machine.rules().keeps_work || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
 
+  // Only an earlier feature level leaves an index without the task that fills it.
   const std::vector<const lockstep::detail::IndexDefinition*> incomplete = machine.state().incomplete_indexes();
   for (const lockstep::detail::IndexDefinition* const index : incomplete) {
     const std::string& task = machine.tables().name(index->fill);
     if (machine.tables().size(index->fill) == 0 && !has_crashed(machine, task)) return encode({CommandKind::resume_fill, 0, 0, task});
   }
 
-  const std::optional<FailedWork> hook = machine.work().earlier().list().first_pending_hook();
-  if (!hook || has_crashed(machine, hook->handler) || find_hook(machine.schema().definition(), hook->handler) == nullptr)
-    return std::nullopt;
-  if (hook->cause == FailureCause::wait && !incomplete.empty()) return std::nullopt;
-  return encode({CommandKind::retry_work, 0, hook->id, hook->handler});
+  const std::optional<FailedWork> hook = machine.work().pending_hook();
+  if (!hook || !incomplete.empty() || !machine.schema().has_handler(WorkKind::hook, hook->handler)) return std::nullopt;
+  const bool waits = hook->parked ? machine.work().still_waits(*hook->parked, true) : has_crashed(machine, hook->handler);
+  return waits ? std::nullopt : std::optional(retry_command(*hook, machine.crash_gate().build()));
 }
 
 }  // namespace service

@@ -3,12 +3,29 @@
 #include <string>
 
 #include "core/base/utf8.h"
+#include "lockstep/outbox.h"
 
 namespace service::inline lockstep_internal {
 
 namespace {
 
 constexpr std::size_t kSkippedListedMax = 100;
+
+std::optional<FailedWork> find_failed(const Machine& machine, std::uint64_t id) {
+  for (FailedWork& one : machine.work().failed()) {
+    if (one.id == id) return std::move(one);
+  }
+  return std::nullopt;
+}
+
+// An error is the disk's.
+base::Result<std::string> key_text(Machine& machine, const FailedWork& work) {
+  if (work.kind == WorkKind::timer) return machine.schema().timer_key_text(work.handler, work.key_start);
+  if (work.kind == WorkKind::hook || !work.parked) return work.key_start;
+  const base::Result<std::optional<std::string_view>> row = machine.row(*machine.tables().find(work.handler), work.parked->key);
+  if (!row) return base::fail(row.error());
+  return lockstep::detail::decode_outbox_row(row->value_or("")).value_or(lockstep::detail::OutboxRow()).key;
+}
 
 }  // namespace
 
@@ -53,7 +70,12 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     lockstep::ListCrashesResponse::Failed& failed = *response.add_failed();
     failed.set_id(one.id);
     failed.set_handler(base::to_valid_utf8(one.handler));
-    failed.set_key(one.kind == WorkKind::timer ? machine.schema().timer_key_text(one.handler, one.key_start) : one.key_start);
+    const base::Result<std::string> key = key_text(machine, one);
+    if (!key) {
+      call.fail(status_of(node::ErrorId::stopped));
+      return context_.failure.on_read_failed(key.error());
+    }
+    failed.set_key(*key);
     failed.set_cause(one.cause == FailureCause::error ? "error" : one.cause == FailureCause::crash ? "crash" : "wait");
   }
   for (UnfinishedWork& one : unfinished_work(context_, senders_)) *response.add_unfinished() = std::move(one);
@@ -94,23 +116,24 @@ void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerReq
 }
 
 void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
-  const std::optional<FailedWork> failed = context_.machine.work().earlier().list().find(request.id());
+  const std::optional<FailedWork> failed = find_failed(context_.machine, request.id());
   if (!failed) return call.fail(no_such_work());
-  const std::string command = encode({CommandKind::retry_work, 0, failed->id, failed->handler});
-  if (!context_.machine.is_applicable(command)) {
-    return call.fail(failure(rpc::StatusCode::failed_precondition, "this build lacks that handler, so the work can only be discarded"));
-  }
+  if (!context_.machine.schema().has_handler(failed->kind, failed->handler)) return call.fail(no_such_handler());
   if (context_.machine.header().is_held && failed->kind != WorkKind::hook) {
     return call.fail(failure(rpc::StatusCode::failed_precondition, "a restore holds this work; see `lockstep snapshot release --help`"));
   }
-  if (!context_.quota->has_reserve()) {
+  if (!context_.allows(Growth::reserve)) {
     return call.fail(failure(rpc::StatusCode::failed_precondition, "the store is full; erase rows, raise the quota, or discard the work"));
   }
+  const std::string command = retry_command(*failed, context_.machine.crash_gate().build());
   request.allow_other_builds() ? writes_.take(context_, writes_).start(call, command) : work_retry_.start(call, command);
 }
 
 void CrashService::discard_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
-  writes_.take(context_, writes_).start(call, encode({CommandKind::discard_work, 0, request.id()}));
+  // The log decides about an ID of the earlier list, which this member may not have yet.
+  FailedWork work;
+  work.id = request.id();
+  writes_.take(context_, writes_).start(call, discard_command(find_failed(context_.machine, request.id()).value_or(work)));
 }
 
 void CrashService::release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {
@@ -130,7 +153,8 @@ void add_crash_metrics(Machine& machine, node::MetricsText& text) {
                {{"method", last.handler}, {"decided_by", last.is_by_operator ? "operator" : "cluster"}});
   }
   for (const CrashedHandler& handler : tables.all_crashed()) {
-    text.gauge("lockstep_service_disabled_method", "1 if a handler is disabled because it has crashed twice, and 0 after its first crash.",
+    text.gauge("lockstep_service_disabled_method",
+               "1 if a handler is disabled because it has crashed or failed twice, and 0 after the first time.",
                handler.is_disabled() ? 1 : 0, {{"method", handler.name}});
   }
   for (const CrashedHandler& handler : tables.all_crashed()) {

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/node/request/quota.h"
 #include "core/service/inspect/datum.h"
 #include "core/service/state/edits.h"
 
@@ -83,7 +82,7 @@ void EditService::apply(rpc::UnaryCall& call, const lockstep::EditRequest& reque
 
   // Like a timer, an edit may use the reserve above the quota. Erasing always works.
   const bool only_erases = std::ranges::all_of(request.rows(), [](const lockstep::EditRequest::Row& row) { return row.erases(); });
-  if (!only_erases && !context_.quota->has_reserve()) return call.fail(status_of(node::ErrorId::no_space));
+  if (!only_erases && !context_.allows(Growth::reserve, request.ByteSizeLong())) return call.fail(status_of(node::ErrorId::no_space));
   writes_.take(context_, writes_).start(call, encode({CommandKind::edit, 0, 0, {}, request.SerializeAsString()}));
 }
 

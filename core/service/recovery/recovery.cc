@@ -124,6 +124,7 @@ lockstep::CrashReport CrashRecovery::own_report() const {
   record.set_is_first_attempt(pending->is_first_attempt());
   record.set_is_reached(gate().has_reached_pending());
   record.set_was_killed(pending->is_from_note());
+  record.set_has_returned(gate().has_pending_returned());
   record.set_checks_sources(true);
   for (const base::MemberId source : gate().sources()) record.add_sources(source.value());
   record.set_retry_id(gate().retry_id());

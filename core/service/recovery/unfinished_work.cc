@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "core/base/utf8.h"
-#include "core/node/request/quota.h"
 #include "core/service/leader/versions.h"
 
 namespace service::inline lockstep_internal {
@@ -38,7 +37,7 @@ std::string_view cause_text(FailureCause cause) {
 
 std::string parked_text(const std::string& reason) {
   if (reason == kParkedWhileDisabled) return "their handler is disabled";
-  return reason == kParkedWhileFull ? "the store is full" : "the index " + reason.substr(1) + " is not complete";
+  return reason == kParkedWhileFull ? "the store or the leader's disk is full" : "the index " + reason.substr(1) + " is not complete";
 }
 
 void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
@@ -77,14 +76,17 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
 std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const std::list<OutboxSender>& senders) {
   const Machine& machine = context.machine;
   const Tables& tables = machine.tables();
+  const std::vector<Deadline> parked = first_parked(machine.schema(), tables);
   std::vector<UnfinishedWork> all;
   if (!machine.is_founded()) add_unfinished(all, "founding", "", 1, "a new cluster runs all hooks before any call");
   if (machine.header().is_held) add_unfinished(all, "held", "", 1, "a restore holds all timers, tasks and outboxes");
 
   for (const lockstep::detail::IndexDefinition* const index : machine.state().incomplete_indexes()) {
     const std::string& name = tables.name(index->entries);
-    if (tables.size(index->fill) > 0) add_unfinished(all, "filling", name, 1, "it is being filled");
-    else if (machine.rules().keeps_work) add_unfinished(all, "index", name, 1, "a step of its filling has crashed");
+    const auto has_failed = [&](const Deadline& first) { return first.table == tables.name(index->fill) && is_failure(first.reason); };
+    if (tables.size(index->fill) > 0 && std::ranges::none_of(parked, has_failed))
+      add_unfinished(all, "filling", name, 1, "it is being filled");
+    else if (machine.rules().keeps_work) add_unfinished(all, "index", name, 1, "a step of its filling has crashed or failed");
     else add_unfinished(all, "index", name, 1, "a step of its filling has crashed, and the cluster lacks feature level 17");
   }
 
@@ -96,8 +98,9 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   }
   add_unfinished(all, "lost", "", machine.work().earlier().list().lost_count(), "the list of failed work had no space for it");
 
-  for (const Deadline& first : first_parked(machine.schema(), tables)) {
-    if (first.reason == kParkedWhileHeld || !machine.work().still_waits(first, context.quota->has_reserve())) continue;
+  for (const Deadline& first : parked) {
+    const bool is_listed_above = first.reason == kParkedWhileHeld || is_failure(first.reason) || is_hook(first.table);
+    if (is_listed_above || !machine.work().still_waits(first, context.allows(Growth::reserve))) continue;
     add_unfinished(all, "timers", first.table, 1, parked_text(first.reason));
   }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/node/maintenance/corrupt_alarm.h"
+#include "core/node/request/quota.h"
 #include "core/service/state/sessions.h"
 
 namespace service::inline lockstep_internal {
@@ -32,6 +33,8 @@ std::optional<rpc::Status> CallContext::check_version(const Method& method) cons
                                                               " on every member, but the cluster is at version " + std::to_string(version) +
                                                               "; finish the upgrade");
 }
+
+bool CallContext::allows(Growth growth, std::size_t bytes) const { return service::allows(quota->room_for(bytes), growth); }
 
 void CallContext::send_position(rpc::CallContext& call) const {
   if (machine.schema().has_stale_reads()) call.set_response_metadata(kPositionHeader, to_text(position()));

@@ -1,6 +1,8 @@
 // core/service/request/call_context.h: the node's context, with what all calls of a service share.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -12,6 +14,7 @@
 #include "core/service/protocol.h"
 #include "core/service/request/callers.h"
 #include "core/service/request/held_calls.h"
+#include "core/service/request/known_time.h"
 #include "core/service/request/waiters.h"
 #include "core/service/state/machine.h"
 
@@ -26,6 +29,8 @@ struct CallContext : node::Context {
   std::string read(std::size_t method, std::string& request, std::string_view caller);
   // The error for a method that the cluster does not have yet.
   std::optional<rpc::Status> check_version(const Method& method) const;
+  // Whether a command of this size may add to the store now.
+  bool allows(Growth growth, std::size_t bytes = 0) const;
   Position position() const { return {machine.members().lineage().id(), machine.applied().value()}; }
   bool has_reached(const Position& seen) const { return position().lineage == seen.lineage && position().index >= seen.index; }
   // After a read index this member has every state of its history that a client can have seen. A position without a lineage may be of any.
@@ -39,6 +44,7 @@ struct CallContext : node::Context {
   node::SliceQueue slices{loop, io::kTurnShare};  // runs read handlers and trials
   base::Instant suspect_runs_until = {};          // the timeout of a running delivery during which an earlier process has died
   std::optional<base::Instant> leaderless_since = {};
+  KnownTime known_time{std::min<base::Duration>(machine.schema().definition().keys.lifetime / 32, std::chrono::seconds(1))};
   std::map<std::string, std::string> index_faults;  // what the sample at this start has found, by index
   Waiters waiters{loop};
   HeldCalls held{*this, waiters};

@@ -133,7 +133,13 @@ std::optional<rpc::Status> Methods::read_key(const rpc::CallContext& call, std::
 
   const auto lifetime = std::chrono::ceil<std::chrono::milliseconds>(definition.keys.lifetime);
   command.key = CallKey{*key, key_id(caller, *key), lifetime, definition.keys.count_max};
-  command.session = command.number = 0;
+  const KeyIndex& keys = context_.machine.state().store().key_index();
+  const bool is_stored = keys.expiry_of(command.key->id).has_value();
+  if (!is_stored && keys.count_of(caller) >= definition.keys.caller_count_max) return too_many_keys_of_caller();
+
+  // A retry of a write that has been executed must be void if it does not find the key, however new its request is.
+  command.session = 0;
+  command.number = is_stored ? 0 : static_cast<std::uint64_t>(context_.known_time.at(now).time_since_epoch().count());
   return std::nullopt;
 }
 

@@ -6,7 +6,6 @@
 #include "core/base/mark.h"
 #include "core/base/release.h"
 #include "core/node/answer.h"
-#include "core/node/request/quota.h"
 #include "core/service/protocol.h"
 #include "core/service/state/sessions.h"
 
@@ -30,12 +29,11 @@ void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string comm
 void WriteCall::attempt() {
   HeldCall::unlink();
   if (context_.is_stopped) return fail(node::ErrorId::stopped);
-  // While this member stalled, another attempt may have been executed, and its key may have expired.
+  // Below feature level 20 no command is void. While this call waited, another attempt may have been executed, and its key may have expired.
   if (too_old_at_ && context_.world.clock.now() > *too_old_at_) return fail(node::ErrorId::timeout);
 
   // Only a trial tells whether a write needs space, which matters only if there is none.
-  const bool has_disk_space = context_.machine.backend().has_room_for(context_.growing_bytes + command_.size());
-  const bool has_room = has_disk_space && context_.quota->has_room_for(command_.size());
+  const bool has_room = context_.allows(Growth::rows, command_.size());
   bool needs_space = false;
   if (is_call(command_) && (may_wait_ || !has_room)) {
     base::Result<Calls::Trial> trial = context_.machine.calls().try_call(command_, caller_, !has_room);
@@ -45,8 +43,7 @@ void WriteCall::attempt() {
     }
     if (trial->waits_for) return park(*trial->waits_for);
     if (trial->refusal) return was_withdrawn_ ? fail(node::ErrorId::timeout) : node::respond(finish(), *trial->refusal);
-    const bool has_reserve = has_disk_space && context_.quota->has_reserve();
-    needs_space = trial->growth == Growth::rows || (trial->growth == Growth::task_and_rows && !has_reserve);
+    needs_space = !has_room && !context_.allows(trial->growth, command_.size());
   }
   if (session_ != 0) context_.leadership.wait(*this);
   propose(*call_, command_, needs_space ? command_.size() : 0);

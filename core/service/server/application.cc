@@ -86,6 +86,7 @@ node::Tuning Options::default_tuning() {
   node::Tuning tuning;
   tuning.quota_bytes_default = -1;
   tuning.limits_key_memory = true;
+  tuning.ignores_silent_founders = true;
   tuning.overload_text = "lockstep: this member is overloaded";
   tuning.marks_errors = true;
   tuning.exposed_headers = "lockstep-position, lockstep-cursor, www-authenticate";

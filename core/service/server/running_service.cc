@@ -102,6 +102,7 @@ bool RunningService::begin_initial_check(io::Completion& done) {
 }
 
 base::Status RunningService::on_serving() {
+  context_.known_time.reset(context_.world.clock.now(), context_.machine.header().now);
   crash_recovery_.on_serving();
   return {};
 }
@@ -117,9 +118,15 @@ void RunningService::on_leader(base::MemberId leader) {
 }
 
 void RunningService::on_applied() {
+  context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
   context_.waiters.on_entry_end();
   if (context_.quota != nullptr) context_.quota->check_size_soon();
   schedule_leader_work();
+}
+
+void RunningService::on_all_changed() {
+  context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
+  context_.waiters.notify_all();
 }
 
 void RunningService::schedule_leader_work() {

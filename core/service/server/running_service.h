@@ -67,7 +67,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_notified(const std::string& condition) override { context_.waiters.on_notified(condition); }
   void on_session_changed(std::uint64_t session) override { context_.waiters.wake_session(session); }
   void on_applied() override;
-  void on_all_changed() override { context_.waiters.notify_all(); }
+  void on_all_changed() override;
 
   void schedule_leader_work();
 

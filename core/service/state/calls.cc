@@ -14,6 +14,17 @@
 
 namespace service::inline lockstep_internal {
 
+namespace {
+
+// The answer that a retry gets. It is part of the replicated state, so it must be the same in all builds.
+std::string_view stored_part(std::string_view answer, const Rules& rules) {
+  using lockstep::detail::kExceptionText;
+  const bool has_thrown = answer.front() == static_cast<char>(lockstep::Code::internal) && answer.substr(1).starts_with(kExceptionText);
+  return has_thrown && rules.hides_exceptions ? answer.substr(0, 1 + kExceptionText.size()) : answer;
+}
+
+}  // namespace
+
 // --- writes -------------------------------------------------------------------------------------------
 
 base::Result<Growth> Calls::growth(const Rules& rules) {
@@ -28,6 +39,7 @@ base::Status Calls::call(EntryContext& entry) {
   IdempotencyKeys keys(state_.schema(), state_.store().key_index(), entry.rows, state_.header().now);
   std::optional<std::string> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
   if (command.key) known = keys.begin_write(command, entry.caller);
+  if (!known && command.key && is_void(command, state_.header().keys_erased_until)) known = answer_of(command_too_old());
   if (!known && state_.is_retired(command.name)) known = answer_of(method_retired(command.name));
   if (!known && state_.has_alarm(etcdserverpb::CORRUPT)) known = answer_of(status_of(node::ErrorId::corrupt));
   if (known) {
@@ -45,9 +57,9 @@ base::Status Calls::call(EntryContext& entry) {
   } else if (answer.front() == kWaitAnswer) {
     if (command.session != 0) sessions.renew_if_needed(command.session);
   } else if (command.key) {
-    keys.end_write(command, entry.caller, answer);
+    keys.end_write(command, entry.caller, stored_part(answer, entry.rules));
   } else if (command.session != 0) {
-    sessions.end_write(command, answer);
+    sessions.end_write(command, stored_part(answer, entry.rules));
   }
   return {};
 }
@@ -62,14 +74,14 @@ base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string
   handlers_.take_lack_of_memory();
   if (const base::Status called = call(entry); !called) return base::fail(called.error());
   const base::Result<Growth> grown = measures_growth ? growth(entry.rules) : Growth::none;
-  const bool adds_key = measures_growth && state_.tables().size(state_.schema().keys()) > state_.store().key_index().size();
+  const base::Result<bool> stores_response = measures_growth ? has_costly_response(state_.schema(), state_.tables()) : false;
   handlers_.roll_back();
 
   if (!grown) return base::fail(grown.error());
+  if (!stores_response) return base::fail(stores_response.error());
   if (answer.front() == kWaitAnswer) return renews ? Trial{} : Trial{answer.substr(1)};
   if (handlers_.take_lack_of_memory()) return Trial{std::nullopt, Growth::none, std::move(answer)};  // in the log it would end every member
-  // A write that frees space must work with a key too, so a key may use the quota's reserve.
-  return Trial{std::nullopt, adds_key ? std::max(*grown, Growth::task_and_rows) : *grown};
+  return Trial{std::nullopt, *stores_response ? std::max(*grown, Growth::reserve) : *grown};
 }
 
 // --- sessions -----------------------------------------------------------------------------------------

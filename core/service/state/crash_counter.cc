@@ -66,6 +66,12 @@ void CrashCounter::add_skips(EntryContext& entry) {
   }
 }
 
+void CrashCounter::count_error(EntryContext& entry, std::string_view handler, std::uint64_t id) {
+  const CrashCommand error{
+      .kind = CommandKind::count_crash, .entry = {}, .handler = handler, .id = id, .builds = {entry.command.build(), kUnnamedBuilds}};
+  count(entry.rows, error, crash_now(static_cast<std::uint64_t>(HandlerRole::uncalled), 0));
+}
+
 void CrashCounter::count_crash(EntryContext& entry) {
   const CrashCommand crash = *decode_crash_command(entry.logged->bytes);
   count(entry.rows, crash, crash_now(crash.step, crash.request));
@@ -94,8 +100,10 @@ void CrashCounter::count(Transaction& rows, const CrashCommand& command, const C
   const bool disables = after.is_disabled(crash.role) && !before.is_disabled(crash.role);
   if (!disables && after.refuses(crash.request) == before.refuses(crash.request)) return;
   const std::string what = disables ? "disabled a handler" : "refusing a request";
-  world_.observer.log(io::Level::error, what + " that has crashed twice; deploy a new build, or run `lockstep crashes enable`",
-                      {{"handler", command.handler}});
+  world_.observer.log(
+      io::Level::error,
+      what + " that has crashed twice, or whose work has failed twice; deploy a new build, or run `lockstep crashes enable`",
+      {{"handler", command.handler}});
 }
 
 }  // namespace service

@@ -29,6 +29,8 @@ class CrashCounter {
 
   // Call it at the end of each entry.
   void add_skips(EntryContext& entry);
+  // The work `id` has failed with an error. That counts as one crash, however often the same work fails.
+  void count_error(EntryContext& entry, std::string_view handler, std::uint64_t id);
   // These two apply the commands of their names.
   void count_crash(EntryContext& entry);
   void enable(EntryContext& entry);

@@ -123,15 +123,19 @@ void CrashTables::add_skipped(Transaction& rows, const CrashCommand& skip, std::
   rows.put(schema_.skipped(), lockstep::detail::encode(parts), {});
 }
 
+std::string restored_skip_key(std::string_view key, std::uint64_t position) {
+  SkippedKey parts;
+  if (!lockstep::detail::decode(key, parts)) return std::string(key);
+  std::get<0>(parts) = 0;
+  std::get<1>(parts) = position;
+  return lockstep::detail::encode(parts);
+}
+
 void CrashTables::forget_entries(Transaction& rows) const {
-  std::uint64_t position = 0;  // it keeps their order, in the place of the step
+  std::uint64_t position = 0;
   for (const std::string& key : keys_with_prefix(schema_.skipped(), {})) {
-    SkippedKey parts;
-    if (!lockstep::detail::decode(key, parts)) continue;
-    std::get<0>(parts) = 0;
-    std::get<1>(parts) = position++;
     rows.erase(schema_.skipped(), key);
-    rows.put(schema_.skipped(), lockstep::detail::encode(parts), {});
+    rows.put(schema_.skipped(), restored_skip_key(key, position++), {});
   }
 }
 
@@ -154,6 +158,11 @@ void CrashTables::add_crash(Transaction& rows, const CrashCommand& command, cons
   for (const std::uint64_t build : command.builds) {
     rows.put(schema_.crashes(), encode(DetailedCrashKey(command.handler, command.id, build, role, crash.request, at)), {});
   }
+}
+
+void CrashTables::forget_crash(Transaction& rows, std::string_view handler, std::uint64_t id) const {
+  for (const std::string& key : keys_with_prefix(schema_.crashes(), crash_prefix(handler) + lockstep::detail::encode(id)))
+    rows.erase(schema_.crashes(), key);
 }
 
 void CrashTables::forget_crashes(Transaction& rows, std::string_view handler) const {

@@ -20,6 +20,8 @@ namespace service::inline lockstep_internal {
 
 // Two crashes add up only within this much cluster time. What they have caused lasts until the handler is enabled.
 inline constexpr lockstep::Duration kCrashLifetime = std::chrono::hours(1);
+// An entry names only its proposer's build. This stands for the other builds in which it has thrown an exception.
+inline constexpr std::uint64_t kUnnamedBuilds = 0;
 inline constexpr std::size_t kSkippedKeyBytesMax = 256;
 
 struct SkippedHandler {
@@ -49,6 +51,10 @@ struct CrashedHandler {
   std::size_t refused_request_count() const;
 };
 
+// A restored cluster gives its skipped handlers the entry 0, because their log indexes are those of an earlier history. `position` keeps
+// their order.
+std::string restored_skip_key(std::string_view key, std::uint64_t position);
+
 class CrashTables {
  public:
   CrashTables(const Schema& schema, const Tables& tables) : schema_(schema), tables_(tables) {}
@@ -65,11 +71,12 @@ class CrashTables {
 
   // `rows` is a transaction on the same tables. Repeating one of these changes nothing.
   void add_skipped(Transaction& rows, const CrashCommand& skip, std::string_view key) const;
-  // Gives all skipped handlers the entry 0, because their log indexes are those of an earlier history.
+  // Gives each row of `$skipped` its restored_skip_key().
   void forget_entries(Transaction& rows) const;
   // It also erases the crashes of that name that have expired without any effect.
   void add_crash(Transaction& rows, const CrashCommand& command, const Crash& crash) const;
   void forget_crashes(Transaction& rows, std::string_view handler) const;
+  void forget_crash(Transaction& rows, std::string_view handler, std::uint64_t id) const;
 
  private:
   std::vector<std::string> keys_with_prefix(TableId table, std::string_view prefix) const;

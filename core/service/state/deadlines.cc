@@ -1,9 +1,13 @@
 #include "core/service/state/deadlines.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/service/schema.h"
+#include "core/service/state/crash_tables.h"
+#include "core/service/state/earlier/failed_list.h"
 
 namespace service::inline lockstep_internal {
 
@@ -67,6 +71,44 @@ std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables) {
     next = parked_from(schema, tables, key_of({lockstep::Time::max(), first.table, {}, first.reason}));
   }
   return firsts;
+}
+
+std::optional<Deadline> find_parked(const Schema& schema, const Tables& tables, Deadline work) {
+  for (Deadline& first : first_parked(schema, tables)) {
+    work.reason = std::move(first.reason);
+    if (first.table == work.table && tables.contains(schema.parked(), key_of(work))) return work;
+  }
+  return std::nullopt;
+}
+
+// JSON numbers are exact up to 2^53.
+std::uint64_t id_of(const Deadline& parked) {
+  constexpr std::uint64_t kFirstId = std::uint64_t{1} << 47U;
+  return kFirstId + base::hash64(key_of({parked.at, parked.table, parked.key})) % kFirstId;
+}
+
+std::vector<FailedWork> failed_work(const Schema& schema, const Tables& tables) {
+  std::vector<Deadline> parked;
+  for (const Deadline& first : first_parked(schema, tables)) {
+    if (is_fill(first.table) || !(is_failure(first.reason) || is_hook(first.table))) continue;
+    std::optional<Deadline> one = first;
+    for (std::size_t count = 0; one && count < kListedWorkMax; ++count) {
+      parked.push_back(*one);
+      one = parked_after(schema, tables, first, *one);
+    }
+  }
+  const auto order = [](const Deadline& one) {
+    return std::tuple(!is_hook(one.table), one.at, std::string_view(one.key), std::string_view(one.table));
+  };
+  std::sort(parked.begin(), parked.end(), [&order](const Deadline& one, const Deadline& other) { return order(one) < order(other); });
+
+  std::vector<FailedWork> all = FailedList(schema, tables).failed();
+  for (const Deadline& one : parked) {
+    const WorkKind kind = schema.kind_of_work(one.table);
+    const std::string key_start = kind == WorkKind::timer ? one.key.substr(0, kSkippedKeyBytesMax) : "";
+    all.push_back({id_of(one), kind, one.table, cause_of(one.reason), key_start, one});
+  }
+  return all;
 }
 
 std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const std::function<bool(const Deadline&)>& still_waits,

@@ -1,11 +1,13 @@
-// core/service/state/deadlines.h: the order in which a service's timers fire. The steps of tasks are timers too.
+// core/service/state/deadlines.h: the rows that say which work is ready and which is parked (scheduler.h), and the order in which it runs.
 //
-// From feature level 17 on, a timer that is due but cannot run is *parked* with the reason. It keeps its deadline, and costs nothing until
-// that reason has ended. It then fires before all timers with later deadlines.
+//   $deadlines   (deadline, table, key)                      timers and the steps of tasks
+//   $parked      (handler, reason, deadline, key) -> response  those, hooks, and outbox requests whose result has failed
 //
-// Invariant: each row of a table of timers has exactly one row in `$deadlines` or in `$parked`.
+// A hook and a request have the deadline 0. A hook's key is its place in the order of hooks, and a request's is that of its row.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -30,23 +32,25 @@ inline constexpr std::string_view kParkedAfterCrash = "crash";
 inline bool is_failure(std::string_view reason) { return reason == kParkedAfterError || reason == kParkedAfterCrash; }
 FailureCause cause_of(std::string_view reason);
 
-struct Deadline {
-  lockstep::Time at;
-  std::string table;
-  std::string key;
-  std::string reason = {};  // empty unless it is parked
-
-  friend auto operator<=>(const Deadline&, const Deadline&) = default;
-};
-
 // Returns the key of the deadline's row in `$deadlines` or `$parked`.
 std::string key_of(const Deadline& deadline);
-// The table of the timer that such a row schedules. Empty for any other row.
+// The table of the work that such a row schedules. Empty for any other row.
 std::string scheduled_table(const RowParts& row);
 
 std::vector<Deadline> all_deadlines(const Schema& schema, const Tables& tables);
 // The first parked timer of each table and reason.
 std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables);
+
+// The row in `$parked` that has the deadline, the table and the key of `work`, whatever its reason.
+std::optional<Deadline> find_parked(const Schema& schema, const Tables& tables, Deadline work);
+
+// Only the first of each handler are listed. It takes an operator, or an hour, for each two to fail.
+inline constexpr std::size_t kListedWorkMax = 1000;
+// Stays the same while the work is parked, and is above those of the earlier list.
+std::uint64_t id_of(const Deadline& parked);
+// The work that has failed, and the hooks that wait: first what earlier feature levels have left, then hooks in their order, then the rest
+// by deadline. Fills are left out, because no operator may discard one.
+std::vector<FailedWork> failed_work(const Schema& schema, const Tables& tables);
 
 // The first timer that is not parked, or whose reason has ended. With `after`, the first one behind that.
 std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const std::function<bool(const Deadline&)>& still_waits,

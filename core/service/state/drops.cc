@@ -9,6 +9,8 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
+constexpr std::string_view kHasFailedWork = "it has failed work; retry or discard that, as `lockstep crashes list` shows it";
+
 std::size_t rows_in(const Tables& tables, std::string_view name) { return tables.find(name) ? tables.size(*tables.find(name)) : 0; }
 
 struct Unfinished {
@@ -27,6 +29,10 @@ std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& 
   const std::string loss = ". If you discard that work, the leader erases the " + std::to_string(rows_in(tables, name)) + " rows of \"" +
                            name + "\", whether they are copied or not";
 
+  for (const FailedWork& failed : work.failed) {
+    if (failed.kind != WorkKind::hook && !may_need_it(failed.handler)) continue;
+    return DropObstacle{name, "work of " + failed.handler + " has failed, and may be its migration; remove the cause, and retry it" + loss};
+  }
   const auto running =
       std::ranges::find_if(after.tables, [&](const auto& one) { return may_need_it(one.first) && rows_in(tables, one.first) > 0; });
   if (running != after.tables.end()) {
@@ -34,22 +40,25 @@ std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& 
         name, "the tasks \"" + running->first + "\" may be copying it; let them finish, or name unrelated ones with despite_tasks()" + loss,
         true};
   }
-  for (const FailedWork& failed : work.failed) {
-    if (failed.kind != WorkKind::hook && !may_need_it(failed.handler)) continue;
-    return DropObstacle{name, "work of " + failed.handler + " has failed, and may be its migration; remove the cause, and retry it" + loss};
-  }
   if (work.lost_count == 0) return std::nullopt;
   return DropObstacle{name, "failed work is lost, and may have been its migration; see `lockstep crashes list`" + loss};
 }
 
 std::optional<DropObstacle> why_work_stays(const Unfinished& work, const Tables& tables, const StoredSchema& after,
                                            const std::string& name) {
+  if (std::ranges::count(work.failed, name, &FailedWork::handler) > 0) return DropObstacle{name, std::string(kHasFailedWork)};
   if (!after.find(name)->discards_work && rows_in(tables, name) > 0) {
     return DropObstacle{name, "it has pending work; let that finish, erase it with `edit`, or add discard_pending_work() to its drop()",
                         after.find(name)->kind == TableKind::tasks};
   }
-  if (std::ranges::count(work.failed, name, &FailedWork::handler) == 0) return std::nullopt;
-  return DropObstacle{name, "it has failed work; retry or discard that, as `lockstep crashes list` shows it"};
+  return std::nullopt;
+}
+
+// Earlier feature levels drop such a table despite the work in their list.
+std::optional<DropObstacle> why_unknown_table_stays(const Unfinished& work, const std::string& name) {
+  const auto is_parked_in_it = [&name](const FailedWork& failed) { return failed.parked && failed.handler == name; };
+  if (std::ranges::none_of(work.failed, is_parked_in_it)) return std::nullopt;
+  return DropObstacle{name, std::string(kHasFailedWork)};
 }
 
 }  // namespace
@@ -60,10 +69,11 @@ std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& ta
   std::optional<Unfinished> work;  // decoded once, and only for a drop
   std::optional<DropObstacle> first;
   for (const auto& [name, table] : after.tables) {
-    if (table.kind == TableKind::unknown || !after.is_dropped(name) || (before != nullptr && before->is_dropped(name))) continue;
-    if (!work) work = Unfinished{FailedList(schema, tables).failed(), FailedList(schema, tables).lost_count()};
-    std::optional<DropObstacle> obstacle =
-        table.has_work() ? why_work_stays(*work, tables, after, name) : why_rows_stay(*work, tables, after, name);
+    if (!after.is_dropped(name) || (before != nullptr && before->is_dropped(name))) continue;
+    if (!work) work = Unfinished{failed_work(schema, tables), FailedList(schema, tables).lost_count()};
+    std::optional<DropObstacle> obstacle;
+    if (table.kind == TableKind::unknown) obstacle = why_unknown_table_stays(*work, name);
+    else obstacle = table.has_work() ? why_work_stays(*work, tables, after, name) : why_rows_stay(*work, tables, after, name);
     if (obstacle && table.is_plain()) return obstacle;
     if (!first) first = std::move(obstacle);
   }

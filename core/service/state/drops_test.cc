@@ -4,8 +4,10 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "core/node/level_list.h"
+#include "core/service/crash/crashes.pb.h"
 #include "core/service/state/edits.h"
 #include "core/service/testing/features_cluster.h"
 
@@ -95,6 +97,64 @@ TEST_CASE_FIXTURE(RetiringCluster, "a dropped index is neither maintained nor re
   CHECK_EQ(rows_of("by_owner"), 0);
   CHECK_NE(run(0, "Owned", row("", "", "ann")).find("\"by_owner\" is dropped since version 4"), std::string::npos);
   CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="dropped-in-use",name="by_owner"})"), 1);
+}
+
+TEST_CASE("timers that have waited for an index fire after its drop") {
+  // Each timer is a slow step, so that most of them are left when the next version drops the index.
+  struct Waiting : Features {
+    explicit Waiting(std::uint32_t version) : Features(version) {
+      on_version(3, &Waiting::begin);
+      if (version == 3) return;
+      by_value.emplace(this, "by_value", rows, &Row::value, lockstep::since(4));
+      drop("by_value", lockstep::since(5));
+    }
+    void begin(lockstep::Write& at) {
+      for (int i = 0; i < 3000; ++i) due.set(i, at.now);
+    }
+    void ring(lockstep::Write& at, const int& /*key*/) {
+      if (at.version == 4) static_cast<void>(by_value->contains(""));
+      for (int i = 0; i < 2000; ++i) static_cast<void>(rows.contains("a slow step"));
+    }
+    lockstep::Timers<int> due{this, "due", &Waiting::ring};
+    std::optional<lockstep::Index<std::string, Row, std::string>> by_value;
+  };
+  FeaturesCluster cluster(1, [] { return std::make_unique<Waiting>(3); });
+  cluster.start();
+  cluster.restart(0, [] { return std::make_unique<Waiting>(5); });
+  const std::string timers = R"(lockstep_service_table_rows{table="due"})";
+  while (cluster.metric(0, "lockstep_service_version") < 5) cluster.sim.run_for(100ms);
+  REQUIRE(cluster.metric(0, timers) > 0);
+  cluster.wait_while(0, timers);
+}
+
+TEST_CASE("work of a table that the build lacks is kept, and its retry is refused, also with a drop of that table") {
+  struct Ringing : Features {
+    Ringing() : Features(3) { on_version(3, &Ringing::begin); }
+    void begin(lockstep::Write& at) { alarms.set(1, at.now + 10s); }
+    void ring(lockstep::Write& /*at*/, const int& /*key*/) {}
+    lockstep::Timers<int> alarms{this, "alarms", &Ringing::ring};
+  };
+  FeaturesCluster cluster(1, [] { return std::make_unique<Ringing>(); });
+  cluster[0].options.config.understood_level = node::Level::superseded_rows;  // which stores no schema
+  cluster.start();
+  cluster.sim.run_for(3s);
+  cluster[0].stop();
+  cluster.wait_until([&] { return cluster[0].is_stopped; });
+  cluster[0].options.config.understood_level = node::kNewestLevel;
+  cluster[0].options.config.build = "without the timers";
+  cluster.restart(0, [] { return std::make_unique<Features>(3); });
+  cluster.sim.run_for(15s);
+  cluster.restart(0, [] {
+    auto service = std::make_unique<Features>(4);
+    service->drop("alarms", lockstep::since(4));
+    return service;
+  });
+  cluster.sim.run_for(5s);
+  const auto list = cluster.call<lockstep::ListCrashesResponse>(0, "/lockstep.Crashes/List", lockstep::ListCrashesRequest());
+  REQUIRE_EQ(list->failed_size(), 1);
+  lockstep::FailedWorkRequest request;
+  request.set_id(list->failed(0).id());
+  CHECK_EQ(cluster.call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/RetryWork", request).error().message, no_such_handler().message);
 }
 
 TEST_CASE_FIXTURE(RetiringCluster, "a retry of a retired write still gets its first response") {

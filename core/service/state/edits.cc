@@ -39,6 +39,7 @@ lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& s
     follow_in_indexes(table, row.key(), std::nullopt);
     if (has_deadlines(stored, row.table())) rows.set_timer(table, row.key(), std::nullopt);
     else rows.erase(table, row.key());
+    if (stored.find(row.table())->kind == TableKind::outbox) rows.unpark({{}, row.table(), row.key()});
   }
   for (const lockstep::EditRequest::Row& row : edit.rows()) {
     if (row.erases()) continue;

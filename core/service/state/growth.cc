@@ -18,7 +18,15 @@ base::Result<Growth> measure_growth(const Schema& schema, Tables& tables) {
 
   const base::Result<std::size_t> other_bytes = tables.added_bytes(has_no_tasks);
   if (!other_bytes) return base::fail(other_bytes.error());
-  return *other_bytes == 0 ? Growth::task : Growth::task_and_rows;
+  return *other_bytes == 0 ? Growth::none : Growth::reserve;
+}
+
+base::Result<bool> has_costly_response(const Schema& schema, Tables& tables) {
+  if (tables.growth(schema.keys() + 1) > tables.growth(schema.keys())) return true;
+  const base::Result<std::size_t> bytes =
+      tables.added_bytes([&schema](TableId table) { return table < schema.own_table_count() || table == schema.sessions(); });
+  if (!bytes) return base::fail(bytes.error());
+  return *bytes > 2 * kTaskStartBytesMax;
 }
 
 }  // namespace service

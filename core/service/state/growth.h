@@ -1,22 +1,20 @@
-// core/service/state/growth.h: decides what a handler may still do when the store is full.
+// core/service/state/growth.h: decides what may still be written when a member is near the limit of its disk, quota or key memory.
 //
-// During a NOSPACE alarm a call may not make the service's tables larger. But a service deletes much data with a task, and that needs some
-// space first. So there is a *reserve* above the quota (node::Quota::has_reserve()):
+// A service deletes much data with a task, and that needs some space first. So there is a *reserve* beyond the limit (node::Room):
 //
-//   growth              within the reserve   beyond it
-//   none                allowed              allowed
-//   task                allowed              allowed
-//   task_and_rows       allowed              refused by the member that has the call
-//   rows, of a call     refused              refused
-//   rows, of a timer    allowed              postponed, because the leader marks its ticks
-//   rows, of a result   allowed              likewise
+//   growth     of what                                                        enough room   in the reserve   no room
+//   none       whatever adds no bytes, or only the key of a new task          allowed       allowed          allowed
+//   reserve    timers, tasks, results, retries, edits and stored responses    allowed       allowed          refused or parked
+//   rows       any other write                                                allowed       refused          refused
 //
-// The result of an entry depends only on the alarm, the mark and the sizes of rows, which are the same on all members.
+// The member that proposes a command asks allows(). It refuses a call itself, and marks a tick or a result. So the outcome of an entry
+// depends only on that mark, the NOSPACE alarm and the sizes of rows, which are the same on all members.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
+#include "core/node/request/room.h"
 #include "core/service/schema.h"
 #include "core/service/state/tables.h"
 
@@ -26,14 +24,16 @@ namespace service::inline lockstep_internal {
 inline constexpr std::size_t kTaskStartBytesMax = 4096;
 inline constexpr std::size_t kTasksWhenFullMax = 1024;  // in that table
 
-enum class Growth : std::uint8_t {
-  none,
-  task,           // it starts a task, and the other tables do not grow
-  task_and_rows,  // it starts a task, and they grow a little; or it adds an idempotency key
-  rows,
-};
+enum class Growth : std::uint8_t { none, reserve, rows };
 
-// Measures how many bytes the open transaction adds. It fails only on a disk error.
+constexpr bool allows(node::Room room, Growth growth) {
+  return growth == Growth::none || room == node::Room::enough || (room == node::Room::reserve && growth == Growth::reserve);
+}
+
+// These two measure the open transaction, and fail only on a disk error.
+// What it adds to the service's tables. The start of a task may use the reserve for a few other rows.
 base::Result<Growth> measure_growth(const Schema& schema, Tables& tables);
+// It adds an idempotency key, or a session's response that is much larger than what it frees.
+base::Result<bool> has_costly_response(const Schema& schema, Tables& tables);
 
 }  // namespace service

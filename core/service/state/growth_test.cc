@@ -75,6 +75,37 @@ TEST_CASE("a task that grows without end raises the alarm, and then waits") {
   CHECK(cluster.has_metric(0, "lockstep_service_table_rows{table=\"tasks\"} 1"));
 }
 
+TEST_CASE("a session's large responses need room, unless their write frees as much") {
+  SmallCluster cluster(true);
+  cluster.set_custom([](Script& /*script*/, lockstep::Write& /*at*/) { return std::string(50'000, 'r'); });
+  cluster.start();
+  REQUIRE_FALSE(cluster.refuses("put large " + std::string(50'000, 'x')));
+  int count = 0;
+  while (!cluster.write(0, "custom", in_session(cluster.open_session(0), 1)).starts_with("RESOURCE_EXHAUSTED")) REQUIRE(++count < 6);
+  CHECK_EQ(cluster.write(0, "take large", in_session(cluster.open_session(0), 1)).size(), 50'000);
+}
+
+TEST_CASE("a task leaves the disk the space that erasing needs") {
+  SmallCluster cluster(true);
+  cluster[0].options.config.quota_backend_bytes = -1;
+  cluster[0].options.tuning.log_segment_bytes = 1U << 20U;
+  cluster[0].machine.disk_faults().capacity_bytes = 48U << 20U;
+  cluster.start();
+  CHECK_FALSE(cluster.refuses("put first 1 custom"));
+  const std::string waits = R"(lockstep_service_unfinished_work{kind="timers",name="tasks"} 1)";
+  for (int seconds = 0; !cluster.has_metric(0, waits); cluster.sim.run_for(1s)) REQUIRE(++seconds < 300);
+  CHECK_EQ(cluster.write(0, "take first"), "1");
+}
+
+TEST_CASE("a retry gets no exception's text, because builds may word it differently") {
+  ScriptCluster cluster(1);
+  cluster.set_custom([](Script& /*script*/, lockstep::Write& /*at*/) { return std::to_string(std::stoi("x")); });
+  cluster.start();
+  const rpc::CallOptions first = in_session(cluster.open_session(0), 1);
+  CHECK_EQ(cluster.write(0, "custom", first), "INTERNAL: the handler threw an exception: stoi");
+  CHECK_EQ(cluster.write(0, "custom", first), "INTERNAL: the handler threw an exception");
+}
+
 TEST_CASE("keys that need most of the memory limit raise the alarm") {
   SmallCluster cluster(false);
   cluster[0].options.config.quota_backend_bytes = -1;

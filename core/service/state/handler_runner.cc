@@ -28,7 +28,7 @@ HandlerRunner::HandlerRunner(const io::World& world, node::Machine& machine, Sta
 
 Transaction HandlerRunner::begin() {
   const RowCheck* const row_check = state_.rules().stores_schema ? &state_.store().row_check() : nullptr;
-  return {state_.schema(), state_.tables(), world_.loop.budget(), this, row_check, work_observer_};
+  return {state_.schema(), state_.tables(), world_.loop.budget(), this, row_check, work_observer_, watch_.get()};
 }
 
 void HandlerRunner::commit(std::uint16_t method) {

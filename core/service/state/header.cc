@@ -8,10 +8,17 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-constexpr std::uint8_t kHeaderFormat = 1;
-// Releases that would ignore a hold or kept work cannot read these formats, also not from a backup.
+constexpr std::uint8_t kHeaderFormat = 4;
+// The formats without a level. Releases that would ignore a hold or kept work cannot read the last two, also not from a backup.
+constexpr std::uint8_t kFirstHeaderFormat = 1;
 constexpr std::uint8_t kHeldHeaderFormat = 2;
 constexpr std::uint8_t kKeptWorkHeaderFormat = 3;
+
+std::uint8_t format_of(const Header& header) {
+  if (header.level != 0) return kHeaderFormat;
+  if (header.is_held) return kHeldHeaderFormat;
+  return header.has_kept_work ? kKeptWorkHeaderFormat : kFirstHeaderFormat;
+}
 
 }  // namespace
 
@@ -23,9 +30,14 @@ void Header::advance(base::Instant stamp) {
 
 std::string encode(const Header& header) {
   std::string row;
-  row.reserve(64 + header.name.size());
+  row.reserve(80 + header.name.size());
   base::ByteWriter writer(row);
-  writer.u8(header.is_held ? kHeldHeaderFormat : header.has_kept_work ? kKeptWorkHeaderFormat : kHeaderFormat);
+  writer.u8(format_of(header));
+  if (header.level != 0) {
+    writer.u32(header.level);
+    writer.u8(header.is_held ? 1 : 0);
+    writer.u64(static_cast<std::uint64_t>(header.keys_erased_until.time_since_epoch().count()));
+  }
   writer.bytes(header.name);
   for (const std::uint64_t number : {header.version, header.next_row, header.write_count, header.changes}) writer.u64(number);
   writer.u64(static_cast<std::uint64_t>(header.now.time_since_epoch().count()));
@@ -36,10 +48,16 @@ std::string encode(const Header& header) {
 std::optional<Header> decode_header(std::string_view row) {
   base::ByteReader reader(row);
   const std::uint8_t format = reader.u8();
-  if (format < kHeaderFormat || format > kKeptWorkHeaderFormat) return std::nullopt;
+  if (format < kFirstHeaderFormat || format > kHeaderFormat) return std::nullopt;
   Header header;
   header.is_held = format == kHeldHeaderFormat;
   header.has_kept_work = format == kKeptWorkHeaderFormat;
+  if (format == kHeaderFormat) {
+    header.level = reader.u32();
+    header.is_held = reader.u8() != 0;
+    header.keys_erased_until += base::Duration(reader.u64());
+    if (header.level == 0) return std::nullopt;
+  }
   header.name = reader.bytes();
   for (std::uint64_t* const number : {&header.version, &header.next_row, &header.write_count, &header.changes}) *number = reader.u64();
   header.now += base::Duration(reader.u64());

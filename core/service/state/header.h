@@ -28,7 +28,12 @@ struct Header {
   lockstep::Time now;
   std::optional<base::Instant> last_stamp;  // the stamp of the current leader's newest entry
 
-  bool is_held = false;        // a restore has held the timers, tasks and outboxes, and no operator has released them yet
+  bool is_held = false;  // a restore has held the timers, tasks and outboxes, and no operator has released them yet
+
+  // From feature level 20 on:
+  std::uint32_t level = 0;                // the cluster's feature level, at which a restore begins; 0 before
+  lockstep::Time keys_erased_until = {};  // the latest expiry of an idempotency key that has been erased
+  // Below that level:
   bool has_kept_work = false;  // a timer is parked, or the list of failed work is not empty
 
   void advance(base::Instant stamp);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/codec.h"
+#include "core/base/hash.h"
 #include "core/node/backup/sha256.h"
 #include "core/service/fingerprint.h"
 #include "core/service/protocol.h"
@@ -24,6 +25,9 @@ constexpr int kKeysErasedPerTimer = 256;
 constexpr lockstep::Duration kKeyErasingDelay = std::chrono::milliseconds(100);  // lets one entry erase several keys
 constexpr lockstep::Duration kKeyTimerMax = std::chrono::minutes(1);             // a later key may have a shorter lifetime
 
+// Within this time the store has deleted the rows of erased keys.
+constexpr lockstep::Duration kKeyBytesDelay = std::chrono::seconds(5);
+
 // A malformed row counts as expired.
 ExpiryAndId split_row_key(std::string_view row_key) {
   ExpiryAndId parts;
@@ -40,21 +44,52 @@ std::uint64_t key_id(std::string_view caller, std::string_view key) {
   return std::max<std::uint64_t>(base::ByteReader(hash.value()).u64(), 1);
 }
 
-void KeyIndex::load(const Schema& schema, const Tables& tables) {
-  std::optional<std::string> row_key = tables.seek(schema.keys(), {}, lockstep::detail::Seek::at_or_after);
-  for (; row_key; row_key = tables.seek(schema.keys(), *row_key, lockstep::detail::Seek::after)) on_committed(*row_key, true);
-}
-
-void KeyIndex::on_committed(std::string_view row_key, bool is_put) {
+void KeyIndex::on_stored(std::string_view row_key, std::string_view value, std::size_t omitted_bytes) {
   const auto [expiry, id] = split_row_key(row_key);
-  if (is_put) expiries_.emplace(id, expiry);
-  else expiries_.erase(id);
+  expiries_.emplace(id, expiry);
+  // Most keys expire last.
+  bytes_.try_emplace(bytes_.end(), std::chrono::ceil<std::chrono::seconds>(expiry))->second +=
+      row_key.size() + value.size() + omitted_bytes;
+
+  KeyRow row;
+  if (!counts_callers_ || !lockstep::detail::decode(value, row)) return;
+  const std::uint64_t caller = base::hash64(std::get<0>(row));
+  if (callers_.emplace(id, caller).second) ++counts_[caller];
 }
 
-std::optional<std::string> KeyIndex::find_row_key(std::uint64_t id) const {
+lockstep::Time KeyIndex::on_erased(std::string_view row_key) {
+  const auto [expiry, id] = split_row_key(row_key);
+  expiries_.erase(id);
+  while (!bytes_.empty() && bytes_.begin()->first + kKeyBytesDelay < expiry) bytes_.erase(bytes_.begin());
+
+  if (const auto caller = callers_.find(id); caller != callers_.end()) {
+    if (--counts_[caller->second] == 0) counts_.erase(caller->second);
+    callers_.erase(caller);
+  }
+  return expiry;
+}
+
+std::optional<lockstep::Time> KeyIndex::expiry_of(std::uint64_t id) const {
   const auto found = expiries_.find(id);
-  if (found == expiries_.end()) return std::nullopt;
-  return lockstep::detail::encode(ExpiryAndId(found->second, id));
+  return found != expiries_.end() ? std::optional(found->second) : std::nullopt;
+}
+
+std::uint64_t KeyIndex::row_bytes(lockstep::Time now) const {
+  std::uint64_t sum = 0;
+  for (auto second = bytes_.lower_bound(now - kKeyBytesDelay); second != bytes_.end(); ++second) sum += second->second;
+  return sum;
+}
+
+std::uint32_t KeyIndex::count_of(std::string_view caller) const {
+  const auto found = counts_.find(base::hash64(caller));
+  return found != counts_.end() ? found->second : 0;
+}
+
+// A client may retry for half of the lifetime. The other half is for the way from its member into the log.
+bool is_void(const Command& command, lockstep::Time keys_erased_until) {
+  const lockstep::Duration until = keys_erased_until.time_since_epoch() - command.key->lifetime / 2;
+  return keys_erased_until > lockstep::Time() && until >= lockstep::Duration() &&
+         static_cast<std::uint64_t>(until.count()) >= command.known_time();
 }
 
 IdempotencyKeys::Oldest IdempotencyKeys::oldest() {
@@ -63,15 +98,16 @@ IdempotencyKeys::Oldest IdempotencyKeys::oldest() {
 }
 
 std::optional<std::string> IdempotencyKeys::begin_write(const Command& command, std::string_view caller) {
-  const std::optional<std::string> row_key = index_.find_row_key(command.key->id);
-  if (!row_key) {
+  const std::optional<lockstep::Time> expiry = index_.expiry_of(command.key->id);
+  if (!expiry) {
     if (is_full(command) && oldest().expiry > now_) return answer_of(too_many_keys());
     return std::nullopt;
   }
 
   // If the disk cannot read the row, the transaction fails.
   KeyRow row;
-  const bool is_read = lockstep::detail::decode(rows_.get(schema_.keys(), *row_key).value_or(""), row);
+  const std::string row_key = lockstep::detail::encode(ExpiryAndId(*expiry, command.key->id));
+  const bool is_read = lockstep::detail::decode(rows_.get(schema_.keys(), row_key).value_or(""), row);
   auto& [owner, key, hash, answer] = row;
   const bool is_own_key = is_read && owner == caller && key == command.key->text;
   if (is_own_key && is_same_request(command, hash)) return std::move(answer);

@@ -6,6 +6,9 @@
 // A key is one row, in the transaction of its write. The rows are ordered by their expiry, so they are erased in the order in which they were
 // stored, which costs the store least. Each member finds them by their IDs through a KeyIndex in memory.
 //
+// A command can wait for any time in a frozen member, in a queue or in the network. So it says which cluster time its member knew, and is
+// *void* if its key may have been stored and erased since then.
+//
 // Invariants: no key is erased before its expiry; no two rows have the same ID; the timer is set while there is a key.
 #pragma once
 
@@ -13,6 +16,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,18 +35,36 @@ std::uint64_t key_id(std::string_view caller, std::string_view key);
 // Has exactly the committed rows of `$keys`.
 class KeyIndex {
  public:
-  void load(const Schema& schema, const Tables& tables);
-  void on_committed(std::string_view row_key, bool is_put);
+  explicit KeyIndex(const lockstep::KeyOptions& options) : counts_callers_(options.caller_count_max != UINT32_MAX) {}
 
-  std::optional<std::string> find_row_key(std::uint64_t id) const;
+  // While the store opens, a large `value` lacks `omitted_bytes`, and with them its caller.
+  void on_stored(std::string_view row_key, std::string_view value, std::size_t omitted_bytes = 0);
+  // Returns the key's expiry.
+  lockstep::Time on_erased(std::string_view row_key);
+
+  std::optional<lockstep::Time> expiry_of(std::uint64_t id) const;
   std::size_t size() const { return expiries_.size(); }
-  std::uint64_t memory_bytes() const { return size() * kBytesPerKey; }
+
+  // These may differ between members, so no entry's result depends on them.
+  std::uint64_t memory_bytes() const { return (size() + callers_.size()) * kBytesPerKey; }
+  // The size of the rows. It includes those that were erased in the last seconds before `now`, which the store may still count.
+  std::uint64_t row_bytes(lockstep::Time now) const;
+  // Returns 0 unless the service limits the keys of a caller.
+  std::uint32_t count_of(std::string_view caller) const;
 
  private:
   static constexpr std::size_t kBytesPerKey = 24;  // with the unused part of the nodes
 
-  absl::btree_map<std::uint64_t, lockstep::Time> expiries_;  // by ID; a hash table would stop the loop when it grows
+  // A hash table would stop the loop when it grows.
+  absl::btree_map<std::uint64_t, lockstep::Time> expiries_;  // by ID
+  std::map<lockstep::Time, std::uint64_t> bytes_;            // by expiry, in whole seconds
+  bool counts_callers_;
+  absl::btree_map<std::uint64_t, std::uint64_t> callers_;  // their hashes, by ID
+  absl::btree_map<std::uint64_t, std::uint32_t> counts_;   // by such a hash
 };
+
+// The command's key may have been stored and erased since its request arrived, so the write may have been executed.
+bool is_void(const Command& command, lockstep::Time keys_erased_until);
 
 // The keys within one transaction. Each command must have a key.
 class IdempotencyKeys {

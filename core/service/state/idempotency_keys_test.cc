@@ -109,6 +109,60 @@ TEST_CASE("an attempt that has waited for much of its key's lifetime does not ru
   CHECK_EQ(cluster.run(0, "Take", row("late"), keyed("k")), "x");
 }
 
+TEST_CASE("a request that a frozen member reads after its key has expired does not run again") {
+  for (const bool stops_clock : {false, true}) {
+    KeyedCluster cluster(3, with_keys({.lifetime = 4s}));
+    const std::size_t leader = cluster.leader();
+    const std::size_t frozen = (leader + 1) % 3;
+    rpc::ChannelOptions patient;
+    patient.connect_timeout = 30s;
+    stops_clock ? cluster[frozen].machine.suspend(10s) : cluster[frozen].machine.pause(10s);
+    const auto late = cluster.open(frozen, "Take", row("job"), keyed("k"), patient);
+    CHECK_EQ(cluster.take(keyed("k"), leader), "1");
+    CHECK_EQ(cluster.outcome(*late), rpc::to_text(command_too_old()));
+    cluster.sim.run_for(2s);
+    CHECK_EQ(cluster.take(keyed("next"), frozen), "2");
+  }
+}
+
+TEST_CASE("writes with keys succeed after the cluster has been idle for longer than a key lives") {
+  KeyedCluster cluster(3, with_keys({.lifetime = 4s}));
+  CHECK_EQ(cluster.take(keyed("a")), "1");
+  cluster.sim.run_for(60s);
+  std::vector<std::unique_ptr<TestStream>> calls(3);
+  for (std::size_t i = 0; i < calls.size(); ++i) calls[i] = cluster.open(i, "Take", row("job"), keyed(std::to_string(i)));
+  for (const auto& call : calls) CHECK_EQ(cluster.outcome(*call).size(), 1);
+}
+
+TEST_CASE("one caller can be kept from using up all keys") {
+  KeyedCluster cluster(1, with_keys({.lifetime = 20s, .count_max = 10, .caller_count_max = 2}));
+  CHECK_EQ(cluster.take(keyed("a")), "1");
+  CHECK_EQ(cluster.take(keyed("b")), "2");
+  cluster.sim.run_for(5s);
+  cluster.restart(0, cluster[0].make_service);
+  CHECK_EQ(cluster.take(keyed("c")), rpc::to_text(too_many_keys_of_caller()));
+  CHECK_EQ(cluster.take(keyed("a")), "1");
+  CHECK_EQ(cluster.take(keyed("c", "bob")), "3");
+  cluster.sim.run_for(30s);
+  CHECK_EQ(cluster.take(keyed("c")), "4");
+}
+
+TEST_CASE("stored responses fill the quota only until their keys expire") {
+  KeyedCluster cluster(1, with_keys({.lifetime = 60s}));
+  cluster[0].options.config.quota_backend_bytes = 4 << 20;
+  cluster.restart(0, cluster[0].make_service);
+  const auto put_and_take = [&cluster](int number) {
+    const std::string put = cluster.run(0, "Put", row("large", std::string(100'000, 'x')));
+    return put.empty() && cluster.run(0, "Take", row("large"), keyed(std::to_string(number))).starts_with("x");
+  };
+  int count = 0;
+  while (put_and_take(count)) REQUIRE(++count < 50);
+  CHECK(count > 10);
+  cluster.sim.run_for(70s);
+  CHECK(put_and_take(count));
+  CHECK_FALSE(cluster[0].has_logged("raising alarm"));
+}
+
 TEST_CASE("the same bytes in another order are another request, also with an unknown field") {
   KeyedCluster cluster(1, with_keys());
   const auto put = [&cluster](const Row& request) {

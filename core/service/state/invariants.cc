@@ -44,6 +44,7 @@ void check_invariants(const State& state) {
   ASSERT(tables.size(schema.keys()) == state.store().key_index().size());
   ASSERT(tables.size(schema.keys()) == 0 || tables.size(schema.key_timer()) == 1);
   ASSERT(tables.size(schema.stored_schema()) <= 1);
+  ASSERT(state.header().level == (state.rules().stores_level ? node::to_number(state.store().members().level()) : 0));
 }
 
 }  // namespace service

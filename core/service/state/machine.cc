@@ -48,7 +48,9 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::retry: return "CrashRetry";
     case CommandKind::count_crash: return "CrashCount";
     case CommandKind::enable: return "HandlerEnable";
+    case CommandKind::retry_parked:
     case CommandKind::retry_work: return "WorkRetry";
+    case CommandKind::discard_parked:
     case CommandKind::discard_work: return "WorkDiscard";
     case CommandKind::resume_fill: return "FillResume";
     case CommandKind::release: return "HoldRelease";
@@ -107,7 +109,8 @@ base::Status Machine::check(const std::optional<Command>& command) const {
                                                "\", which this build lacks; run the build that wrote it, and raise the service's "
                                                "version when you add an outbox");
   }
-  const bool names_handler = command->kind == CommandKind::retry_work || command->kind == CommandKind::resume_fill;
+  const bool names_handler =
+      command->kind == CommandKind::retry_parked || command->kind == CommandKind::retry_work || command->kind == CommandKind::resume_fill;
   return names_handler && !schema().has_work_handler(name) ? schema().missing_handler(name) : base::Status();
 }
 
@@ -174,6 +177,7 @@ base::Status Machine::apply_for_node(std::string_view command, std::string& answ
   changes.log_members();
   if (kind == node::kAlarmCommand) changes.log_alarm(command.substr(1));
   work_.earlier().on_node_command(before);
+  if (rules().stores_level && header().level != node::to_number(members().level())) state_.store().write_header();
   return {};
 }
 
@@ -200,9 +204,11 @@ base::Status Machine::apply_for_service(const replica::Command& logged, std::str
   crashes_.add_skips(entry);
   if (std::ranges::any_of(crash_gate_.skips(), &CrashCommand::is_by_operator)) build_check_.forget_noted_entry();
   if (!rows.status()) return rows.status();
-  const std::optional<std::size_t> method = command->kind == CommandKind::call ? schema().find_method(command->name) : std::nullopt;
+  const bool is_call = command->kind == CommandKind::call;
+  const std::optional<std::size_t> method = is_call ? schema().find_method(command->name) : std::nullopt;
   handlers_.commit(static_cast<std::uint16_t>(method.value_or(ChangeHistory::kNoMethod)));
-  if (command->retry_id() != 0 && answer.front() != kWaitAnswer && state_.listener() != nullptr)
+  const bool is_of_session = is_call || command->kind == CommandKind::close_session;
+  if (is_of_session && command->retry_id() != 0 && answer.front() != kWaitAnswer && state_.listener() != nullptr)
     state_.listener()->on_session_changed(command->retry_id());
   state_.store().write_header();
   return {};
@@ -219,6 +225,8 @@ base::Status Machine::execute(EntryContext& entry) {
 
     case CommandKind::tick: return work_.tick(entry);
     case CommandKind::outbox_result: return work_.take_result(entry);
+    case CommandKind::retry_parked: return work_.retry(entry);
+    case CommandKind::discard_parked: work_.discard(entry); break;
     case CommandKind::release: state_.header().is_held = false; break;
     case CommandKind::retry_work: return work_.earlier().retry_work(entry);
     case CommandKind::discard_work: work_.earlier().discard_work(entry); break;

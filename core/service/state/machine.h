@@ -72,6 +72,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   std::string_view name_of_command(std::uint8_t kind) const override;
   std::uint64_t key_count() const override { return tables().row_count(); }
   std::uint64_t key_memory_bytes() const override { return tables().key_memory_bytes() + state_.store().key_index().memory_bytes(); }
+  std::uint64_t expiring_bytes() const override { return state_.store().key_index().row_bytes(header().now); }
   base::Result<std::optional<node::ErrorId>> check_read() override;
   std::map<base::LogIndex, base::Hash128> reported_hashes() const override;
 

@@ -36,6 +36,8 @@ class HandlerWatch {
   virtual void leave() = 0;
   // The loop calls the others. The many rows of this place are on their way to the store's files; nullopt: they have arrived.
   virtual void set_storing(const std::optional<CrashRecord>& /*place*/) {}
+  // The store reads a row, and may wait for its disk. That time is not the handler's.
+  virtual void set_reading(bool /*is_reading*/) {}
   // Returns what RunningNote::is_suspect() says about this delivery.
   virtual bool is_suspect(const CrashRecord& /*delivery*/) { return false; }
   // It outlives the member. Null: no replay is checked.

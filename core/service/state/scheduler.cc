@@ -12,6 +12,12 @@
 
 namespace service::inline lockstep_internal {
 
+namespace {
+
+std::string place_of(const Deadline& parked) { return encode_place({parked.at.time_since_epoch().count(), parked.key}); }
+
+}  // namespace
+
 Scheduler::Scheduler(const io::World& world, State& state, HandlerRunner& handlers, CrashCounter& crashes)
     : world_(world),
       state_(state),
@@ -23,16 +29,28 @@ Scheduler::Scheduler(const io::World& world, State& state, HandlerRunner& handle
 // --- what may run -------------------------------------------------------------------------------------
 
 bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryContext* entry) const {
-  if (parked.reason == kParkedWhileHeld) return holds_work();
-  if (parked.reason == kParkedWhileFull) return !may_grow;
-  if (parked.reason == kParkedWhileDisabled) return crashes_.is_disabled(parked.table, HandlerRole::uncalled, entry);
-  const std::optional<TableId> index = state_.tables().find(parked.reason + ".state");
+  const std::string& reason = parked.reason;
+  const bool knows_drops = state_.rules().parks_failed_work;
+  if (knows_drops && state_.is_dropped(parked.table)) return false;  // a tick discards it
+  if (reason == kParkedWhileHeld) return holds_work();
+  if (reason == kParkedWhileFull) return !may_grow;
+  if (reason == kParkedWhileDisabled) return crashes_.is_disabled(parked.table, HandlerRole::uncalled, entry);
+  if (reason == kParkedWhileQueued) return pending_hook()->parked != parked;
+  if (is_failure(reason)) {
+    const bool blocks_version = is_fill(parked.table) || (is_hook(parked.table) && reason == kParkedAfterCrash);
+    return !blocks_version || !crashes_.crashes_of(parked.table, HandlerRole::uncalled, entry).crashes.empty();
+  }
+
+  const std::string index_state = reason + ".state";
+  if (knows_drops && state_.is_dropped(index_state)) return false;
+  const std::optional<TableId> index = state_.tables().find(index_state);
   return index && !state_.tables().contains(*index, lockstep::detail::kIndexCompleteRow);
 }
 
+// A hook has a command of its own, at which a member without that hook stops.
 std::optional<Deadline> Scheduler::next(bool may_grow, const Deadline* after, const EntryContext* entry) const {
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return std::nullopt;
-  const auto waits = [&](const Deadline& parked) { return still_waits(parked, may_grow, entry); };
+  const auto waits = [&](const Deadline& parked) { return is_hook(parked.table) || still_waits(parked, may_grow, entry); };
   return first_deadline(state_.schema(), state_.tables(), std::cref(waits), after);
 }
 
@@ -41,18 +59,25 @@ base::Duration Scheduler::cost(std::string_view table) const {
   return id && *id < costs_.size() ? costs_[*id] : base::Duration();  // this build has no handler for the others
 }
 
-std::vector<FailedWork> Scheduler::failed() const { return earlier_.list().failed(); }
-
-bool Scheduler::has_pending_hook() const { return earlier_.list().first_pending_hook().has_value(); }
+std::optional<FailedWork> Scheduler::pending_hook() const {
+  for (FailedWork& one : failed()) {
+    if (one.is_pending_hook()) return std::move(one);
+  }
+  return std::nullopt;
+}
 
 // --- one piece of work --------------------------------------------------------------------------------
 
 // Runs the handler. Returns an empty string if it has succeeded. Otherwise it returns the reason, and the transaction has no changes.
-base::Result<std::string> Scheduler::attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes) {
+base::Result<std::string> Scheduler::attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes,
+                                             std::string* error) {
   const base::Result<lockstep::detail::Outcome> outcome = handlers_.run_work(entry, work);
   if (!outcome) return base::fail(outcome.error());
   if (const auto* const wait = std::get_if<lockstep::Wait>(&*outcome)) return wait->condition;
-  if (!lockstep::detail::is_success(*outcome)) return std::string(entry.is_step_skipped() ? kParkedAfterCrash : kParkedAfterError);
+  if (const auto* const failure = std::get_if<lockstep::Error>(&*outcome)) {
+    if (error != nullptr) *error = failure->message;
+    return std::string(entry.is_step_skipped() ? kParkedAfterCrash : kParkedAfterError);
+  }
   if (!allowed_bytes || !entry.rules.has_precise_limits) return std::string();
 
   const TableId own_count = state_.schema().own_table_count();
@@ -65,7 +90,16 @@ base::Result<std::string> Scheduler::attempt(EntryContext& entry, const Work& wo
 
 void Scheduler::park(EntryContext& entry, const Work& work, const Deadline& place) {
   ASSERT(!place.reason.empty());
-  earlier_.put_aside(entry, work, place);
+  if (!entry.rules.parks_failed_work) return earlier_.put_aside(entry, work, place);
+
+  if (work.kind == WorkKind::timer) entry.rows.park(place);
+  else entry.rows.put(state_.schema().parked(), key_of(place), work.response);
+  if (!is_failure(place.reason)) return;
+
+  // The end of the entry counts a crash.
+  if (place.reason == kParkedAfterError) crashes_.count_error(entry, place.table, id_of(place));
+  world_.observer.log(io::Level::warn, "parked a handler's work, because it has failed; see `lockstep crashes list`",
+                      {{"handler", work.handler}, {"id", std::to_string(id_of(place))}});
 }
 
 // --- timers and tasks ---------------------------------------------------------------------------------
@@ -74,7 +108,9 @@ void Scheduler::park(EntryContext& entry, const Work& work, const Deadline& plac
 base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
   const Work work{WorkKind::timer, timer.table, timer.key};
   if (!state_.schema().has_handler(WorkKind::timer, timer.table)) {
-    timer.reason = kParkedAfterError;
+    // That fails like any other handler, so most such timers wait for a build that has it.
+    const bool is_disabled = entry.rules.parks_failed_work && crashes_.is_disabled(timer.table, HandlerRole::uncalled, &entry);
+    timer.reason = is_disabled ? kParkedWhileDisabled : kParkedAfterError;
   } else if (holds_work() && !is_fill(timer.table)) {
     timer.reason = kParkedWhileHeld;
   } else {
@@ -119,20 +155,21 @@ base::Status Scheduler::tick(EntryContext& entry) {
 
 base::Status Scheduler::start_hook(EntryContext& entry, std::string_view name) {
   const Work work{WorkKind::hook, std::string(name)};
-  const bool must_queue = entry.rules.keeps_work && has_pending_hook();
+  const bool must_queue = entry.rules.keeps_work && pending_hook();
   const base::Result<std::string> reason = must_queue ? std::string(kParkedWhileQueued) : attempt(entry, work, std::nullopt);
   if (!reason) return base::fail(reason.error());
-  if (!reason->empty()) park(entry, work, {{}, work.handler, {}, *reason});
+  if (!reason->empty()) park(entry, work, {{}, work.handler, lockstep::detail::encode(state_.header().write_count), *reason});
   return {};
 }
 
-// Only the first result of a request finds its row.
+// Only the first result of a request counts.
 base::Status Scheduler::take_result(EntryContext& entry) {
   const std::string name(entry.command.name);
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
   if (state_.is_dropped(name)) return {};
   const TableId table = find_outbox(state_.definition(), name)->table;
   const OutboxResult result = *decode_result(entry.command);
+  if (find_parked(state_.schema(), state_.tables(), {{}, name, result.row})) return {};
   const std::optional<std::string_view> value = entry.rows.get(table, result.row);
   const std::optional<lockstep::detail::OutboxRow> request = value ? lockstep::detail::decode_outbox_row(*value) : std::nullopt;
   if (!request) return {};
@@ -145,6 +182,69 @@ base::Status Scheduler::take_result(EntryContext& entry) {
   else if (*reason == kParkedWhileFull) return entry.refuse(status_of(node::ErrorId::no_space));
   else if (!reason->empty()) entry.answer = kWaitAnswer;  // the leader proposes the result again
   return {};
+}
+
+// --- the operator's commands --------------------------------------------------------------------------
+
+std::string retry_command(const FailedWork& work, std::uint64_t build) {
+  if (!work.parked) return encode({CommandKind::retry_work, 0, work.id, work.handler});
+  return encode({CommandKind::retry_parked, build, 0, work.handler, place_of(*work.parked)});
+}
+
+std::string discard_command(const FailedWork& work) {
+  if (!work.parked) return encode({CommandKind::discard_work, 0, work.id});
+  return encode({CommandKind::discard_parked, 0, 0, work.handler, place_of(*work.parked)});
+}
+
+// Returns nullopt unless the command names an item of failed(). That may have changed since the command was made.
+std::optional<Deadline> Scheduler::named_work(const Command& command) const {
+  const std::optional<WorkPlace> place = decode_place(command.payload);
+  if (!place || is_fill(command.name)) return std::nullopt;
+  const Deadline named{lockstep::Time(lockstep::Duration(place->deadline)), std::string(command.name), std::string(place->key)};
+  std::optional<Deadline> parked = find_parked(state_.schema(), state_.tables(), named);
+  return parked && (is_failure(parked->reason) || is_hook(parked->table)) ? parked : std::nullopt;
+}
+
+base::Status Scheduler::retry(EntryContext& entry) {
+  std::optional<Deadline> place = named_work(entry.command);
+  if (!place) return entry.refuse(no_such_work());
+  if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
+  if (state_.is_dropped(place->table)) return entry.refuse(no_such_handler());
+  const bool is_pending_hook = is_hook(place->table) && place->reason != kParkedAfterError;
+  if (is_pending_hook && pending_hook()->parked != place) return entry.refuse(earlier_hook_first());
+
+  Work work{state_.schema().kind_of_work(place->table), place->table, place->key};
+  if (work.kind == WorkKind::result) {
+    work.response = entry.rows.get(state_.schema().parked(), key_of(*place)).value_or("");
+    const std::string_view row = entry.rows.get(*state_.tables().find(place->table), place->key).value_or("");
+    if (!entry.rows.status()) return entry.rows.status();
+    work.request = lockstep::detail::decode_outbox_row(row)->request;
+  }
+
+  // Unless the handler succeeds, these two changes are dropped with its own. So retrying all that has thrown enables the handler again.
+  entry.rows.remove(*place);
+  state_.crash_tables().forget_crash(entry.rows, place->table, id_of(*place));
+  std::string error;
+  const base::Result<std::string> reason = attempt(entry, work, std::nullopt, &error);
+  if (!reason) return base::fail(reason.error());
+  if (reason->empty()) return {};
+  if (!is_failure(*reason)) return entry.refuse(work_must_wait());
+
+  entry.rows.unpark(*place);
+  place->reason = *reason;
+  park(entry, work, *place);
+  return entry.refuse(failed_again(error));
+}
+
+void Scheduler::discard(EntryContext& entry) {
+  const std::optional<Deadline> place = named_work(entry.command);
+  if (!place) {
+    entry.answer = answer_of(no_such_work());
+    return;
+  }
+  entry.rows.remove(*place);
+  world_.observer.log(io::Level::warn, "an operator has discarded failed work",
+                      {{"handler", place->table}, {"id", std::to_string(id_of(*place))}});
 }
 
 }  // namespace service

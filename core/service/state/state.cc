@@ -1,6 +1,6 @@
 #include "core/service/state/state.h"
 
-#include <optional>
+#include <algorithm>
 
 #include "core/node/cluster/founding.h"
 
@@ -30,6 +30,12 @@ std::vector<const lockstep::detail::IndexDefinition*> State::incomplete_indexes(
   return incomplete;
 }
 
+void State::on_key_changed(std::string_view row_key, std::optional<std::string_view> value) {
+  if (value) return store().key_index().on_stored(row_key, *value);
+  const lockstep::Time expiry = store().key_index().on_erased(row_key);
+  if (rules().expires_commands) header().keys_erased_until = std::max(header().keys_erased_until, expiry);
+}
+
 void State::commit(std::uint16_t method) {
   Store& own = store();
   Header& header = own.header();
@@ -37,7 +43,7 @@ void State::commit(std::uint16_t method) {
   ++header.write_count;
   own.tables().commit([&](TableId table, std::string_view key, std::optional<std::string_view> value, std::uint64_t hash) {
     if (on_change_) on_change_(own.tables().name(table), key, value);
-    if (table == schema_.keys()) own.key_index().on_committed(key, value.has_value());
+    if (table == schema_.keys()) on_key_changed(key, value);
     header.changes = base::mix64(header.changes, hash);
     history_.add(entry, method, table, hash);
     if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, value.has_value());

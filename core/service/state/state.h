@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -73,6 +74,8 @@ class State {
   void set_change_observer(ChangeObserver on_change) { on_change_ = std::move(on_change); }
 
  private:
+  void on_key_changed(std::string_view row_key, std::optional<std::string_view> value);
+
   const Schema& schema_;
   const StoredSchema declared_;
   node::StoreSwitch& stores_;

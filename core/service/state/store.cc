@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/service/evolution/comparison.h"
+#include "core/service/rules.h"
 
 namespace service::inline lockstep_internal {
 
@@ -12,7 +13,11 @@ bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredS
 
 void Store::on_row(const sqlite::RowView& row) {
   if (row.bucket == sqlite::Bucket::members || row.bucket == sqlite::Bucket::alarm) return node::Store::on_row(row);
-  if (row.bucket == sqlite::Bucket::key && tables_.load(row)) return;
+  if (row.bucket == sqlite::Bucket::key && tables_.load(row)) {
+    const RowParts parts = *decode_row(row.value);
+    if (parts.table == tables_.name(schema_.keys())) key_index_.on_stored(parts.key, parts.value, row.omitted_bytes);
+    return;
+  }
   std::optional<Header> header = row.bucket == Header::kBucket && row.id == Header::kRow ? decode_header(row.value) : std::nullopt;
   if (!header) {
     has_foreign_rows_ = true;
@@ -25,7 +30,6 @@ void Store::on_row(const sqlite::RowView& row) {
 
 void Store::on_last_row_seen() {
   if (!tables_.finish_loading()) has_foreign_rows_ = true;
-  key_index_.load(schema_, tables_);
 }
 
 base::Status Store::adopt() {
@@ -67,6 +71,7 @@ void Store::use_schema(std::optional<StoredSchema> stored) {
 
 void Store::write_header() {
   header_.next_row = tables_.next_row();
+  if (Rules::at(members().level()).stores_level) header_.level = node::to_number(members().level());
   header_.has_kept_work = tables_.size(schema_.parked()) > 0 || tables_.size(schema_.failed()) > 0;
   sqlite::Row row{Header::kBucket, Header::kRow, 0, 0, encode(header_)};
   const std::optional<base::Hash128> replaced = std::exchange(header_hash_, hash(row));

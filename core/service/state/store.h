@@ -25,7 +25,8 @@ class Store final : public node::Store {
       : node::Store(world, options, queue),
         schema_(schema),
         declared_(declared),
-        tables_(backend(), schema.table_names(), recent_row_count(options)) {}
+        tables_(backend(), schema.table_names(), recent_row_count(options)),
+        key_index_(schema.definition().keys) {}
 
   Header& header() { return header_; }
   const Header& header() const { return header_; }

@@ -14,6 +14,8 @@ namespace {
 // More garbage costs disk space. Less of it leaves fewer rows to delete per page.
 constexpr std::uint64_t kRowsPerGarbageRow = 2;
 
+}  // namespace
+
 std::string encode_row(const RowParts& parts) {
   std::string row;
   row.reserve(parts.table.size() + parts.key.size() + parts.value.size() + 6);
@@ -22,8 +24,6 @@ std::string encode_row(const RowParts& parts) {
   row.append(parts.key).append(parts.value);
   return row;
 }
-
-}  // namespace
 
 std::optional<RowParts> decode_row(std::string_view row) {
   RowParts parts;

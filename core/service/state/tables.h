@@ -34,6 +34,7 @@ struct RowParts {
   std::string_view value;
 };
 
+std::string encode_row(const RowParts& parts);
 // Splits the value of a row of the bucket `key`. nullopt: it is not a table's row.
 std::optional<RowParts> decode_row(std::string_view row);
 // Whether a row of the bucket `key` has the form of a table's row.

@@ -21,8 +21,14 @@ constexpr std::size_t kErrorBytesMax = 2000;  // gRPC clients reject trailers ab
 }  // namespace
 
 Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener,
-                         const RowCheck* row_check, WorkObserver* observer)
-    : schema_(schema), tables_(tables), budget_(budget), loss_listener_(loss_listener), row_check_(row_check), observer_(observer) {
+                         const RowCheck* row_check, WorkObserver* observer, HandlerWatch* watch)
+    : schema_(schema),
+      tables_(tables),
+      budget_(budget),
+      loss_listener_(loss_listener),
+      row_check_(row_check),
+      observer_(observer),
+      watch_(watch) {
   ASSERT(schema.definition().rows == nullptr);
   schema.definition().rows = this;
 }
@@ -67,7 +73,9 @@ std::optional<std::string_view> Transaction::get(TableId table, std::string_view
   if (reads_ != nullptr) reads_->add_row(table, key);
   budget_.pay(io::Work::operation);
   if (observer_ != nullptr && table < schema_.own_table_count()) observer_->on_read(table, key);
+  if (watch_ != nullptr) watch_->set_reading(true);
   const base::Result<std::optional<std::string_view>> value = tables_.get(table, key);
+  if (watch_ != nullptr) watch_->set_reading(false);
   if (value) return *value;
   status_ = base::fail(value.error());
   has_lost_row = true;
@@ -106,13 +114,8 @@ bool Transaction::set_timer(TableId table, std::string_view key, std::optional<l
   FailedList(schema_, tables_).erase_timer(*this, tables_.name(table), key);
   const std::optional<std::string_view> before = get(table, key);
   if (lockstep::Time old; before && lockstep::detail::decode(*before, old)) {
-    Deadline timer{old, tables_.name(table), std::string(key)};
-    if (!erase(schema_.deadlines(), key_of(timer))) {
-      for (Deadline& first : first_parked(schema_, tables_)) {
-        timer.reason = std::move(first.reason);
-        if (first.table == timer.table) erase(schema_.parked(), key_of(timer));
-      }
-    }
+    const Deadline timer{old, tables_.name(table), std::string(key)};
+    if (!erase(schema_.deadlines(), key_of(timer))) unpark(timer);
   }
   if (!deadline) return erase(table, key);
   put(table, key, lockstep::detail::encode(*deadline));
@@ -129,6 +132,10 @@ void Transaction::park(const Deadline& deadline) {
   ASSERT(!deadline.reason.empty());
   put(*tables_.find(deadline.table), deadline.key, lockstep::detail::encode(deadline.at));
   put(schema_.parked(), key_of(deadline), {});
+}
+
+void Transaction::unpark(const Deadline& work) {
+  if (const std::optional<Deadline> parked = find_parked(schema_, tables_, work)) erase(schema_.parked(), key_of(*parked));
 }
 
 void Transaction::on_undecodable(TableId table) {

@@ -28,7 +28,7 @@ class Transaction final : public lockstep::detail::Rows {
  public:
   // The service's tables use it until it is destroyed, which drops the changes that were not committed. The pointers may be null.
   Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener = nullptr,
-              const RowCheck* row_check = nullptr, WorkObserver* observer = nullptr);
+              const RowCheck* row_check = nullptr, WorkObserver* observer = nullptr, HandlerWatch* watch = nullptr);
   ~Transaction();
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
@@ -53,10 +53,12 @@ class Transaction final : public lockstep::detail::Rows {
   void on_scanned(TableId table, const lockstep::detail::KeyRange& /*whole*/, const lockstep::detail::KeyRange& part) override {
     reads_->add_range(table, part.first, part.end);
   }
-  // Removes a timer that is due, without reading the disk.
+  // Removes work from its table and from its place, without reading the disk.
   void remove(const Deadline& deadline);
   // Sets that timer again, with its deadline. Requires: it has a reason to wait.
   void park(const Deadline& deadline);
+  // Erases the work's row in `$parked`, if it has one.
+  void unpark(const Deadline& work);
 
  private:
   void refuse(lockstep::Code code, TableId table, std::string_view why);
@@ -70,6 +72,7 @@ class Transaction final : public lockstep::detail::Rows {
   RowLossListener* const loss_listener_;
   const RowCheck* const row_check_;
   WorkObserver* const observer_;
+  HandlerWatch* const watch_;
   std::optional<std::string> sought_key_;                  // the result of the last seek()
   std::optional<lockstep::detail::Outcome> interruption_;  // replaces the handler's result
 };

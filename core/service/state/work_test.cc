@@ -1,4 +1,5 @@
-// Work that waits or fails. The simulator's reference takes a handler that throws for a bug, so only these tests have one.
+// Work that waits or fails.
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -10,12 +11,15 @@
 namespace service::testing {
 namespace {
 
-// Its timers and its hook throw while `is_broken` holds.
+int delivery_count = 0;
+
+// Its timers, its results and its hook throw while `is_broken` holds.
 class Reminders : public lockstep::Service {
  public:
   explicit Reminders(const bool& is_broken) : Service("features.Rows"), is_broken_(is_broken) {
     method("Erase", &Reminders::cancel);
     method("Load", &Reminders::load);
+    method("Send", &Reminders::send);
     method("Get", &Reminders::get);
     on_version(1, &Reminders::begin);
   }
@@ -34,11 +38,17 @@ class Reminders : public lockstep::Service {
     done_.set(done_.get() + key + " ");
     if (is_broken_) static_cast<void>(std::stoi("x"));
   }
+  Row send(lockstep::Write& /*at*/, const Row& request) { return row(letters_.add(request)); }
+  static lockstep::Result<std::string> deliver(const Row& /*request*/, const lockstep::Delivery& /*delivery*/) {
+    return "response" + std::to_string(++delivery_count);
+  }
+  void on_sent(lockstep::Write& at, const Row& request, const std::string& response) { on_due(at, request.key() + ":" + response); }
   Row get(const Row& /*request*/) const { return row({}, done_.get()); }
 
   const bool& is_broken_;
   lockstep::Value<std::string> done_{this, "done"};
   lockstep::Timers<std::string> due_{this, "due", &Reminders::on_due};
+  lockstep::Outbox<Row, std::string> letters_{this, "letters", deliver, &Reminders::on_sent};
 };
 
 struct RemindersCluster : FeaturesCluster {
@@ -55,6 +65,14 @@ struct RemindersCluster : FeaturesCluster {
   }
   void fire(const std::string& prefix, std::uint32_t count) {
     REQUIRE_EQ(run(0, "Load", counted(prefix, count)), "");
+    sim.run_for(10s);
+  }
+  double row_count(const std::string& table) { return metric(0, "lockstep_service_table_rows{table=\"" + table + "\"}"); }
+  void deploy(std::size_t member, const std::string& build, node::Level level = node::kNewestLevel) {
+    members[member]->crash();
+    members[member]->options.config.build = build;
+    members[member]->options.config.understood_level = level;
+    start();
     sim.run_for(10s);
   }
 
@@ -78,19 +96,23 @@ TEST_CASE("work that throws runs again only when the operator retries it, and th
   CHECK(cluster.decide("DiscardWork", list.failed(2).id()));
   CHECK_EQ(cluster.get(0, ""), "hook t0 ");
   CHECK(cluster.list().unfinished().empty());
+  CHECK_EQ(cluster.row_count("due"), 0);
 }
 
 TEST_CASE("a failed timer leaves the list when a write cancels it or sets it again") {
-  RemindersCluster cluster;
-  cluster.start();
-  cluster.fire("t", 3);
-  cluster.is_broken = false;
-  REQUIRE_EQ(cluster.run(0, "Erase", row("t1", {})), "");
-  cluster.fire("t", 1);
+  for (const node::Level level : {node::Level::idempotency_keys, node::kNewestLevel}) {
+    RemindersCluster cluster;
+    cluster.deploy(0, "broken", level);
+    cluster.fire("t", 2);
+    cluster.is_broken = false;
+    cluster.deploy(0, "fixed");
+    REQUIRE_EQ(cluster.run(0, "Erase", row("t1", {})), "");
+    cluster.fire("t", 1);
 
-  const lockstep::ListCrashesResponse list = cluster.list();
-  for (const auto& work : list.failed()) CHECK(cluster.decide("RetryWork", work.id()));
-  CHECK_EQ(cluster.get(0, ""), "t0 hook t2 ");
+    REQUIRE_EQ(cluster.list().failed_size(), 1);
+    CHECK(cluster.decide("RetryWork", cluster.list().failed(0).id()));
+    CHECK_EQ(cluster.get(0, ""), "t0 hook ");
+  }
 }
 
 TEST_CASE("failed work is not retried while the members run different builds, unless the operator allows it") {
@@ -103,19 +125,86 @@ TEST_CASE("failed work is not retried while the members run different builds, un
   CHECK(cluster.decide("RetryWork", id, true));
 }
 
-TEST_CASE("a full list of failed work counts what it loses, and later timers fire") {
+TEST_CASE("a handler that keeps throwing loses no timer, and pauses until all members have one other build") {
+  constexpr std::uint32_t kCount = kFailedWorkMax + 100;
+  RemindersCluster cluster(3);
+  cluster.start();
+  cluster.fire("t", kCount);
+  CHECK_EQ(cluster.row_count("due"), kCount);
+  CHECK_EQ(cluster.list().failed_size(), 3);  // with the hook
+
+  cluster.is_broken = false;
+  cluster.deploy(0, "fixed");
+  cluster.deploy(1, "fixed");
+  CHECK_EQ(cluster.row_count("due"), kCount);
+  cluster.deploy(2, "perhaps fixed");
+  CHECK_EQ(cluster.row_count("due"), kCount);
+  cluster.deploy(2, "fixed");
+  CHECK_EQ(cluster.row_count("due"), 2);
+}
+
+TEST_CASE("retrying the work that has thrown enables its handler, and a failed retry does not disable it") {
   RemindersCluster cluster;
   cluster.start();
+  cluster.fire("t", 1);
+  const std::uint64_t first = cluster.list().failed(1).id();
+  for (int i = 0; i < 3; ++i) CHECK_FALSE(cluster.decide("RetryWork", first));
+  CHECK_EQ(cluster.metric(0, R"(lockstep_service_disabled_method{method="due"})"), 0);
+  cluster.fire("u", 5);
+  CHECK_EQ(cluster.metric(0, R"(lockstep_service_disabled_method{method="due"})"), 1);
+
+  cluster.is_broken = false;
+  CHECK(cluster.decide("RetryWork", first));
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.get(0, ""), "t0 u1 u2 u3 u4 ");
+}
+
+TEST_CASE("a request whose result has failed keeps its response, and no later leader delivers it again") {
+  delivery_count = 0;
+  RemindersCluster cluster;
+  cluster.start();
+  const auto sent = cluster.call<Row>(0, "/features.Rows/Send", row("a"));
+  cluster.sim.run_for(10s);
+  cluster.is_broken = false;
+  cluster.deploy(0, "fixed");
+  CHECK_EQ(cluster.row_count("letters"), 1);
+  REQUIRE_EQ(cluster.list().failed_size(), 2);
+  CHECK_EQ(cluster.list().failed(1).key(), sent->key());
+
+  CHECK(cluster.decide("RetryWork", cluster.list().failed(1).id()));
+  CHECK_EQ(cluster.get(0, ""), "a:response1 ");
+  CHECK_EQ(cluster.row_count("letters"), 0);
+  CHECK_EQ(delivery_count, 1);
+}
+
+TEST_CASE("what feature level 19 has in its list, or has lost, stays as it is after an upgrade") {
+  RemindersCluster cluster;
+  cluster.deploy(0, "old", node::Level::idempotency_keys);
   cluster.fire("t", kFailedWorkMax + 4);
+  const lockstep::ListCrashesResponse before = cluster.list();
+  cluster.is_broken = false;
+  cluster.deploy(0, "new");
+  REQUIRE_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
+
   const std::string lost = R"(lockstep_service_unfinished_work{kind="lost",name=""})";
   CHECK_EQ(cluster.list().failed_size(), kFailedWorkMax);
   CHECK_EQ(cluster.metric(0, lost), 5);
-
-  cluster.is_broken = false;
-  cluster.fire("later", 1);
-  CHECK_EQ(cluster.get(0, ""), "later0 ");
+  CHECK(cluster.decide("RetryWork", before.failed(1).id()));
+  CHECK_EQ(cluster.get(0, ""), "t0 ");
   CHECK(cluster.decide("DiscardWork", 0));
   CHECK_EQ(cluster.metric(0, lost), 0);
+}
+
+TEST_CASE("a new cluster takes today's feature level although a founder has connected and then stays silent") {
+  RemindersCluster cluster(3);
+  for (const auto& member : cluster.members) member->start();
+  const auto leads = [](const auto& member) { return member->has_logged("became leader"); };
+  cluster.wait_until([&] { return std::ranges::any_of(cluster.members, leads); });
+  const auto leader = static_cast<std::size_t>(std::ranges::find_if(cluster.members, leads) - cluster.members.begin());
+  cluster[(leader + 1) % 3].crash();
+  cluster.wait_until([&] { return cluster[leader].is_ready; });
+  CHECK(cluster.sim.now().since_start() > 6s);  // the leader has waited for it
+  CHECK_EQ(cluster.metric(leader, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
 }
 
 TEST_CASE("below feature level 17 failed work leaves no row") {

@@ -92,7 +92,7 @@ void EarlierWork::resume_fill(EntryContext& entry) {
   }
 }
 
-// No cluster skips an entry below feature level 14, so such rows come from a backup.
+// No cluster skips an entry below feature level 14, so such rows come from a backup, which 0.5.0 has restored at the first level.
 void EarlierWork::on_node_command(const Rules& before) {
   if (before.skips_crashes || !state_.rules().keeps_work || state_.crash_tables().skipped_count() == 0) return;
   Transaction rows = handlers_.begin();

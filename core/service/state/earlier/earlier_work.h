@@ -1,8 +1,11 @@
-// core/service/state/earlier/earlier_work.h: what released feature levels do with work that has not succeeded.
+// core/service/state/earlier/earlier_work.h: what feature levels before 20 do with work that has not succeeded. scheduler.h has today's rules.
 //
 //   below level 17   Failed work is dropped, and a timer that must wait is set again for later.
-//   from level 17    Failed work leaves its table, and goes into a list (failed_list.h). A fill that fails is dropped, and the leader
+//   levels 17 to 19  Failed work leaves its table, and goes into a list (failed_list.h). A fill that fails is dropped, and the leader
 //                    starts it again.
+//
+// From level 20 on nothing enters that list. Its items keep their IDs, and stay until they succeed or are discarded. They do not return to
+// their tables, because the service has gone on without them there.
 #pragma once
 
 #include "core/service/state/deadlines.h"
