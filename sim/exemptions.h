@@ -86,7 +86,6 @@ enum class Exemption : std::uint8_t {
   hash_of_damaged_store,
   no_crash_in_index_start,
   drop_waits_for_work,
-  erasure_waits_for_schema,
   wrong_replay_hidden,
   hindered_by_old_state,
   retry_after_key_expired,
@@ -98,7 +97,6 @@ enum class Exemption : std::uint8_t {
   limits_wait_for_alarm,
   call_at_lost_member,
   streams_with_memory_limit,
-  outboxes_not_allowed,
   repeated_crashes_outside_log,
 
   // What plans withhold, and checks that no run makes
@@ -108,9 +106,7 @@ enum class Exemption : std::uint8_t {
   standby_link_secured,
   standby_recopy_is_fast,
   service_waits_unchecked,
-  service_quota_unchecked,
   no_read_crash_before_skips,
-  no_crash_in_skipped_entry,
 };
 
 struct ExemptionInfo {

@@ -61,6 +61,7 @@ base::Duration RecoveryWatch::now() const { return course_.sim.now().since_start
 void RecoveryWatch::on_action(const Action& action) {
   needless_.on_fault();
   hindrances_.on_action(action, now());
+  has_lost_power_ = has_lost_power_ || action.kind == ActionKind::power_loss || action.kind == ActionKind::lost_disk;
   if (action.kind == ActionKind::disk_full) course_.findings.exempt(Exemption::hindered_after_full_disk);
   if (spoils_a_disk(action.kind)) course_.findings.exempt(Exemption::hindered_by_damage);
   const base::Duration until = now() + action.delay + action.lasting;
@@ -117,11 +118,13 @@ void RecoveryWatch::on_down(std::uint32_t member) {
 void RecoveryWatch::on_broken(std::uint32_t member) {
   needless_.on_fault();
   hindrances_.hinder_member(member, Hindrances::kForever);
+  has_lost_power_ = true;
 }
 
 // A client notices a dead connection, or a machine without a member, only when it next uses that.
 void RecoveryWatch::on_waited(const ClientWait& wait) {
-  if (course_.faults.node.half_open_per_million == 0 && course_.plan.spares == 0) steady_.on_waited(wait, now());
+  const bool may_be_half_open = course_.faults.node.half_open_per_million > 0 && has_lost_power_;
+  if (!may_be_half_open && course_.plan.spares == 0) steady_.on_waited(wait, now());
   else course_.findings.exempt(Exemption::waits_on_dead_connections);
 }
 

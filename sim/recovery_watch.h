@@ -56,7 +56,8 @@ class RecoveryWatch {
   base::LogIndex committed_when_counted_;
   base::Duration slow_links_until_{};
   std::array<base::Duration, kMembersMax> slow_disk_until_{};
-  base::LogIndex changed_at_;  // the index of the newest configuration in any log
+  base::LogIndex changed_at_;    // the index of the newest configuration in any log
+  bool has_lost_power_ = false;  // any member may have
 };
 
 }  // namespace sim

@@ -194,6 +194,10 @@ class Engine final : private Truth, private Machines {
   }
 
   void crash_handler(std::uint32_t machine) override { members_[machine]->crash_handler(); }
+  void on_killed_after_handler(std::uint32_t machine) override {
+    oracles_->on_entry_held(members_[machine]->name());
+    oracles_->calm().on_late_fault();
+  }
 
   void kill_client(std::uint32_t client, base::Duration down) override { crash_client(client, down, io::sim::CrashKind::process_kill); }
   void cut_client_power(std::uint32_t client, base::Duration down) override { crash_client(client, down, io::sim::CrashKind::power_loss); }

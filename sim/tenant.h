@@ -67,6 +67,8 @@ class Machines {
 
   // Within a turn of that member: one of its handlers crashes, so the rest of the turn has no effect. A supervisor starts it again.
   virtual void crash_handler(std::uint32_t /*machine*/) {}
+  // That member has been killed after a handler, so an entry may block it from now on.
+  virtual void on_killed_after_handler(std::uint32_t /*machine*/) {}
 
   // Of a client's machine: the process ends, and another one starts there after this time. Not if it is down already.
   virtual void kill_client(std::uint32_t client, base::Duration down) = 0;

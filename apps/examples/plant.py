@@ -90,11 +90,9 @@ SWITCHED = {
     'accounts-versions-share-entry': ('core/service/leader/versions.cc', 'if (version > machine',
                                       'if (!BUG && version > machine'),
     # An index stays incomplete after a skipped step.
-    'accounts-fill-not-resumed': ('core/service/leader/versions.cc', '&& !has_crashed(machine, task)',
-                                  '&& !BUG && !has_crashed(machine, task)'),
+    'accounts-fill-not-resumed': (SCHEDULER, 'blocks_version = is_fill(parked.table)', 'blocks_version = (!BUG && is_fill(parked.table))'),
     # A hook that has crashed never runs again.
-    'accounts-hook-not-retried': ('core/service/leader/versions.cc', 'if (!hook ||',
-                                  'if (BUG || !hook ||'),
+    'accounts-hook-not-retried': ('core/service/leader/versions.cc', 'if (!hook ||', 'if (BUG || !hook ||'),
     # The version rises during a CORRUPT alarm.
     'accounts-version-ignores-alarm': ('core/service/state/version_keeper.cc', 'is_frozen() const { return',
                                        'is_frozen() const { return !BUG &&'),
@@ -117,8 +115,8 @@ SWITCHED = {
     'accounts-stream-crosses-restore': ('core/service/client/stream_client.cc', 'if (!history_.empty())',
                                         'if (!BUG && !history_.empty())'),
     # A restored cluster fires timers before it can skip one.
-    'accounts-ticks-before-level': ('core/service/leader/ticker.cc', 'if (!may_fill',
-                                    'if (!BUG && !may_fill'),
+    'accounts-ticks-before-level': ('core/service/leader/ticker.cc', 'if (!context_.has_feature_level',
+                                    'if (!BUG && !context_.has_feature_level'),
     # A member runs a build that does not fit its stored schema.
     'profiles-schema-not-compared': ('core/service/state/store.cc', 'return is_too_old(header_',
                                      'return BUG || is_too_old(header_'),
@@ -144,7 +142,7 @@ SWITCHED = {
     # A key lasts for a tenth of its lifetime.
     'keys-expire-early': (METHODS, '(definition.keys.lifetime)', '(definition.keys.lifetime / (BUG ? 10 : 1))'),
     # After a restart or a snapshot, a member does not find the stored keys.
-    'keys-index-not-loaded': ('core/service/state/store.cc', 'key_index_.load(', 'if (!BUG) key_index_.load('),
+    'keys-index-not-loaded': ('core/service/state/store.cc', 'if (parts.table == tables_', 'if (!BUG && parts.table == tables_'),
     # The timer is not set again while keys are left.
     'keys-timer-stops': (KEYS, 'if (rows_.size(schema_.keys()) == 0)', 'if (BUG || rows_.size(schema_.keys()) == 0)'),
     # A drop does not wait for pending work.
@@ -164,6 +162,21 @@ SWITCHED = {
     # An edit leaves the index entries of the rows that it erases.
     'last-profiles-edit-skips-index': ('core/service/state/edits.cc', 'follow_in_indexes(table, row.key(), std',
                                        'if (!BUG) follow_in_indexes(table, row.key(), std'),
+    # A timer or a task that throws is gone.
+    'reminders-failed-timer-is-lost': (SCHEDULER, 'if (work.kind == WorkKind::timer) entry.rows.park(place);',
+                                       'if (BUG && work.kind == WorkKind::timer && is_failure(place.reason)) return;\n'
+                                       '  if (work.kind == WorkKind::timer) entry.rows.park(place);'),
+    # A key or a session stores an exception's text.
+    'reminders-exception-is-stored': ('core/service/state/calls.cc', 'has_thrown && rules', '!BUG && has_thrown && rules'),
+    # The leader does not ask for room before a tick.
+    'reminders-ticks-ignore-limits': ('core/service/leader/ticker.cc', 'const bool may_grow = context_', 'const bool may_grow = BUG || context_'),
+    # A restore ignores the backup's feature level.
+    'reminders-restore-loses-level': ('core/service/backup/backup_file.cc', '.level = level}', '.level = BUG ? level_ : level}'),
+    # A command is never too old for its key.
+    'reminders-old-command-runs': ('core/service/request/methods.cc', 'command.number = is_stored ?',
+                                   'command.number = BUG ? std::uint64_t{INT64_MAX / 2} : is_stored ?'),
+    # A kill after a handler has returned looks like one within it.
+    'reminders-storing-is-skipped': ('core/service/crash/running_note.cc', '= has_returned ?', '= !BUG && has_returned ?'),
     # A skip drops all timers of its tick.
     'skips-whole-tick': ('core/service/state/crash_counter.cc', 'return skip.step == entry.step;',
                          'return BUG || skip.step == entry.step;'),
@@ -283,6 +296,7 @@ MAIN = '''int main(int argc, char** argv) {
                                         : bug.starts_with("last-profiles-") ? service::testing::LastProfilesSimulation().workload()
                                         : bug.starts_with("profiles-") ? service::testing::ProfilesSimulation().workload()
                                         : bug.starts_with("accounts-") ? service::testing::AccountsSimulation().workload()
+                                        : bug.starts_with("reminders-") ? service::testing::RemindersSimulation().workload()
                                         : bug.starts_with("keys-") ? service::testing::KeysSimulation().workload()
                                         : bug.starts_with("features-") ? service::testing::FeaturesSimulation().workload()
                                                                        : jobs::QueueSimulation().workload();
@@ -320,7 +334,7 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
-                                         'property_tests/service/accounts_simulation.h',
+                                         'property_tests/service/accounts_simulation.h', 'property_tests/service/reminders_simulation.h',
                                          'property_tests/evolution/profiles_simulation.h')]
     texts = {path: joinable_text(path) for path in sources}
     for file, variable in VARIABLES.items():

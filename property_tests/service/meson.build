@@ -17,6 +17,10 @@ keys_sim_exe = executable('keys_sim', 'keys_sim.cc', dependencies: [features_dep
   override_options: light_optimization)
 test('keys_life', keys_sim_exe, suite: ['sim', 'slow'], timeout: 300,
   args: ['sim', '--scenario', 'life', '--seeds', '1..6', '--traces', meson.current_build_dir()])
+reminders_sim_exe = executable('reminders_sim', 'reminders_sim.cc', dependencies: [features_dep, simulation_dep, without_lines],
+  override_options: light_optimization)
+test('reminders_life', reminders_sim_exe, suite: ['sim', 'slow'], timeout: 300,
+  args: ['sim', '--scenario', 'life', '--seeds', '1..6', '--traces', meson.current_build_dir()])
 features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep, without_lines])
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
 test('orders', needs, args: with_ordersd + [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)

@@ -38,12 +38,15 @@ base::LogIndex applied_index_of(const std::string& backup) {
 
 }  // namespace
 
-void ServiceBackups::on_saved(std::string bytes, std::int64_t /*floor*/, Subject subject) {
+void ServiceBackups::on_saved(std::string bytes, std::int64_t floor, Subject subject) {
   ++count_;
-  findings_.exempt(Exemption::backup_may_be_stale);
   Saved saved{std::move(bytes), std::move(subject)};
   const std::string wrong = check(saved);
   if (!wrong.empty()) return findings_.safety(kName, "a backup " + wrong, saved.subject);
+
+  if (std::cmp_less(saved.applied.value(), floor))
+    return findings_.safety(kName, "a backup lacks entry " + std::to_string(floor) + ", which was committed long before", saved.subject);
+  if (saved.applied.value() < oracle_.entries().size()) findings_.exempt(Exemption::backup_may_be_stale);
 
   // The last backup is of an idle cluster. An earlier one may have due timers, failed work, or half of an upgrade.
   if (plan_.scenario != kLifeScenario || base::mix64(plan_.seed, 100 + count_) % count_ == 0) chosen_ = std::move(saved);
@@ -56,6 +59,7 @@ std::string ServiceBackups::check(Saved& saved) const {
   const base::Status read = file ? file->visit(rows) : base::Status(base::fail(file.error()));
   if (!read) return "cannot be read: " + read.error().detail;
   if (file->summary().service != oracle_.definition().name) return "names the service " + file->summary().service;
+  saved.level = node::to_number(file->summary().level);
   saved.version = file->summary().version;
   saved.applied = applied_index_of(saved.bytes);
   const std::optional<Tables> expected = oracle_.rows_at(saved.applied);
@@ -66,7 +70,8 @@ std::string ServiceBackups::check(Saved& saved) const {
 void ServiceBackups::at_end() {
   if (!chosen_) return;
   findings_.on_feature(Feature::restore);
-  const std::string wrong = fault_when_restored({plan_, workload_, oracle_, chosen_->bytes, chosen_->applied, chosen_->version}, findings_);
+  const std::string wrong =
+      fault_when_restored({plan_, workload_, oracle_, chosen_->bytes, chosen_->applied, chosen_->version, chosen_->level}, findings_);
   has_restored_ = wrong.empty();
   if (!has_restored_) findings_.safety(kName, "a backup is unusable: " + wrong, chosen_->subject);
 }

@@ -22,8 +22,8 @@ class ServiceBackups final : public BackupChecker {
   ServiceBackups(const Plan& plan, const Workload& workload, const ServiceOracle& oracle, Findings& findings)
       : plan_(plan), workload_(workload), oracle_(oracle), findings_(findings) {}
 
-  // Any member may lag.
-  std::int64_t floor() const override { return 0; }
+  // Any member may lag, but not for long after the faults.
+  std::int64_t floor() const override { return static_cast<std::int64_t>(oracle_.settled_index().value()); }
   void on_saved(std::string bytes, std::int64_t floor, Subject subject) override;
   void at_end() override;
   std::uint64_t count() const override { return count_; }
@@ -35,6 +35,7 @@ class ServiceBackups final : public BackupChecker {
     Subject subject;
     base::LogIndex applied = {};
     std::uint64_t version = 0;
+    std::uint32_t level = 0;
   };
 
   // Returns what is wrong, or an empty string. Sets `applied`.

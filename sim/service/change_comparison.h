@@ -24,6 +24,9 @@ class ChangeComparison {
   void on_change(const std::string& member, const std::string& table, std::string_view key, std::optional<std::string_view> value);
   // Returns the first difference from the first application of that entry, or an empty string.
   std::string on_applied(const std::string& member, base::LogIndex index);
+  // Returns the changes of the first member that has applied the entry. Requires: one has.
+  const Changes& first_changes(base::LogIndex index) const { return first_.at(index).changes; }
+  bool was_applied(base::LogIndex index) const { return first_.contains(index); }
 
  private:
   struct Application {

@@ -50,7 +50,7 @@ ClientProgram::ClientProgram(io::sim::Node& node, std::uint32_t number, Library 
 
 ClientProgram::~ClientProgram() {
   state_.current.reset();
-  context_.oracle.on_client_gone(number_);
+  context_.oracle.on_client_gone(number_, now());
 }
 
 void ClientProgram::wait_for_line() {

@@ -23,9 +23,9 @@ namespace {
 using std::chrono::milliseconds;
 
 // The lines are in the order of BugKind.
-constexpr std::array<std::string_view, 12> kCrashLines = {"crash entry",       "crash timer", "crash handler", "crash members",
-                                                          "crash replay",      "crash read",  "crash tick",    "crash memory",
-                                                          "crash read-memory", "crash kills", "crash hook",    "crash fill"};
+constexpr std::array<std::string_view, 16> kCrashLines = {
+    "crash entry",       "crash timer", "crash handler", "crash members", "crash replay",  "crash read", "crash tick",   "crash memory",
+    "crash read-memory", "crash kills", "crash hook",    "crash fill",    "crash storing", "throw once", "throw always", "throw calls"};
 constexpr std::string_view kManualAlarmLine = "manual alarm";
 constexpr base::Duration kOperatorPollInterval = milliseconds(100);
 constexpr base::Duration kOperatorTimeout = std::chrono::seconds(2);
@@ -85,7 +85,8 @@ class MemberOperator {
     request.set_entry(entry.value());
     const bool may_skip = !context_.crashes.was_completed(entry) && context_.oracle.replay().allows_skips();
     const std::uint64_t choice = draw_below(4);
-    if (bugs.is_doomed(entry) || (may_skip && choice < 2)) {
+    if (bugs.is_stored_with_kills(entry) && choice < 2 && has_faults()) return send("/lockstep.Crashes/Skip", request);
+    if (may_skip && !bugs.is_stored_with_kills(entry) && (bugs.is_doomed(entry) || choice < 2)) {
       bugs.doom(entry);
       return send("/lockstep.Crashes/Skip", request);
     }
@@ -109,7 +110,20 @@ class MemberOperator {
   void apply(const Remedy& remedy) {
     if (draw_below(4) != 0) context_.bugs.remove_causes();
     ++remedy_count_;
+    if (remedy.path.ends_with("/Enable") && has_faults() && draw_below(2) == 0) return roll_out_fix();
     send(remedy);
+  }
+
+  // The leader then enables the handler by itself.
+  void roll_out_fix() {
+    ++context_.oracle.counts()["fixes_rolled_out"];
+    context_.bugs.deploy();
+    for (std::uint32_t member = 0; member < machines_of(context_.plan); ++member) {
+      alarms_.after(milliseconds(500) * member, [this, member] {
+        if (has_faults()) machines_.restart(member);
+      });
+    }
+    poll_later();
   }
 
   void send(const char* path, const google::protobuf::Message& request) { send({path, request.SerializeAsString()}); }
@@ -237,6 +251,13 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
     const std::uint64_t other = decisions.below("plan-crash-leaves-no-record", {has_one_kind ? 0 : left}, 4 * kWithoutRecord.size());
     if (other < kWithoutRecord.size()) kind = kWithoutRecord[other];
     lines.push_back({plan.clients, left, at, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
+  }
+  constexpr std::array kOthers = {BugKind::storing, BugKind::throw_once, BugKind::throw_always, BugKind::throw_always,
+                                  BugKind::throw_calls};
+  for (std::uint32_t left = static_cast<std::uint32_t>(decisions.below("plan-exceptions", {}, 5)); left > 0; --left) {
+    const BugKind kind = kOthers[decisions.below("plan-exception-kind", {left}, kOthers.size())];
+    const base::Duration when = decisions.between("plan-exception-at", {left}, {}, plan.faults_until);
+    lines.push_back({plan.clients, 50 + left, when, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
   }
   if (plan.scenario == kLifeScenario) {
     const std::chrono::milliseconds upgrade_at(size_or(plan, kUpgradeAtSize, 0));

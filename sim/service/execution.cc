@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <iterator>
 #include <memory>
+#include <stdexcept>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -106,6 +107,8 @@ class MemoryTransaction final : public lockstep::detail::Rows {
   Changes undo_;
 };
 
+constexpr std::string_view kSimulatedException = "simulated bug ";
+
 Execution run_handler(Definition& definition, Tables& tables, const Moment& moment, std::string_view caller, bool may_write,
                       const std::function<Outcome(lockstep::Write&, std::string& response)>& handler) {
   Execution out;
@@ -149,12 +152,15 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
     failed.answer.code = static_cast<std::uint8_t>(is_valid ? error->code : lockstep::Code::unknown);
     failed.error_message = error->message;
     const bool is_misuse = error->code == lockstep::Code::internal && error->message.starts_with("lockstep: ");
-    if ((!has_returned || is_misuse) && failed.bug.empty()) failed.bug = error->message;
+    failed.has_thrown = !has_returned && error->message.find(kSimulatedException) != std::string::npos;
+    if ((!has_returned || is_misuse) && !failed.has_thrown && failed.bug.empty()) failed.bug = error->message;
   }
   return failed;
 }
 
 }  // namespace
+
+void throw_simulated_exception(const std::string& text) { throw std::runtime_error(std::string(kSimulatedException) + text); }
 
 Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call) {
   Definition& definition = lockstep::detail::definition_of(service);

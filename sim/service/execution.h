@@ -55,6 +55,7 @@ struct Execution {
   std::string error_message;
   std::optional<std::string> waits_for;  // the condition; empty for Read::wait()
   std::string bug;                       // not empty: the handler threw an exception, or misused a table
+  bool has_thrown = false;               // the simulator has made it throw, which is no bug of the service
 
   SystemReads system_reads;
   // Only a cursor sets these fields.
@@ -71,6 +72,9 @@ struct Execution {
   std::int64_t added_bytes = 0;                     // the size of keys and values, likewise
   std::map<std::string, std::int64_t> added_tasks;  // by table, likewise
 };
+
+// Makes the running handler fail as one with a bug would.
+[[noreturn]] void throw_simulated_exception(const std::string& text);
 
 // These leave `tables` as they were. Requires: the service has a method of that name.
 Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call);

@@ -10,6 +10,18 @@
 
 namespace sim::service::inline lockstep_internal {
 
+void HandlerBugs::arm(BugKind kind) {
+  if (kind == BugKind::throw_once) exceptions_.arm(Exceptions::Kind::once);
+  else if (kind == BugKind::throw_always) exceptions_.arm(Exceptions::Kind::always);
+  else if (kind == BugKind::throw_calls) exceptions_.arm(Exceptions::Kind::calls);
+  else armed_.push_back(kind);
+}
+
+void HandlerBugs::remove_causes() {
+  bugs_.clear();
+  exceptions_.fix();
+}
+
 // Now and then a fix is deployed just after a crash, and races with the cluster's decision.
 std::uint32_t HandlerBugs::start_process(std::uint32_t member) {
   const std::uint64_t draw = base::mix64(plan_.seed, static_cast<std::uint64_t>(now_().count()));
@@ -19,6 +31,7 @@ std::uint32_t HandlerBugs::start_process(std::uint32_t member) {
 
 void HandlerBugs::read_note(std::uint32_t member, io::Disk& disk) {
   Note& note = notes_[member];
+  note.stores.reset();
   const std::uint64_t draw = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now_().count())) % 16;
   if (draw < 4) note.on_disk = note.memory;
   if (draw == 4 && now_() < plan_.faults_until) {
@@ -50,6 +63,12 @@ bool HandlerBugs::fits(BugKind kind, const ::service::RunningHandler& handler) c
   const bool is_of_reads = kind == BugKind::read || kind == BugKind::read_memory;
   if (!handler.record->is_of_entry()) return is_of_reads && oracle_.replay().allows_skips();
   if (is_of_reads || crashes_.was_completed(handler.entry)) return false;
+  if (kind == BugKind::storing) {
+    // No member may have another record of the entry, with which the operator could skip it.
+    const auto has_died_in_it = [&handler](const auto& death) { return death.second >= handler.entry; };
+    return handler.record->step == 0 && std::ranges::none_of(crashed_in_, has_died_in_it) &&
+           std::ranges::none_of(killed_in_, has_died_in_it) && !crashed_steps_.contains({handler.entry, 0});
+  }
   if (kind == BugKind::tick) return handler.record->step > 0;
   return kind != BugKind::timer || handler.kind != "write";
 }
@@ -61,6 +80,7 @@ void HandlerBugs::settle_armed(const ::service::RunningHandler& handler) {
   if (bug.kind == BugKind::members) bug.members = base::mix64(plan_.seed, handler.entry.value());
   if (bug.kind == BugKind::read_memory) bug.request = handler.record->request_id;
   if (bug.kind == BugKind::kills) kills_left_ = 12;
+  if (bug.kind == BugKind::storing) stored_with_kills_.insert(handler.entry);
   armed_.erase(armed);
 }
 
@@ -83,9 +103,12 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
   const bool has_faults = now_() < plan_.faults_until;
   if (has_faults) settle_armed(handler);
   const auto is_hit = [&](const Bug& bug) { return hits(bug, member, build, handler); };
+  if (is_stored_with_kills(handler.entry)) {
+    const auto is_its_bug = [&](const Bug& bug) { return bug.kind == BugKind::storing && is_hit(bug); };
+    if (has_faults && std::ranges::any_of(bugs_, is_its_bug)) note.stores = *handler.record;
+    return false;
+  }
   const bool is_doomed_step = is_doomed(handler.entry) && crashed_steps_.contains(step);
-  // The operator goes on skipping such an entry. Once it is completed, a crash in another of its handlers would make that a loss.
-  if (is_doomed(handler.entry) && crashes_.was_completed(handler.entry) && !is_doomed_step) return false;
   const auto bug = has_faults ? std::find_if(bugs_.begin(), bugs_.end(), is_hit) : bugs_.end();
   if (!is_doomed_step && bug == bugs_.end()) return has_faults && kill_innocently(member, handler);
 
@@ -151,6 +174,14 @@ void HandlerBugs::on_appended(std::string_view member, const io::Appended& entry
 
 void HandlerBugs::on_applied(std::uint32_t member, base::LogIndex index) {
   if (may_be_blocked(member) && crashed_in_[member] <= index) crashed_in_.erase(member);
+  if (const std::optional<::service::CrashRecord> place = std::exchange(notes_[member].stores, std::nullopt)) {
+    ++oracle_.counts()["kills_while_storing"];
+    notes_[member].open->enter(*place, ::service::RunningNote::Activity::storing);
+    crashes_.on_death_without_record(member, *place);
+    oracle_.on_late_fault(now_());
+    machines_->on_killed_after_handler(member);
+    machines_->restart(member);
+  }
   const auto is_replay_bug = [index](const Bug& bug) { return bug.kind == BugKind::replay && bug.entry == index; };
   const bool is_first_success = !crashes_.was_completed(index) && std::any_of(bugs_.begin(), bugs_.end(), is_replay_bug);
   if (is_first_success && now_() < plan_.faults_until) machines_->restart(member);

@@ -24,6 +24,7 @@
 #include "io/observer.h"
 #include "sim/plan/plan.h"
 #include "sim/service/crash_oracle.h"
+#include "sim/service/exceptions.h"
 #include "sim/service/oracle.h"
 #include "sim/tenant.h"
 
@@ -42,6 +43,10 @@ enum class BugKind : std::uint8_t {
   kills,        // processes are killed in several handlers, once in each, which is no fault of those
   hook,         // as `entry`, for the handler of a version
   fill,         // as `handler`, for the task that fills an index
+  storing,      // one handler of the log returns, and the process is killed before the store has its rows
+  throw_once,   // these three are Exceptions::Kind
+  throw_always,
+  throw_calls,
 };
 
 // If a plan sets this size to 1, a fix is deployed during half of the skips.
@@ -50,11 +55,11 @@ inline constexpr std::string_view kDeploysDuringSkipsSize = "deploys_during_skip
 class HandlerBugs {
  public:
   // All references outlive it. `now` returns the true time.
-  HandlerBugs(const Plan& plan, ServiceOracle& oracle, CrashOracle& crashes, std::function<base::Duration()> now)
-      : plan_(plan), oracle_(oracle), crashes_(crashes), now_(std::move(now)) {}
+  HandlerBugs(const Plan& plan, ServiceOracle& oracle, CrashOracle& crashes, Exceptions& exceptions, std::function<base::Duration()> now)
+      : plan_(plan), oracle_(oracle), crashes_(crashes), exceptions_(exceptions), now_(std::move(now)) {}
   void use(Machines& machines) { machines_ = &machines; }
 
-  void arm(BugKind kind) { armed_.push_back(kind); }
+  void arm(BugKind kind);
 
   // Returns the build of a process that starts now.
   std::uint32_t start_process(std::uint32_t member);
@@ -73,7 +78,9 @@ class HandlerBugs {
   // Processes that start from now on have none of the bugs so far.
   void deploy() { ++build_; }
   // The bugs so far end in running processes too, as if their cause had been outside the program.
-  void remove_causes() { bugs_.clear(); }
+  void remove_causes();
+  // Members are killed only after they have applied this entry.
+  bool is_stored_with_kills(base::LogIndex entry) const { return stored_with_kills_.contains(entry); }
   // No member completes a handler of this entry that has crashed, whatever its build.
   void doom(base::LogIndex entry) { doomed_.insert(entry); }
   bool is_doomed(base::LogIndex entry) const { return doomed_.contains(entry); }
@@ -93,6 +100,7 @@ class HandlerBugs {
     ::service::RunningNote::Memory on_disk{};
     std::optional<::service::RunningNote> open;
     ::service::RunningNote::Slot* running = nullptr;
+    std::optional<::service::CrashRecord> stores;  // the process is killed after this place's entry
   };
 
   bool kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler);
@@ -105,6 +113,7 @@ class HandlerBugs {
   const Plan& plan_;
   ServiceOracle& oracle_;
   CrashOracle& crashes_;
+  Exceptions& exceptions_;
   const std::function<base::Duration()> now_;
   Machines* machines_ = nullptr;
   std::uint32_t build_ = 1;
@@ -114,6 +123,7 @@ class HandlerBugs {
   std::uint32_t kills_left_ = 0;
   std::map<std::uint32_t, base::LogIndex> killed_in_;  // the last entry, by member
   std::set<base::LogIndex> doomed_;
+  std::set<base::LogIndex> stored_with_kills_;
   base::LogIndex last_skip_;
   std::set<std::pair<base::LogIndex, std::uint64_t>> crashed_steps_;
   std::map<std::uint32_t, base::LogIndex> crashed_in_;  // by member

@@ -60,6 +60,7 @@ class ServiceMember final : public MemberSetup {
     if (definition.keys_since > version_) definition.keys_since = lockstep::detail::kNoVersion;
     definition.keys = settings_.keys.value_or(definition.keys);
     outside_->connect(definition);
+    if (events_.plant) events_.plant(definition);
     if (events_.wrong_build != nullptr) events_.wrong_build->change(definition, world);
     ::service::Options options = settings_.options;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};

@@ -24,8 +24,9 @@ struct MemberEvents {
   // Is called before each handler, and works like HandlerBugs::strike().
   std::function<bool(const ::service::RunningHandler& handler, io::Disk& disk)> crashes;
   std::function<void(const ::service::RunningHandler& handler)> on_returned;
-  ::service::AppliedNote* note = nullptr;   // its machine's; may be null
-  std::shared_ptr<WrongBuild> wrong_build;  // null: the build is right
+  std::function<void(Definition& definition)> plant;  // may be empty; changes the build's handlers
+  ::service::AppliedNote* note = nullptr;             // its machine's; may be null
+  std::shared_ptr<WrongBuild> wrong_build;            // null: the build is right
 };
 
 // The versions of the service. The oldest is that of the previous release. Without one it is the version before the service's own, if there

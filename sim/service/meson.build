@@ -10,8 +10,8 @@ sim_service_lib = static_library('lockstep_sim_service',
   'client_program.cc', 'client_streams.cc', 'inspection.cc', 'oracle.cc', 'outbox_oracle.cc', 'outside.cc', 'replay.cc', 'scenario.cc',
   'sizes.cc', 'stream_oracle.cc', 'teller.cc',
   'change_comparison.cc', 'crash_operator.cc', 'crash_oracle.cc', 'divergence.cc', 'handler_bugs.cc',
-  'editors.cc', 'replay_keys.cc', 'replay_schema.cc', 'wrong_build.cc',
-  'backups.cc', 'members.cc', 'replay_work.cc', 'restored_service.cc', 'service_run.cc', 'work_oracle.cc',
+  'editors.cc', 'exceptions.cc', 'limit_oracle.cc', 'replay_keys.cc', 'replay_schema.cc', 'wrong_build.cc',
+  'backups.cc', 'members.cc', 'replay_earlier_work.cc', 'replay_work.cc', 'restored_service.cc', 'service_run.cc', 'work_oracle.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: [sim_service_lib, reference_lib], include_directories: root_inc, dependencies: sim_service_deps)
 

@@ -26,6 +26,8 @@ constexpr base::Duration kLeaderWithin = kBounds[static_cast<std::size_t>(Milest
 // A leader that has no faults needs one commit to fire a timer.
 constexpr base::Duration kFiredWithin = std::chrono::seconds(1);
 
+// A member that has no faults catches up within this time, also from a snapshot.
+constexpr base::Duration kSettledWithin = std::chrono::seconds(15);
 constexpr base::Duration kRespondsWithin = std::chrono::seconds(10);
 
 // The most that the members' clocks can have gained in [from, to].
@@ -45,7 +47,8 @@ bool is_refusal_after_crashes(const rpc::Status& status) {
 
 bool is_refusal_in_log(const rpc::Status& status) {
   const bool is_for_key = status == ::service::key_reused() || status == ::service::too_many_keys();
-  return is_for_key || status == ::service::handler_crashed() || is_refusal_after_crashes(status);
+  const bool has_thrown = status.code == rpc::StatusCode::internal && status.message.starts_with(lockstep::detail::kExceptionText);
+  return is_for_key || has_thrown || status == ::service::handler_crashed() || is_refusal_after_crashes(status);
 }
 
 const char* count_name(Replay::Fate fate) {
@@ -57,6 +60,7 @@ const char* count_name(Replay::Fate fate) {
     case Replay::Fate::waited: return "writes_that_waited_in_the_log";
     case Replay::Fate::without_session: return "writes_in_expired_sessions";
     case Replay::Fate::refused_for_key: return "writes_refused_for_their_keys";
+    case Replay::Fate::too_old: return "writes_too_old_for_their_keys";
     case Replay::Fate::retired: return "writes_of_retired_methods";
     case Replay::Fate::refused_by_alarm: return "writes_refused_by_alarms";
   }
@@ -72,6 +76,7 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
   if (oracle == CrashOracle::kName) return CrashOracle::kPromise;
   if (oracle == WrongBuild::kName) return WrongBuild::kPromise;
   if (oracle == WorkOracle::kName) return WorkOracle::kPromise;
+  if (oracle == LimitOracle::kName) return LimitOracle::kPromise;
   if (oracle == StreamCheck::kName) return StreamCheck::kPromise;
   if (oracle == OutboxOracle::kName) return OutboxOracle::kPromise;
   return oracle == ActionRun::kName ? ActionRun::kPromise : Reference::promise(oracle);
@@ -92,6 +97,11 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   states_.add(effect.changes, reference_.moment, now);
   if (is_simulated_) outboxes_.on_committed(index, effect, now);
   if (is_simulated_) work_.on_applied(index, effect);
+  committed.settled = reference_.take_settled();
+  committed.version = replay_.version();
+  LimitOracle::Kind kind = effect.result ? LimitOracle::Kind::result : LimitOracle::Kind::tick;
+  if ((!effect.result && effect.fired.empty()) || !replay_.has_precise_limits()) kind = LimitOracle::Kind::other;
+  limits_.on_committed(entry.id, kind, reference_.tables());
   if (replay_.version() > version_before && counts_.contains("writes_executed")) counts_["upgrades_after_writes"] = 1;
   if (effect.is_edited) ++counts_[*effect.is_edited ? "edits_applied" : "edits_refused"];
   if (replay_.erasing_since() == index) ++counts_["drops_with_rows"];
@@ -116,6 +126,28 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   for (auto& open : calls_) note_reference(open.second, now);
 }
 
+void ServiceOracle::on_first_applied(base::LogIndex index, const Changes& changes) {
+  if (effect_of(index) == nullptr) return;
+  const Committed& committed = log_[index.value() - 1];
+  work_.check_changes(entries_[index.value() - 1].entry, changes, committed.settled, committed.version);
+}
+
+// Whether an attempt may have reached a member after half of its key's lifetime. A frozen member has it in its socket at once.
+bool ServiceOracle::may_arrive_late(const Call& call, const EqualWrites& writes, base::Duration now) const {
+  constexpr base::Duration kDelayMax = std::chrono::milliseconds(100);
+  const auto is_open = [&call](const auto& open) { return open.second.call.key == call.key && open.second.call.caller == call.caller; };
+  const base::Duration first = *writes.key_called_at;
+  const base::Duration last = (std::ranges::any_of(calls_, is_open) ? now : writes.key_sent_until) + kDelayMax;
+  if (last - first + drift_gain(plan_, first, last) >= key_options_of(plan_, definition_).lifetime / 2) return true;
+
+  // No member can tell how long the network, or the kernel's queue of connections, has held a request.
+  const auto holds_requests = [](const Action& action) {
+    return action.kind == ActionKind::cut_link || action.kind == ActionKind::no_descriptors;
+  };
+  const auto is_of_network = [](const auto& rate) { return !rate.first.starts_with("disk."); };
+  return std::ranges::any_of(plan_.actions, holds_requests) || std::ranges::any_of(plan_.rates, is_of_network) || !plan_.pins.empty();
+}
+
 // Any entry with a call's key may give that call its response.
 void ServiceOracle::check_key_use(Committed& committed, base::LogIndex index) {
   const Replay::Effect& effect = committed.effect;
@@ -134,6 +166,8 @@ void ServiceOracle::check_key_use(Committed& committed, base::LogIndex index) {
   if (!is_executed || !std::exchange(writes.has_used_key, true)) return;
   const base::Duration age_max = committed.at - *writes.key_called_at + drift_gain(plan_, *writes.key_called_at, committed.at);
   if (age_max < key_options_of(plan_, definition_).lifetime) report("that is executed twice within the lifetime of its idempotency key");
+  if (is_simulated_ && replay_.parks_failed_work() && !may_arrive_late(effect.call, writes, committed.at))
+    report("that is executed twice, although each attempt has arrived within half of the lifetime of its idempotency key");
 }
 
 void ServiceOracle::report_to(OperationListener& listener) {
@@ -186,6 +220,7 @@ void ServiceOracle::on_called(OperationName name, const Call& call, base::Durati
       calls_.emplace(name.client, OpenCall{name, call, now, base::LogIndex(log_.size()), is_simulated_ ? replay_.version() : 0});
   ASSERT(is_new);
   ++counts_["sent"];
+  request_bytes_max_ = std::max(request_bytes_max_, call.request->ByteSizeLong());
   if (call.rejection) return;
   if (call.method->is_write) {
     EqualWrites& writes = writes_[key_of(call)];
@@ -198,12 +233,14 @@ void ServiceOracle::on_called(OperationName name, const Call& call, base::Durati
 }
 
 // Its next process knows no position.
-void ServiceOracle::on_client_gone(std::uint32_t client) {
-  end_call(client);
+void ServiceOracle::on_client_gone(std::uint32_t client, base::Duration now) {
+  end_call(client, now);
   seen_.erase(client);
 }
 
-void ServiceOracle::end_call(std::uint32_t client) {
+void ServiceOracle::end_call(std::uint32_t client, base::Duration now) {
+  const auto open = calls_.find(client);
+  if (open != calls_.end() && !open->second.call.key.empty()) writes_[key_of(open->second.call)].key_sent_until = now;
   calls_.erase(client);
   reference_.end_waiting(client);
 }
@@ -233,8 +270,8 @@ bool ServiceOracle::explains(std::uint32_t client, const rpc::Status& status, co
 
 bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, const std::string& response, base::Duration now) {
   check_progress(now);
-  const OpenCall open = std::move(calls_.at(client));
-  end_call(client);
+  const OpenCall open = calls_.at(client);
+  end_call(client, now);
   if (is_unknown(open, status)) {
     ++counts_["unknown"];
     const bool had_time = now > faults_until_ + kLeaderWithin && now - open.began >= kRespondsWithin && open.began > faults_until_;
@@ -385,12 +422,19 @@ std::optional<base::Duration> ServiceOracle::wait_limit(const Call& call) const 
 }
 
 void ServiceOracle::check_progress(base::Duration now) {
-  const bool has_alarm =
-      replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE) || replay_.has_timer_without_space();
-  if (has_alarm && now > faults_until_ && findings_.exempt(Exemption::limits_wait_for_alarm)) faults_until_ = now;
+  const bool is_corrupt = replay_.has_alarm(etcdserverpb::CORRUPT);
+  if (is_corrupt && now > faults_until_ && findings_.exempt(Exemption::limits_wait_for_alarm)) faults_until_ = now;
+  const bool is_full = replay_.has_alarm(etcdserverpb::NOSPACE) || replay_.has_timer_without_space();
+  if (is_full && now > faults_until_ && findings_.exempt(Exemption::limits_wait_for_alarm)) full_until_ = now;
   if (stall_ || now <= faults_until_ + kLeaderWithin) return;
+  const bool are_all_well = plan_.broken.empty() && plan_.spares == 0;
+  while (are_all_well && settled_index_.value() < log_.size() && log_[settled_index_.value()].at + kSettledWithin < now &&
+         faults_until_ + kSettledWithin < now)
+    settled_index_ = settled_index_.next();
   for (const auto& [name, timer] : replay_.timers()) {
-    const base::Duration counted_from = std::max(log_[timer.since.value() - 1].at, faults_until_ + kLeaderWithin);
+    // A full store holds back only the timers that it has parked, and those that wait for such a fill.
+    const base::Duration free_from = timer.waits_for.empty() ? faults_until_ : std::max(faults_until_, full_until_);
+    const base::Duration counted_from = std::max(log_[timer.since.value() - 1].at, free_from + kLeaderWithin);
     if (now <= counted_from + timer.duration + kFiredWithin) continue;
     const std::string which = row_name(definition_, timer.table, timer.key) + ", which entry " + base::to_text(timer.since) + " set";
     stall_ = {kTimers, "a timer has not fired, long after its duration (" + which + ")", {.index = timer.since}};
@@ -414,19 +458,14 @@ void ServiceOracle::at_end(base::Duration now) {
   const std::optional<StreamOracle::Lag> lag = streams_.at_end(has_settled && has_room ? std::optional(settled_at) : std::nullopt);
   if (!has_room && counts_.contains("streams_opened")) findings_.exempt(Exemption::streams_with_memory_limit);
   if (lag && !stall_) stall_ = {StreamCheck::kName, lag->message, lag->subject};
-  const std::string neglected = has_settled && replay_.allows_outboxes() ? outboxes_.find_neglected(settled_at) : "";
-  if (!definition_.outboxes.empty() && !replay_.allows_outboxes()) findings_.exempt(Exemption::outboxes_not_allowed);
+  const bool has_had_space = has_settled && settled_at >= full_until_;
+  const std::string neglected = has_had_space ? outboxes_.find_neglected(settled_at) : "";
   if (!neglected.empty() && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
-  const std::string unfinished = has_settled && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
+  const std::string unfinished = has_had_space && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
   if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
   const base::LogIndex dropped = replay_.erasing_since();
   const bool is_erasure_late = has_settled && dropped != base::LogIndex() && log_[dropped.value() - 1].at < settled_at;
-  // A cluster that is founded below feature level 18 drops tables without a stored schema, but the leader erases rows only with one.
-  const auto cannot_report = [](const Broken& broken) { return broken.ailment != Ailment::undialled; };
-  const bool waits_for_schema = !replay_.schema() && std::ranges::any_of(plan_.broken, cannot_report);
-  if (is_erasure_late && !(waits_for_schema && findings_.exempt(Exemption::erasure_waits_for_schema))) {
-    stall_ = {WorkOracle::kName, "the rows of a dropped table are never erased", {.index = dropped}};
-  }
+  if (is_erasure_late) stall_ = {WorkOracle::kName, "the rows of a dropped table are never erased", {.index = dropped}};
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
   reference_.finish();
 }

@@ -7,7 +7,8 @@
 //   - A call fails exactly if the service's authenticator rejects it, and it is then not executed.
 //   - An error of the framework is one that the run's faults can explain.
 // Under `retries`:
-//   - A call is executed at most once. One with an idempotency key may be executed again after the lifetime of that key.
+//   - A call is executed at most once. One with an idempotency key may be executed again only if an attempt arrives after half of the key's
+//     lifetime, however long a member or the log then holds it.
 // Under `timers`:
 //   - A timer's duration has passed in true time before it fires, apart from the drift of the members' clocks.
 //   - After the faults, timers fire on time.
@@ -28,11 +29,14 @@
 #include <vector>
 
 #include "core/base/log_entry.h"
+#include "core/node/level.h"
 #include "core/rpc/status.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/plan/plan.h"
 #include "sim/report/teller.h"
 #include "sim/service/call.h"
 #include "sim/service/crash_oracle.h"
+#include "sim/service/limit_oracle.h"
 #include "sim/service/outbox_oracle.h"
 #include "sim/service/past_states.h"
 #include "sim/service/reference.h"
@@ -64,7 +68,10 @@ class ServiceOracle {
         findings_(findings),
         is_simulated_(members == Members::simulated),
         reference_(workload, is_simulated_ ? std::optional(plan.seed) : std::nullopt, findings, counts_),
-        work_(workload, replay_, findings) {}
+        work_(workload, replay_, findings) {
+    const std::uint64_t newest = node::to_number(node::newest_level());
+    if (size_or(plan, kOldLevelSize, newest) == newest) work_.expect_newest_level();
+  }
 
   // Passes the service's steps and the faults of its outside systems to a report.
   void report_to(OperationListener& listener);
@@ -72,6 +79,12 @@ class ServiceOracle {
 
   // Replay::apply() explains `skips`.
   void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
+  // The first member has applied this entry, with these changes.
+  void on_first_applied(base::LogIndex index, const Changes& changes);
+  LimitOracle& limits() { return limits_; }
+  // The last entry that every member must have applied by now.
+  base::LogIndex settled_index() const { return settled_index_; }
+  std::size_t request_bytes_max() const { return request_bytes_max_; }
   // A client makes one call at a time.
   void on_called(OperationName name, const Call& call, base::Duration now);
   // Whether the client's call waits for an index, whose fill waits for space.
@@ -81,7 +94,7 @@ class ServiceOracle {
   // Returns false if the call's outcome is unknown.
   bool on_ended(std::uint32_t client, const rpc::Status& status, const std::string& response, base::Duration now);
   // The client's process has ended, perhaps during a call.
-  void on_client_gone(std::uint32_t client);
+  void on_client_gone(std::uint32_t client, base::Duration now);
   // Returns false if the error is one that faults can cause.
   bool on_stream_ended(StreamOracle::Id id, const Call& call, const rpc::Status& status);
   StreamOracle& streams() { return streams_; }
@@ -127,6 +140,7 @@ class ServiceOracle {
     base::LogIndex without_session;              // the last entry that met an expired session
     OperationName newest;
     std::optional<base::Duration> key_called_at;  // the time of the first call with this idempotency key
+    base::Duration key_sent_until{};              // the end of the last such call
     bool has_used_key = false;
   };
   struct Committed {
@@ -134,6 +148,8 @@ class ServiceOracle {
     base::Duration appended_after{};  // a lower limit, from the calls in the log so far
     base::Duration at{};
     std::optional<OperationName> asked_by = {};
+    Reference::Settled settled = {};
+    std::uint32_t version = 0;
   };
   struct Stall {
     std::string_view oracle;
@@ -150,10 +166,11 @@ class ServiceOracle {
   void note_seen(const OpenCall& open, base::LogIndex index);
   void check_write(const OpenCall& open, const Answer& answer);
   void check_key_use(Committed& committed, base::LogIndex index);
+  bool may_arrive_late(const Call& call, const EqualWrites& writes, base::Duration now) const;
   void check_not_early(const Replay::Timer& timer, base::Duration now);
   void check_progress(base::Duration now);
   std::optional<base::Duration> wait_limit(const Call& call) const;
-  void end_call(std::uint32_t client);
+  void end_call(std::uint32_t client, base::Duration now);
   void reject(const OpenCall& open, const std::string& what, base::LogIndex index = {});
 
   const Plan& plan_;
@@ -164,6 +181,7 @@ class ServiceOracle {
   Reference reference_;
   Replay replay_{definition_, reference_};
   WorkOracle work_;
+  LimitOracle limits_{plan_, definition_, findings_, counts_};
   std::vector<CrashOracle::Decided> entries_;
   PastStates states_;
   StreamOracle streams_{definition_, reference_, states_, findings_, counts_};
@@ -175,8 +193,11 @@ class ServiceOracle {
   OperationListener* listener_ = nullptr;
   bool had_corrupt_alarm_ = false;
   std::set<std::string> ever_disabled_;               // handlers
-  base::Duration faults_until_ = plan_.faults_until;  // or the last late fault or moment with an active alarm
-  std::optional<Stall> stall_;                        // reported at the end, when the engine knows whether the cluster had to recover
+  base::Duration faults_until_ = plan_.faults_until;  // or the last late fault or moment with the CORRUPT alarm
+  base::Duration full_until_{};                       // the last moment at which work may have waited for space
+  base::LogIndex settled_index_;
+  std::size_t request_bytes_max_ = 0;
+  std::optional<Stall> stall_;  // reported at the end, when the engine knows whether the cluster had to recover
 };
 
 }  // namespace sim::service

@@ -113,6 +113,19 @@ void Reference::on_late_retry() {
   if (findings_.exempt(Exemption::retry_after_key_expired)) ++counts_[kLateRetries];
 }
 
+void Reference::on_work_omitted() {
+  has_omitted_work_ = findings_.exempt(Exemption::user_checks_off);
+  model_ = nullptr;
+}
+
+void Reference::note_erased(const Changes& changes) {
+  for (const Change& change : changes) {
+    const lockstep::detail::TableDefinition* const table = change.value ? nullptr : find_table(workload_.definition(), change.table);
+    const bool is_work = table != nullptr && (table->on_timer || find_outbox(workload_.definition(), change.table) != nullptr);
+    if (is_work && is_simulated_) settled_.erased.emplace(change.table, change.key);
+  }
+}
+
 Execution Reference::perform_once(const Call& call) {
   if (call.key.empty()) return perform(call);
   const lockstep::KeyOptions& options = workload_.definition().keys;
@@ -158,6 +171,7 @@ Execution Reference::edit(const Changes& rows) {
   };
   Execution own = edit_in(*service_, tables_);
   if (own.changes.empty()) return own;
+  note_erased(own.changes);
   describe("entry " + base::to_text(moment.entry) + ": an operator edits rows", own.changes);
   if (model_ != nullptr) edit_in(*model_, model_tables_);
   check_state({Step::Kind::hook, nullptr, "an operator's edit"}, own);
@@ -298,6 +312,11 @@ Execution Reference::perform(const Step& step) {
   const std::string place = is_read ? "" : begin_step(step);
   Execution own = *run(*service_, tables_, step);
   if (!is_read) describe_step(place, step, own);
+  if (own.has_thrown) return own;
+  const bool has_succeeded = own.answer.code == 0 && !own.waits_for;
+  if (has_succeeded) note_erased(own.changes);
+  if (has_succeeded && is_simulated_ && (step.kind == Step::Kind::timer || step.kind == Step::Kind::result))
+    settled_.ran.emplace(step.name, step.key);
   if (!own.bug.empty()) report(kHandlers, own.bug + " (in " + step_text(step) + ")");
   check_determinism(step, own);
   compare_with_previous(step, own);
@@ -422,7 +441,7 @@ void Reference::check_state(const Step& step, const Execution& own) {
   for (const Check& check : workload_.checks) {
     if (check.uses_fakes && !is_simulated_) continue;
     if (check.kind == Check::Kind::sometimes && check.holds && holds(check)) ++counts_[probe_count(check.name)];
-    if (check.kind != Check::Kind::always || counts_.contains(kLateRetries) || holds(check)) continue;
+    if (check.kind != Check::Kind::always || !has_user_checks() || holds(check)) continue;
     report(kInvariants,
            "the invariant \"" + check.name + "\" does not hold (after " + step_text(step) + ": " + effect_text(step, own) + ")");
   }

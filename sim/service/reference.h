@@ -22,6 +22,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "lockstep/service.h"
@@ -70,6 +71,15 @@ class Reference {
   void take_state(Reference& previous);
   // A write is about to be executed again, because its idempotency key has expired.
   void on_late_retry();
+  // The framework has removed work without running it, or lets calls overtake a hook. The user's model and predicates expect neither.
+  void on_work_omitted();
+
+  // What handlers have done to rows by name since the last call. That is all that may become of work, unless an operator discards it.
+  struct Settled {
+    std::set<std::pair<std::string, std::string>> ran;     // the timers and requests whose handlers have succeeded
+    std::set<std::pair<std::string, std::string>> erased;  // those, and all other rows that a handler or an edit has erased
+  };
+  Settled take_settled() { return std::exchange(settled_, {}); }
 
   // What the call would do now. It changes nothing.
   Execution trial(const Call& call) { return execute(*service_, tables_, moment, call); }
@@ -160,6 +170,8 @@ class Reference {
   void check_conditions();
   void check_outboxes_deliver();
   bool holds(const lockstep::detail::Check& check);
+  bool has_user_checks() const { return !has_omitted_work_ && !counts_.contains(kLateRetries); }
+  void note_erased(const Changes& changes);
 
   // These functions are defined in reference_text.cc.
   std::string begin_step(const Step& step);
@@ -183,6 +195,8 @@ class Reference {
   Tables model_tables_;
   std::map<std::uint32_t, Call> waiting_;  // by client
   KeyMemory keys_;                         // the idempotency keys of perform_once()
+  Settled settled_;
+  bool has_omitted_work_ = false;
 
   StepListener listener_;
   std::optional<int> last_descriptions_left_;  // during finish(), whose many steps would hide those of the run

@@ -24,7 +24,7 @@ void Reference::finish() {
   last_descriptions_left_ = kLastDescriptionsMax;
   fill_indexes();
   check_tasks_end();
-  if (!counts_.contains(kLateRetries)) check_conditions();
+  if (has_user_checks()) check_conditions();
   if (is_simulated_) check_outboxes_deliver();
   last_descriptions_left_.reset();
   std::tie(tables_, moment, waiting_, model_) = std::move(present);

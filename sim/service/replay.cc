@@ -49,14 +49,16 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
   return std::exchange(effect_, {});
 }
 
-void Replay::begin_history(bool is_held) {
+Changes Replay::begin_history(bool is_held, std::uint32_t level) {
   is_held_ = is_held;
   is_founded_ = false;
   entry_ = {};
-  level_ = 1;
+  level_ = level;
   lineage_ = 0;
   alarms_ = {};
   skipped_.clear();
+  forget_skipped_entries();
+  return std::exchange(effect_, {}).changes;
 }
 
 bool Replay::allows_outboxes() const { return node::Level{level_} >= node::Level::outboxes; }
@@ -129,8 +131,8 @@ void Replay::count_crash(const ::service::CrashCommand& command, Role role, std:
 bool Replay::is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key) {
   for (const ::service::CrashCommand& skip : skips_) {
     if (skip.step != step) continue;
-    if (role == Role::uncalled && !skipped_keys_.contains(step))
-      effect_.work.push_back({WorkEvent::Kind::crashed, std::string(skip.handler)});
+    if (role == Role::uncalled && !skipped_keys_.contains(step) && !keeps_work())
+      effect_.work.push_back({WorkEvent::Kind::dropped, std::string(skip.handler)});
     skipped_keys_[step] = key.substr(0, 256);
     count_crash(skip, role, request);  // the later steps may find the handler disabled
   }
@@ -138,6 +140,7 @@ bool Replay::is_skipped(std::uint64_t step, Role role, std::uint64_t request, st
 }
 
 void Replay::change_without_handler(const Changes& changes) {
+  if (std::ranges::any_of(changes, [](const Change& change) { return !change.value; })) reference_.on_work_omitted();
   reference_.change(changes);
   record_effects(changes);
 }
@@ -151,9 +154,7 @@ void Replay::apply_for_node(std::string_view command) {
   } else if (kind == node::kRaiseLevelCommand) {
     effect_.what = "raise the feature level";
     lockstep::FeatureLevel raised;
-    const bool allowed_skips = allows_skips();
     if (node::parse(raised, command.substr(1))) level_ = std::max(level_, raised.level());
-    if (!allowed_skips && keeps_work()) forget_skipped_entries();
     if (raised.lineage().id() != 0 && raised.lineage().previous() == lineage_) lineage_ = raised.lineage().id();
   } else if (kind != node::kAlarmCommand || !node::parse(alarm, command.substr(1))) {
     effect_.problem = "is not a command of a service";
@@ -171,6 +172,7 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
   moment.wall_time = base::Duration(command.stamp.wall.nanoseconds);
   moment.origin = base::mix64(lineage_, static_cast<std::uint64_t>(command.stamp.wall.nanoseconds));
   last_stamp_ = stamp;
+  build_ = command.build();
   ++moment.index;
   switch (command.kind) {
     case ::service::CommandKind::call: {
@@ -203,6 +205,8 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     case ::service::CommandKind::retry: effect_.what = "let a member run an entry again"; break;
     case ::service::CommandKind::count_crash: effect_.what = "count a crash outside the log"; break;
     case ::service::CommandKind::enable: effect_.what = "forget a handler's crashes"; break;
+    case ::service::CommandKind::retry_parked: retry_parked(command); break;
+    case ::service::CommandKind::discard_parked: discard_parked(command); break;
     case ::service::CommandKind::retry_work: retry_work(command); break;
     case ::service::CommandKind::discard_work: discard_work(command.number); break;
     case ::service::CommandKind::resume_fill: resume_fill(std::string(command.name)); break;
@@ -213,7 +217,8 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     case ::service::CommandKind::erase_dropped: erase_dropped(std::string(command.name), command.number); break;
     case ::service::CommandKind::edit: edit(command, caller); break;
   }
-  if (command.kind >= ::service::CommandKind::retry_work && !keeps_work()) effect_.problem = "needs a feature level that the cluster lacks";
+  const bool lacks_level = command.kind >= ::service::CommandKind::retry_parked ? !parks_failed_work() : !keeps_work();
+  if (command.kind >= ::service::CommandKind::retry_work && lacks_level) effect_.problem = "needs a feature level that the cluster lacks";
 }
 
 void Replay::set_version(const ::service::Command& command) {
@@ -230,8 +235,7 @@ void Replay::set_version(const ::service::Command& command) {
     }
     moment.version = hook.version;
     drop_tables();
-    if (keeps_work() && first_pending_hook()) set_failed(moment.index, Failed{WorkKind::hook, std::string(hook.name), Cause::wait});
-    else run_hook(std::string(hook.name), step, moment.index);
+    start_hook(std::string(hook.name), step);
     ++step;
     ++moment.index;
   }
@@ -247,13 +251,16 @@ void Replay::take_result(const ::service::Command& command) {
     return;
   }
   const std::string outbox(command.name);
-  if (has_alarm(etcdserverpb::CORRUPT) || !find_row(reference_.tables(), outbox, result->row) || is_refused(outbox, Role::uncalled, 0)) {
+  const WorkName name(outbox, result->row);
+  const bool is_ready = find_row(reference_.tables(), outbox, result->row) && !parked_.contains(name);
+  if (has_alarm(etcdserverpb::CORRUPT) || !is_ready || is_refused(outbox, Role::uncalled, 0)) {
     effect_.what = "an outbox's result that has no effect";
     return;
   }
   effect_.what = "an outbox's result";
   effect_.result = {outbox, result->row, std::string(result->response)};
   if (is_skipped(0, Role::uncalled, 0)) {
+    if (parks_failed_work()) return set_parked(name, Parked{"crash", effect_.result->response});
     const lockstep::detail::OutboxRow row = *lockstep::detail::decode_outbox_row(*find_row(reference_.tables(), outbox, result->row));
     set_failed(reference_.moment.index, Failed{WorkKind::result, outbox, Cause::crash, row.key, row.request, effect_.result->response});
     return change_without_handler({{outbox, result->row, std::nullopt}});
@@ -262,7 +269,10 @@ void Replay::take_result(const ::service::Command& command) {
     const std::int64_t own_bytes = std::ssize(result->row) + std::ssize(*find_row(reference_.tables(), outbox, result->row));
     if (reference_.trial(outbox, result->row, effect_.result->response).added_bytes > own_bytes) return;
   }
-  record_effects(reference_.take_result(outbox, result->row, effect_.result->response));
+  const Execution execution = reference_.take_result(outbox, result->row, effect_.result->response);
+  if (!execution.has_thrown) return record_effects(execution);
+  set_parked(name, Parked{"error", effect_.result->response});
+  count_error(name, {});
 }
 
 Replay::Fate Replay::call(const ::service::Command& command) {
@@ -272,7 +282,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
     if (command.number == session->second.sequence) return Fate::repeated;
     if (command.number < session->second.sequence) return Fate::superseded;
   }
-  if (const std::optional<Fate> decided = command.key ? check_key(*command.key) : std::nullopt) return *decided;
+  if (const std::optional<Fate> decided = command.key ? check_key(command) : std::nullopt) return *decided;
   if (effect_.call.method->until <= version_) return Fate::retired;
   if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
   Execution execution;
@@ -323,6 +333,7 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
   const bool fills_index = timer.table.starts_with('$');
   if (holds_work() && !fills_index) return park(timer, "held");
   if (is_skipped(step, Role::uncalled, 0, timer.key)) {
+    if (parks_failed_work()) return park(timer, "crash");
     if (!fills_index) set_failed(reference_.moment.index, Failed{WorkKind::timer, timer.table, Cause::crash, timer.key});
     return change_without_handler({{timer.table, timer.key, std::nullopt}});
   }
@@ -332,7 +343,9 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
 
   const Execution execution = reference_.fire(timer.table, timer.key);
   if (execution.waits_for && keeps_work()) return park(timer, *execution.waits_for);
-  record_effects(execution);
+  if (!execution.has_thrown) return record_effects(execution);
+  park(timer, "error");
+  count_error({timer.table, timer.key}, timer.deadline);
 }
 
 void Replay::record_effects(const Changes& changes) {

@@ -46,7 +46,8 @@ class Replay {
     without_session,
     refused_by_alarm,
     retired,
-    refused_for_key
+    refused_for_key,
+    too_old
   };
   struct Result {
     std::string outbox;
@@ -55,7 +56,7 @@ class Replay {
   };
   // What has become of a hook, a timer, a task's step or an outbox's result.
   struct WorkEvent {
-    enum class Kind : std::uint8_t { done, crashed, postponed, retried, discarded };
+    enum class Kind : std::uint8_t { done, dropped, postponed, discarded };
     Kind kind = Kind::done;
     std::string handler;
   };
@@ -79,8 +80,9 @@ class Replay {
   // Call it for every entry, in order. `skips` are the later commands that skip handlers of this entry.
   Effect apply(const base::Entry& entry, std::vector<::service::CrashCommand> skips = {});
 
-  // The entries that follow are those of a cluster that was restored from the current state.
-  void begin_history(bool is_held);
+  // The entries that follow are those of a cluster that was restored from the current state, and begins at this feature level. Returns what
+  // the restore changes.
+  Changes begin_history(bool is_held, std::uint32_t level);
 
   const Timers& timers() const { return timers_; }
   const AlarmLog& alarms() const { return alarms_; }
@@ -92,7 +94,11 @@ class Replay {
   bool allows_skips() const;
   bool allows_several_garbage_rows() const;
   bool keeps_work() const;
+  bool parks_failed_work() const;
   bool allows_keys() const;
+  bool has_precise_limits() const;
+  std::uint32_t level() const { return level_; }
+  bool is_founded() const { return is_founded_; }
   // A handler is disabled, work has failed, or the filling of an index has crashed.
   bool needs_operator() const;
   bool has_timer_without_space() const;
@@ -133,6 +139,13 @@ class Replay {
     std::string response = {};
   };
 
+  // A hook, or an outbox's request.
+  struct Parked {
+    std::string reason;
+    std::string response = {};
+  };
+  using WorkName = std::pair<std::string, std::string>;  // the handler and the key
+
   // These functions are defined in replay_schema.cc.
   bool does_drop_wait(std::uint64_t version) const;
   bool store_schema(const ::service::Command& command);
@@ -141,21 +154,33 @@ class Replay {
   void edit(const ::service::Command& command, std::string_view caller);
 
   // These functions are defined in replay_keys.cc.
-  std::optional<Fate> check_key(const ::service::CallKey& key);
+  std::optional<Fate> check_key(const ::service::Command& command);
   void store_key(const ::service::CallKey& key, const Execution& execution);
   bool erase_expired_key();
   void on_key_timer();
 
   // These functions are defined in replay_work.cc.
+  bool holds_work() const { return is_held_ || (keeps_work() && !is_founded_); }
+  bool still_waits(const Timer& timer, bool may_grow) const;
+  void park(Timer timer, std::string reason);
+  void set_parked(const WorkName& name, std::optional<Parked> parked);
+  void count_error(const WorkName& name, lockstep::Time deadline);
+  void forget_error(const WorkName& name, lockstep::Time deadline);
+  bool has_failed_work(const std::string& handler) const;
+  std::optional<WorkName> first_parked_hook() const;
+  void start_hook(const std::string& name, std::uint64_t step);
+  std::optional<std::string> try_hook(const std::string& name, std::uint64_t step);
+  void retry_parked(const ::service::Command& command);
+  void discard_parked(const ::service::Command& command);
+  std::optional<std::pair<WorkName, lockstep::Time>> named_work(const ::service::Command& command) const;
+
+  // These functions are defined in replay_earlier_work.cc.
   void set_failed(std::uint64_t id, std::optional<Failed> work);
   std::optional<std::uint64_t> first_pending_hook() const;
   void retry_work(const ::service::Command& command);
   void discard_work(std::uint64_t id);
   void resume_fill(const std::string& task);
   void forget_skipped_entries();
-  bool holds_work() const { return is_held_ || (keeps_work() && !is_founded_); }
-  bool still_waits(const Timer& timer, bool may_grow) const;
-  void park(Timer timer, std::string reason);
   void run_hook(const std::string& name, std::uint64_t step, std::uint64_t id);
 
   void apply_for_node(std::string_view command);
@@ -168,7 +193,6 @@ class Replay {
   bool is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key = {});
   // The default asks about any role or request.
   bool is_refused(const std::string& handler, Role role = Role::unknown, std::optional<std::uint64_t> request = {}) const;
-  bool has_precise_limits() const;
   bool needs_space(const Execution& execution) const;
   void count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request);
   void change_without_handler(const Changes& changes);
@@ -200,7 +224,10 @@ class Replay {
   base::LogIndex dropped_at_;
   bool is_held_ = false;
   bool is_founded_ = false;
-  std::map<std::uint64_t, Failed> failed_;  // by ID
+  std::uint64_t build_ = 0;  // that the newest entry names
+  lockstep::Time keys_erased_until_;
+  std::map<WorkName, Parked> parked_;       // parked timers are in `timers_`
+  std::map<std::uint64_t, Failed> failed_;  // the list of earlier feature levels, by ID
   std::set<std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>> skipped_rows_;
   std::vector<::service::CrashCommand> skips_;         // the skips of the newest entry
   std::map<std::uint64_t, std::string> skipped_keys_;  // the keys of its timers, by step

@@ -27,11 +27,14 @@ bool Replay::allows_keys() const {
 }
 
 // Returns nullopt if the call's handler must run.
-std::optional<Replay::Fate> Replay::check_key(const ::service::CallKey& key) {
+std::optional<Replay::Fate> Replay::check_key(const ::service::Command& command) {
+  const ::service::CallKey& key = *command.key;
   if (!allows_keys()) effect_.problem = "has an idempotency key, which a member may still ignore";
   effect_.call.key = key.text;
   const std::optional<Execution> known = keys_.find(effect_.call, now(), key.count_max);
   if (!known) {
+    const lockstep::Time known_time{lockstep::Duration(static_cast<std::int64_t>(command.known_time()))};
+    if (keys_erased_until_ >= known_time + key.lifetime / 2) return Fate::too_old;
     if (used_keys_.contains(whole_write(effect_.call))) reference_.on_late_retry();
     return std::nullopt;
   }
@@ -52,6 +55,7 @@ void Replay::store_key(const ::service::CallKey& key, const Execution& execution
 bool Replay::erase_expired_key() {
   const std::optional<KeyMemory::Place> place = keys_.erase_expired(now());
   if (place) effect_.changes.push_back({"$keys", lockstep::detail::encode(*place), std::nullopt});
+  if (place && parks_failed_work()) keys_erased_until_ = std::max(keys_erased_until_, place->first);
   return place.has_value();
 }
 

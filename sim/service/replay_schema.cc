@@ -20,21 +20,18 @@ bool Replay::does_drop_wait(std::uint64_t version) const {
   const auto has_rows = [this](const std::string& name) {
     return reference_.tables().contains(name) && !reference_.tables().at(name).empty();
   };
-  const auto has_failed = [this](const std::string& name) {
-    return std::ranges::any_of(failed_, [&name](const auto& one) { return one.second.handler == name; });
-  };
   for (const lockstep::detail::Drop& drop : definition_.drops) {
     const lockstep::detail::TableDefinition* const table = find_table(definition_, drop.name);
     if (drop.since <= version_ || drop.since > version || table == nullptr) continue;
     if (table->on_timer || find_outbox(definition_, drop.name) != nullptr) {
-      if (has_failed(drop.name) || (!drop.discards_work && has_rows(drop.name))) return true;
+      if (has_failed_work(drop.name) || (!drop.discards_work && has_rows(drop.name))) return true;
       continue;
     }
     for (const lockstep::detail::TableDefinition& tasks : definition_.tables) {
       if (!tasks.has_tasks || tasks.is_internal || tasks.dropped_since < drop.since) continue;
-      if (std::ranges::count(drop.unrelated_tasks, tasks.name) == 0 && (has_rows(tasks.name) || has_failed(tasks.name))) return true;
+      if (std::ranges::count(drop.unrelated_tasks, tasks.name) == 0 && (has_rows(tasks.name) || has_failed_work(tasks.name))) return true;
     }
-    if (first_pending_hook()) return true;
+    if (first_pending_hook() || first_parked_hook()) return true;
   }
   return false;
 }
@@ -98,6 +95,7 @@ void Replay::edit(const ::service::Command& command, std::string_view caller) {
   const Execution execution = reference_.edit(rows);
   effect_.is_edited = !execution.changes.empty();
   record_effects(execution);
+  for (const Change& row : execution.changes) set_parked({row.table, row.key}, std::nullopt);
 }
 
 }  // namespace sim::service

@@ -1,19 +1,38 @@
-// The part of the replay (replay.h) that keeps work which waits or has failed. No run fills the list of failed work.
+// The part of the replay (replay.h) that parks work which waits or has failed.
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/node/level_list.h"
+#include "core/service/state/deadlines.h"
 #include "sim/service/replay.h"
 
 namespace sim::service::inline lockstep_internal {
 
 using lockstep::detail::encode;
 
+namespace {
+
+bool has_failed(const std::string& reason) { return reason == "error" || reason == "crash"; }
+
+}  // namespace
+
+bool Replay::parks_failed_work() const { return node::Level{level_} >= node::Level::parked_work; }
+
 bool Replay::keeps_work() const { return node::Level{level_} >= node::Level::kept_work; }
 
 bool Replay::needs_operator() const {
   const auto is_of_fill = [](const auto& crashed) { return crashed.first.starts_with('$'); };
-  return !failed_.empty() || !disabled().empty() || std::any_of(crashes_.begin(), crashes_.end(), is_of_fill);
+  const auto is_failed = [](const auto& timer) { return has_failed(timer.second.waits_for); };
+  const bool has_failed_work = !failed_.empty() || !parked_.empty() || std::ranges::any_of(timers_, is_failed);
+  return has_failed_work || !disabled().empty() || std::ranges::any_of(crashes_, is_of_fill);
+}
+
+bool Replay::has_failed_work(const std::string& handler) const {
+  const auto is_failed_timer = [&handler](const auto& one) { return one.first.first == handler && has_failed(one.second.waits_for); };
+  return std::ranges::any_of(timers_, is_failed_timer) ||
+         std::ranges::any_of(parked_, [&handler](const auto& one) { return one.first.first == handler; }) ||
+         std::ranges::any_of(failed_, [&handler](const auto& one) { return one.second.handler == handler; });
 }
 
 bool Replay::has_timer_without_space() const {
@@ -22,9 +41,12 @@ bool Replay::has_timer_without_space() const {
 
 bool Replay::still_waits(const Timer& timer, bool may_grow) const {
   if (timer.waits_for.empty()) return false;
+  if (parks_failed_work() && dropped_.contains(timer.table)) return false;
+  if (has_failed(timer.waits_for)) return !timer.table.starts_with('$') || crashes_.contains(timer.table);
   if (timer.waits_for == "held") return holds_work();
   if (timer.waits_for == "full") return !may_grow;
   if (timer.waits_for == "disabled") return is_refused(timer.table, Role::uncalled, 0);
+  if (parks_failed_work() && dropped_.contains(timer.waits_for + ".state")) return false;
   return !find_row(reference_.tables(), timer.waits_for + ".state", "complete");
 }
 
@@ -42,94 +64,117 @@ void Replay::park(Timer timer, std::string reason) {
   timers_[{row.table, row.key}] = std::move(timer);
 }
 
-// Stores the failed work under `id`, or erases it if `work` is nullopt.
-void Replay::set_failed(std::uint64_t id, std::optional<Failed> work) {
-  if (!keeps_work()) return;
-  const auto key_of = [id](const Failed& one) { return encode(std::tuple(id, one.kind, one.handler, one.cause, one.key.substr(0, 256))); };
-  const auto link = [this](const Failed& one, std::optional<std::string> row) {
-    if (one.kind == WorkKind::timer) effect_.changes.push_back({"$failed_timers", encode(std::pair(one.handler, one.key)), std::move(row)});
-  };
-  if (const auto old = failed_.extract(id)) {
-    effect_.changes.push_back({"$failed", key_of(old.mapped()), std::nullopt});
-    link(old.mapped(), std::nullopt);
+void Replay::set_parked(const WorkName& name, std::optional<Parked> parked) {
+  const auto key_of = [&name](const Parked& one) { return encode(std::tuple(name.first, one.reason, lockstep::Time(), name.second)); };
+  if (const auto old = parked_.extract(name)) effect_.changes.push_back({"$parked", key_of(old.mapped()), std::nullopt});
+  if (!parked) return;
+  effect_.changes.push_back({"$parked", key_of(*parked), parked->response});
+  parked_[name] = std::move(*parked);
+}
+
+void Replay::count_error(const WorkName& name, lockstep::Time deadline) {
+  const std::uint64_t id = ::service::id_of({deadline, name.first, name.second});
+  count_crash({.kind = ::service::CommandKind::count_crash, .entry = {}, .handler = name.first, .id = id, .builds = {0, build_}},
+              Role::uncalled, 0);
+}
+
+void Replay::forget_error(const WorkName& name, lockstep::Time deadline) {
+  if (!crashes_.contains(name.first)) return;
+  if (const auto error = crashes_[name.first].extract(::service::id_of({deadline, name.first, name.second}))) {
+    for (const std::string& key : error.mapped().rows) effect_.changes.push_back({"$crashes", key, std::nullopt});
   }
-  if (!work) return;
-  link(*work, key_of(*work));
-  effect_.changes.push_back({"$failed", key_of(*work), encode(std::tuple(work->key, work->request, work->response))});
-  failed_[id] = std::move(*work);
+  if (crashes_[name.first].empty()) crashes_.erase(name.first);
 }
 
-void Replay::record_effects(const Execution& execution) {
-  for (const auto& timer : execution.timers) {
-    const auto is_it = [&timer](const auto& one) { return std::pair(one.second.handler, one.second.key) == timer; };
-    const auto replaced = std::find_if(failed_.begin(), failed_.end(), is_it);
-    if (replaced == failed_.end()) continue;
-    effect_.work.push_back({WorkEvent::Kind::discarded, timer.first});
-    set_failed(replaced->first, std::nullopt);
+// --- hooks --------------------------------------------------------------------------------------------
+
+// No hook throws here, so each that is parked is pending.
+std::optional<Replay::WorkName> Replay::first_parked_hook() const {
+  std::optional<WorkName> first;
+  for (const auto& [name, parked] : parked_) {
+    if (::service::is_hook(name.first) && (!first || name.second < first->second)) first = name;
   }
-  record_effects(execution.changes);
+  return first;
 }
 
-// A hook that throws is a finding of the reference, so every hook in the list is pending.
-std::optional<std::uint64_t> Replay::first_pending_hook() const {
-  const auto found = std::find_if(failed_.begin(), failed_.end(), [](const auto& one) { return one.second.kind == WorkKind::hook; });
-  return found != failed_.end() ? std::optional(found->first) : std::nullopt;
-}
-
-void Replay::run_hook(const std::string& name, std::uint64_t step, std::uint64_t id) {
-  if (is_skipped(step, Role::uncalled, 0)) return set_failed(id, Failed{WorkKind::hook, name, Cause::crash});
-  const std::optional<Execution> execution = is_refused(name, Role::uncalled, 0) ? std::nullopt : std::optional(reference_.run_hook(name));
-  if (!execution && failed_.contains(id)) return;
-  if (!execution || execution->waits_for) return set_failed(id, Failed{WorkKind::hook, name, Cause::wait});
-
-  record_effects(*execution);
-  set_failed(id, std::nullopt);
-  effect_.work.push_back({WorkEvent::Kind::done, name});
-}
-
-void Replay::retry_work(const ::service::Command& command) {
-  effect_.what = "run failed work again";
-  const std::uint64_t id = command.number;
-  if (!failed_.contains(id) || has_alarm(etcdserverpb::CORRUPT)) return;
-  const Failed work = failed_.at(id);
-  if (work.kind == WorkKind::hook) return first_pending_hook() == id ? run_hook(work.handler, 0, id) : void();
-
-  const bool is_timer = work.kind == WorkKind::timer;
-  if (is_skipped(0, Role::uncalled, 0, is_timer ? work.key : "")) return effect_.work.push_back({WorkEvent::Kind::retried, work.handler});
-  if (is_refused(work.handler, Role::uncalled, 0)) return;
-
-  // The reference finds a request in its table. No real row has an empty key there.
-  const Change removal{work.handler, is_timer ? work.key : "", std::nullopt};
-  if (!is_timer) reference_.change({{work.handler, {}, encode(std::pair(work.key, work.request))}});
-  const Execution execution = is_timer ? reference_.fire(work.handler, work.key) : reference_.take_result(work.handler, {}, work.response);
-  if (execution.waits_for) return reference_.change({removal});
-
-  set_failed(id, std::nullopt);
+// Returns the reason if the hook has not succeeded.
+std::optional<std::string> Replay::try_hook(const std::string& name, std::uint64_t step) {
+  if (is_skipped(step, Role::uncalled, 0)) return "crash";
+  if (is_refused(name, Role::uncalled, 0)) return "disabled";
+  const Execution execution = reference_.run_hook(name);
+  if (execution.waits_for) return execution.waits_for;
   record_effects(execution);
-  effect_.work.push_back({WorkEvent::Kind::retried, work.handler});
+  effect_.work.push_back({WorkEvent::Kind::done, name});
+  return std::nullopt;
 }
 
-void Replay::discard_work(std::uint64_t id) {
-  effect_.what = "discard failed work";
-  if (failed_.contains(id)) effect_.work.push_back({WorkEvent::Kind::discarded, failed_.at(id).handler});
-  set_failed(id, std::nullopt);
+void Replay::start_hook(const std::string& name, std::uint64_t step) {
+  const std::uint64_t index = reference_.moment.index;
+  const bool must_queue = first_pending_hook() || first_parked_hook();
+  if (!parks_failed_work()) return must_queue ? set_failed(index, Failed{WorkKind::hook, name, Cause::wait}) : run_hook(name, step, index);
+
+  const std::optional<std::string> reason = must_queue ? "queued" : try_hook(name, step);
+  if (!reason) return;
+  reference_.on_work_omitted();
+  set_parked({name, encode(index - 1)}, Parked{*reason});
 }
 
-void Replay::resume_fill(const std::string& task) {
-  effect_.what = "resume the filling of an index";
-  const std::string state = task.substr(0, task.rfind('.')) + ".state";
-  if (find_row(reference_.tables(), state, "fill") && !timers_.contains({task, {}})) change_without_handler({{task, {}, encode(now())}});
+// --- the operator's commands --------------------------------------------------------------------------
+
+// Returns nullopt unless that work has failed, or is a hook.
+std::optional<std::pair<Replay::WorkName, lockstep::Time>> Replay::named_work(const ::service::Command& command) const {
+  const ::service::WorkPlace place = ::service::decode_place(command.payload).value();
+  const WorkName name(command.name, place.key);
+  const lockstep::Time deadline{lockstep::Duration(place.deadline)};
+  const auto timer = timers_.find(name);
+  const bool is_failed_timer = timer != timers_.end() && timer->second.deadline == deadline && has_failed(timer->second.waits_for);
+  return is_failed_timer || parked_.contains(name) ? std::optional(std::pair(name, deadline)) : std::nullopt;
 }
 
-void Replay::forget_skipped_entries() {
-  if (!skipped_rows_.empty()) ++reference_.moment.index;
-  for (auto row : std::exchange(skipped_rows_, {})) {
-    effect_.changes.push_back({"$skipped", encode(row), std::nullopt});
-    std::get<0>(row) = 0;
-    std::get<1>(row) = skipped_rows_.size();
-    effect_.changes.push_back({"$skipped", encode(row), std::string()});
-    skipped_rows_.insert(std::move(row));
+void Replay::retry_parked(const ::service::Command& command) {
+  effect_.what = "run failed work again";
+  const auto work = named_work(command);
+  if (!work || has_alarm(etcdserverpb::CORRUPT)) return;
+  const WorkName& name = work->first;
+  const lockstep::Time deadline = work->second;
+  if (::service::is_hook(name.first)) {
+    if (first_pending_hook() || first_parked_hook() != name) return;
+    const std::optional<std::string> reason = try_hook(name.first, 0);
+    if (!reason || *reason == "crash") set_parked(name, reason ? std::optional(Parked{*reason}) : std::nullopt);
+    return;
   }
+
+  const std::optional<Timer> timer = timers_.contains(name) ? std::optional(timers_.at(name)) : std::nullopt;
+  const std::string response = timer ? "" : parked_.at(name).response;
+  const auto park_again = [&](const std::string& reason) { timer ? park(*timer, reason) : set_parked(name, Parked{reason, response}); };
+  if (is_skipped(0, Role::uncalled, 0, timer ? name.second : "")) return park_again("crash");
+
+  // The work's own error does not keep it from running.
+  const auto before = std::pair(crashes_, effect_.changes);
+  forget_error(name, deadline);
+  const bool is_disabled = is_refused(name.first, Role::uncalled, 0);
+  const Execution execution = is_disabled ? Execution()
+                              : timer     ? reference_.fire(name.first, name.second)
+                                          : reference_.take_result(name.first, name.second, response);
+  if (!is_disabled && !execution.waits_for && !execution.has_thrown) {
+    set_parked(name, std::nullopt);
+    return record_effects(execution);
+  }
+  std::tie(crashes_, effect_.changes) = before;
+  if (timer) reference_.change({{name.first, name.second, encode(deadline)}});
+  if (!execution.has_thrown) return;
+  park_again("error");
+  count_error(name, deadline);
+}
+
+void Replay::discard_parked(const ::service::Command& command) {
+  effect_.what = "discard failed work";
+  const auto work = named_work(command);
+  if (!work) return;
+  const WorkName& name = work->first;
+  effect_.work.push_back({WorkEvent::Kind::discarded, name.first});
+  set_parked(name, std::nullopt);
+  if (!::service::is_hook(name.first)) change_without_handler({{name.first, name.second, std::nullopt}});
 }
 
 }  // namespace sim::service

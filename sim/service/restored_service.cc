@@ -13,6 +13,7 @@
 #include "core/service/client/stream_client.h"
 #include "core/service/server/application.h"
 #include "sim/node/backup/second_restore.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/service/crash_operator.h"
 #include "sim/service/inspection.h"
 
@@ -66,9 +67,11 @@ class RestoredService final : public Restoration {
     const bool is_life = backup_.plan.scenario == kLifeScenario;
     handlers_.has_bug = is_life && draws(1);
     is_held_ = is_life && draws(2);
+    quota_bytes_ = static_cast<std::int64_t>(size_or(backup_.plan, kQuotaSize, 0));
     std::string wrong = cluster_.restore();
-    if (wrong.empty() && is_life && !handlers_.has_bug) cluster_.interrupt_start();
+    if (wrong.empty() && is_life && !handlers_.has_bug) draws(5) ? cluster_.interrupt_start() : cluster_.lose_last_founder();
     if (wrong.empty() && handlers_.has_bug && draws(4)) cluster_.delay_last_member();
+    if (wrong.empty() && quota_bytes_ > 0) wrong = outgrow_quota();
     if (wrong.empty()) wrong = follow_crash_advice();
     if (wrong.empty() && is_held_) wrong = release();
     if (wrong.empty()) wrong = cluster_.stop();
@@ -119,7 +122,7 @@ class RestoredService final : public Restoration {
     base::MemorySource source(backup_.bytes);
     const base::Result<::service::BackupFile> file = ::service::BackupFile::open(source);
     if (!file) return base::fail(file.error());
-    const auto rows = [&](node::RowConsumer& consumer) { return is_held_ ? file->visit_held(consumer) : file->visit(consumer); };
+    const auto rows = [&](node::RowConsumer& consumer) { return file->visit_restored(consumer, is_held_); };
     return node::restore_rows(world.disk, world.random, rows, target, timeouts);
   }
 
@@ -135,6 +138,7 @@ class RestoredService final : public Restoration {
     }
     ::service::Options options;
     options.config = config;
+    options.config.quota_backend_bytes = quota_bytes_;
     options.checks_invariants = true;
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
@@ -143,6 +147,15 @@ class RestoredService final : public Restoration {
   }
 
   std::unique_ptr<RestoredRows> make_rows() const override { return std::make_unique<Rows>(*this); }
+
+  // The cluster must serve with the original's quota, although its work may have to wait until the operator raises that.
+  std::string outgrow_quota() {
+    if (std::string wrong = cluster_.wait_until_ready(); !wrong.empty()) return wrong;
+    cluster_.simulation().run_for(std::chrono::seconds(3));
+    quota_bytes_ = 0;
+    cluster_.restart_all();
+    return {};
+  }
 
   // The operator follows the members' advice until the cluster serves and has nothing left to do.
   std::string follow_crash_advice() {
@@ -194,7 +207,9 @@ class RestoredService final : public Restoration {
   }
 
   std::string replay_log() {
-    const Workload workload = without_checks(backup_.workload);
+    // These fakes have seen no delivery.
+    Workload workload = backup_.workload;
+    std::erase_if(workload.checks, [](const lockstep::detail::Check& check) { return check.uses_fakes; });
     Counts counts;
     Reference reference(workload, backup_.plan.seed, findings_, counts);
     Replay replay(workload.definition(), reference);
@@ -203,7 +218,14 @@ class RestoredService final : public Restoration {
       work.on_applied({}, replay.apply(old.entry, old.skips));
     }
 
-    replay.begin_history(is_held_);
+    const bool has_its_level =
+        replay.parks_failed_work() ? backup_.level == replay.level() : backup_.level <= std::max(replay.level(), 10U);
+    if (!has_its_level) {
+      return "a restore begins at feature level " + std::to_string(backup_.level) + ", but the cluster had " +
+             std::to_string(replay.level());
+    }
+    changes_[base::LogIndex()] = replay.begin_history(is_held_, backup_.level);
+    work.expect_newest_level();
     CrashOracle decisions(kRestoredMax, findings_, counts);
     for (const auto& applied : cluster_.log()) decisions.on_committed(applied.second.entry);
     for (const CrashOracle::Decided& next : decisions.on_applied(cluster_.log().rbegin()->first)) {
@@ -222,6 +244,7 @@ class RestoredService final : public Restoration {
   const ServiceBackup& backup_;
   Findings& findings_;
   bool is_held_ = false;
+  std::int64_t quota_bytes_ = 0;  // of the processes that start from now on
   mutable RestoredHandlers handlers_;
   std::map<base::LogIndex, Changes> changes_;  // the changes of the restored cluster's entries
   RestoredCluster cluster_{*this, backup_.applied.value()};

@@ -18,6 +18,7 @@ struct ServiceBackup {
   const std::string& bytes;
   base::LogIndex applied;
   std::uint64_t version = 0;
+  std::uint32_t level = 0;  // the feature level at which a restore begins
 };
 
 // Returns what is wrong, or an empty string. The reference's oracles report to `findings`.

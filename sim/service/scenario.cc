@@ -82,7 +82,7 @@ void draw_wrong_builds(Decisions& decisions, Plan& plan) {
 void draw_service_life(Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   // The releases that have services. Many upgrades change only the service.
   const std::uint32_t newest = node::to_number(node::kNewestLevel);
-  draw_life(decisions, workload, std::array{10U, 15U, 15U, newest, newest}, plan);
+  draw_life(decisions, workload, std::array{10U, 15U, 19U, 19U, newest}, plan);
   draw_independently(decisions, "wrong builds", plan, [&] { draw_wrong_builds(decisions, plan); });
   draw_independently(decisions, "backups", plan, [&] { draw_backups(decisions, plan.faults_until + kLastRequestsAfter, plan); });
   draw_independently(decisions, "quota", plan, [&] { draw_service_quota(decisions, 150U << 10U, plan); });
@@ -193,6 +193,7 @@ class ServiceScenario final : public Scenario {
     if (workload_.make_previous) add_actions_before_upgrade(workload_, decisions, plan);
     if (kind.has_other_clients) draw_other_clients(decisions, plan);
     if (plan.scenario == kLifeScenario) add_last_actions(workload_, decisions, plan);
+    if (plan.scenario == "cluster" || plan.scenario == kLifeScenario) draw_long_freezes(decisions, plan);
     draw_looks(decisions, plan);
     return plan;
   }

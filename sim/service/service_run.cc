@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -29,6 +30,7 @@
 #include "sim/service/client_program.h"
 #include "sim/service/crash_operator.h"
 #include "sim/service/editors.h"
+#include "sim/service/exceptions.h"
 #include "sim/service/inspection.h"
 #include "sim/service/members.h"
 #include "sim/service/oracle.h"
@@ -41,6 +43,8 @@ namespace {
 // No wrong build starts within this time before the end of the faults. A member may wait for its peers for most of this time before it
 // refuses.
 constexpr base::Duration kNoWrongBuildBefore = std::chrono::seconds(12);
+
+constexpr std::size_t kCommandOverheadBytes = 1024;  // at most, with the method's name and a key
 
 // The clients that run the workload's actions.
 class WorkloadClients final : public ClientKind {
@@ -97,6 +101,11 @@ RoundRequest close_no_session() {
   return {::service::kCloseSessionPath, request.SerializeAsString()};
 }
 
+// The start of the keys in `$parked` that have this handler and reason.
+std::string parked_prefix(const std::string& handler, const std::string& reason) {
+  return lockstep::detail::encode(std::tuple(handler, reason, std::string()));
+}
+
 TracedApplication traced_service(const Definition& definition) {
   TracedApplication traced;
   for (const lockstep::detail::Method& method : definition.methods) {
@@ -115,15 +124,14 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   ServiceRun(const Plan& plan, const Workload& workload, const Settings& settings, Findings& findings)
       : NodeRun(plan, settings.options.config, versions_of(workload), findings),
         has_crashes_(has_crash_lines(plan)),
-        workload_(has_crashes_ ? without_checks(workload) : workload),
+        workload_(has_crashes_ ? exceptions_.plant(workload) : workload),
         settings_(settings),
         findings_(findings),
         oracle_(plan, workload_, findings),
-        backups_(plan, workload, oracle_, findings) {
+        backups_(plan, workload_, oracle_, findings) {
     const Definition& definition = workload.definition();
     const AlarmLog& alarms = oracle_.replay().alarms();
     const std::string path = "/" + definition.name + "/" + definition.methods.front().name;
-    if (has_crashes_) findings.exempt(Exemption::user_checks_off);
     add_operators();
     add_kind<QuotaOperators>(plan, alarms, static_cast<StoreSpace&>(*this), findings);
     add_kind<UnfinishedClients>(plan, UnfinishedPaths{path, path});
@@ -195,6 +203,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   Counts counts() const override {
     Counts counts = NodeRun::counts();
     counts.insert(oracle_.counts().begin(), oracle_.counts().end());
+    if (exceptions_.count() > 0) counts["handler_exceptions"] = exceptions_.count();
     if (backups_.has_restored()) counts["backups_restored"] = 1;
     if (oracle_.replay().version() > oracle_.replay().first_version()) counts["upgrades"] = 1;
     return counts;
@@ -213,6 +222,10 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     settings.options.config.build = "build " + std::to_string(build);
     changes_.on_start(config.name);
     MemberEvents events = events_of(member, build);
+    if (has_crashes_)
+      events.plant = [this, text = "in " + settings.options.config.build + " of " + config.name](Definition& own) {
+        exceptions_.plant(own, text);
+      };
     if (plan_.scenario == kLifeScenario && config.understood_level >= node::Level::stored_schema) deploy(member, settings, events);
     return set_up_service(workload_, std::move(settings), level, std::move(outside), std::move(events));
   }
@@ -271,7 +284,10 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
 
   void replay(const base::Entry& entry) override { has_crashes_ ? crashes_.on_committed(entry) : oracle_.on_committed(entry, now()); }
 
-  void on_appended(std::string_view name, const io::Appended& entry) override { bugs_.on_appended(name, entry); }
+  void on_appended(std::string_view name, const io::Appended& entry) override {
+    bugs_.on_appended(name, entry);
+    oracle_.limits().on_appended(name, entry.id);
+  }
 
   void on_applied(std::string_view name, base::LogIndex index) override {
     for (std::uint32_t member = 0; has_crashes_ && member < machines_of(plan_); ++member) {
@@ -279,7 +295,10 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     }
     for (CrashOracle::Decided& decided : crashes_.on_applied(index)) oracle_.on_committed(decided.entry, now(), std::move(decided.skips));
     const std::string member(name);
+    oracle_.limits().on_applied(name, index);
+    const bool is_first = !changes_.was_applied(index);
     const std::string difference = changes_.on_applied(member, index);
+    if (is_first) oracle_.on_first_applied(index, changes_.first_changes(index));
     if (difference.empty()) return;
     findings_.safety(StateOracle::kName,
                      "member " + member + " applied entry " + to_text(index) + " with a different result than when it was first applied (" +
@@ -287,12 +306,16 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
                      {.member = member, .index = index});
   }
 
-  // Each entry also writes the header, and may write a session with its response.
+  // Each entry also writes the header, and may write a session with its response. A skip may still change an entry that no member has
+  // applied, so its rows count with a later one. That precedes any alarm that they cause.
   StoreGrowth growth_of(const base::Entry& entry) override {
-    if (has_crashes_) return {entry.bytes().size(), 2};  // its effect is still open
-    const Replay::Effect& effect = *oracle_.effect_of(entry.id.index);
-    StoreGrowth growth{entry.bytes().size() + effect.answer.response.size(), effect.changes.size() + 2};
-    for (const Change& change : effect.changes) growth.bytes += change.key.size() + (change.value ? change.value->size() : 0);
+    StoreGrowth growth{entry.bytes().size(), 2};
+    for (; const Replay::Effect* const effect = oracle_.effect_of(grown_until_.next()); grown_until_ = grown_until_.next()) {
+      growth.bytes += effect->answer.response.size();
+      growth.rows += effect->changes.size();
+      for (const Change& change : effect->changes) growth.bytes += change.key.size() + (change.value ? change.value->size() : 0);
+    }
+    growth.request_bytes_max = oracle_.request_bytes_max() + kCommandOverheadBytes;
     return growth;
   }
 
@@ -326,19 +349,30 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     };
     const Definition& definition = oracle_.definition();
     const auto is_stuck = [&](const lockstep::detail::IndexDefinition& index) {
-      return expected[definition.tables[index.state].name].contains("fill") && expected[definition.tables[index.fill].name].empty();
+      const std::string& task = definition.tables[index.fill].name;
+      const auto has_failed = [&task](const auto& row) {
+        return row.first.starts_with(parked_prefix(task, "error")) || row.first.starts_with(parked_prefix(task, "crash"));
+      };
+      const bool is_stopped = expected[task].empty() || std::ranges::any_of(expected["$parked"], has_failed);
+      return expected[definition.tables[index.state].name].contains("fill") && is_stopped;
     };
     if (count_of("index") != std::ranges::count_if(definition.indexes, is_stuck)) return "the metrics hide an index that nothing fills";
-    return count_of("failed") + count_of("hook") != std::ssize(expected["$failed"]) ? "the metrics hide work that has failed" : "";
+    const auto parked_count =
+        std::ranges::count_if(expected["$parked"], [](const auto& row) { return is_failed_work("$parked", row.first); });
+    return count_of("failed") + count_of("hook") != std::ssize(expected["$failed"]) + parked_count ? "the metrics hide work that has failed"
+                                                                                                   : "";
   }
 
   const bool has_crashes_;
+  // Earlier feature levels store an exception's text, so their members would diverge.
+  Exceptions exceptions_{[this] { return now() < plan_.faults_until && oracle_.replay().parks_failed_work(); }};
   const Workload workload_;
   const Settings settings_;
   Findings& findings_;
   ServiceOracle oracle_;
   CrashOracle crashes_{machines_of(plan_), findings_, oracle_.counts()};
-  HandlerBugs bugs_{plan_, oracle_, crashes_, [this] { return now(); }};
+  HandlerBugs bugs_{plan_, oracle_, crashes_, exceptions_, [this] { return now(); }};
+  base::LogIndex grown_until_;  // the last entry whose rows growth_of() has counted
   ChangeComparison changes_{workload_.definition()};
   struct Notes {
     ::service::AppliedNote in_memory;

@@ -10,6 +10,7 @@
 
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/plan/swarm.h"
 #include "sim/service/handler_bugs.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -106,6 +107,25 @@ lockstep::KeyOptions key_options_of(const Plan& plan, const lockstep::detail::De
   if (const std::uint64_t lifetime = size_or(plan, kKeyLifetime, 0); lifetime > 0) options.lifetime = std::chrono::milliseconds(lifetime);
   options.count_max = static_cast<std::uint32_t>(size_or(plan, kKeyCount, options.count_max));
   return options;
+}
+
+void draw_long_freezes(io::sim::Decisions& decisions, Plan& plan) {
+  constexpr std::uint32_t kFirstId = 32'000;  // after those of the wrong builds
+  const base::Duration lifetime = std::chrono::milliseconds(size_or(plan, kKeyLifetime, 0));
+  if (lifetime == base::Duration() || !decisions.happens("plan-long-freezes", {}, 600'000)) return;
+  base::Duration at{};
+  for (std::uint32_t id = kFirstId;; ++id) {
+    at += decisions.between("plan-freeze-at", {id}, std::chrono::seconds(2), std::chrono::seconds(8));
+    const base::Duration lasting = lifetime + decisions.between("plan-freeze-for", {id}, std::chrono::seconds(2), std::chrono::seconds(6));
+    if (at + lasting > plan.faults_until) return sort_by_time(plan.actions);
+    plan.actions.push_back({.id = id,
+                            .kind = ActionKind::pause,
+                            .at = at,
+                            .lasting = lasting,
+                            .member = static_cast<std::uint32_t>(decisions.below("plan-frozen-member", {id}, plan.members)),
+                            .is_suspension = decisions.below("plan-freeze-stops-clock", {id}, 3) == 0});
+    at += lasting;
+  }
 }
 
 }  // namespace sim::service

@@ -36,4 +36,7 @@ base::Result<Settings> settings_of(const Plan& plan);
 // The service's own, unless the plan has others.
 lockstep::KeyOptions key_options_of(const Plan& plan, const lockstep::detail::Definition& definition);
 
+// If the plan has short idempotency keys, members may freeze for longer than those live.
+void draw_long_freezes(io::sim::Decisions& decisions, Plan& plan);
+
 }  // namespace sim::service

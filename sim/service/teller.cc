@@ -45,6 +45,7 @@ std::string ServiceTeller::entry_words(base::LogIndex index) const {
     case Replay::Fate::waited: return call_text(effect->call) + " waits";
     case Replay::Fate::without_session: return call_text(effect->call) + " finds its session expired";
     case Replay::Fate::refused_for_key: return call_text(effect->call) + " is rejected, and its idempotency key does not store that";
+    case Replay::Fate::too_old: return call_text(effect->call) + " is void, because its idempotency key may have expired on its way";
     case Replay::Fate::retired: return call_text(effect->call) + " is rejected, because its method is retired";
     case Replay::Fate::refused_by_alarm: return call_text(effect->call) + " is rejected because of an alarm";
   }

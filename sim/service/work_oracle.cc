@@ -1,8 +1,23 @@
 #include "sim/service/work_oracle.h"
 
+#include <algorithm>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "core/node/level.h"
+#include "core/service/work.h"
 #include "sim/exemptions.h"
+#include "sim/node/checks/node_command.h"
 
 namespace sim::service::inline lockstep_internal {
+
+bool is_failed_work(const std::string& table, std::string_view key) {
+  std::tuple<std::string, std::string, lockstep::Time, std::string> parts;
+  if (table != "$parked" || !lockstep::detail::decode(key, parts)) return table == "$failed";
+  const auto& [handler, reason, deadline, own_key] = parts;
+  return ::service::is_hook(handler) || (!::service::is_fill(handler) && (reason == "error" || reason == "crash"));
+}
 
 WorkOracle::WorkOracle(const Workload& workload, const Replay& replay, Findings& findings)
     : definition_(workload.definition()), replay_(replay), findings_(findings) {
@@ -32,29 +47,74 @@ void WorkOracle::on_event(base::LogIndex index, const Replay::WorkEvent& event) 
       if (!settled_hooks_.insert(event.handler).second) report("a hook runs twice");
       if (missing_hook(hook->version) != nullptr) report("a hook runs before one of an earlier version");
       break;
-    case Kind::crashed:
-      if (hook != nullptr && has_old_rules()) settled_hooks_.insert(event.handler);
-      if (hook == nullptr && !event.handler.starts_with('$') && !has_old_rules()) crashed_.insert(event.handler);
+    case Kind::dropped:
+      if (has_old_rules() && hook != nullptr) settled_hooks_.insert(event.handler);
       break;
     case Kind::postponed:
       if (!has_old_rules()) report("a timer that must wait loses its deadline, and with it its place in the order");
       break;
     case Kind::discarded:
       if (hook != nullptr) settled_hooks_.insert(event.handler);
-      [[fallthrough]];
-    case Kind::retried: crashed_.extract(event.handler); break;
+      break;
+  }
+}
+
+void WorkOracle::check_changes(const base::Entry& entry, const Changes& changes, const Reference::Settled& settled,
+                               std::uint32_t version) const {
+  using WorkName = std::pair<std::string, std::string>;
+  std::set<WorkName> erased;
+  std::set<WorkName> gone;
+  std::size_t listed_count = 0;
+  for (const Change& change : changes) {
+    if (change.table == "$failed" && change.value) ++listed_count;
+    const lockstep::detail::TableDefinition* const table = find_table(definition_, change.table);
+    if (table == nullptr || (!table->on_timer && find_outbox(definition_, change.table) == nullptr)) continue;
+    if (!change.value) erased.emplace(change.table, change.key);
+    if (change.value) gone.erase({change.table, change.key});
+    else gone.emplace(change.table, change.key);
+  }
+  const auto report = [&](const std::string& what, const WorkName& work) {
+    findings_.safety(
+        kName, "in entry " + base::to_text(entry.id.index) + ", " + what + " (" + row_name(definition_, work.first, work.second) + ")",
+        {.index = entry.id.index});
+  };
+
+  const std::optional<::service::Command> command = ::service::decode(command_of(entry));
+  if (command && command->kind == ::service::CommandKind::discard_parked)
+    gone.erase({std::string(command->name), std::string(::service::decode_place(command->payload).value().key)});
+  std::erase_if(gone, [&](const WorkName& work) {
+    const auto drops_it = [&](const lockstep::detail::Drop& drop) {
+      return drop.name == ::service::declared_name(work.first) && drop.since <= version;
+    };
+    return settled.erased.contains(work) || std::ranges::any_of(definition_.drops, drops_it);
+  });
+  // Below feature level 20 the leader starts a fill again, and no other work is kept below level 17.
+  const bool has_earlier_rules = entry.id.index < parks_work_from_;
+  if (has_earlier_rules) std::erase_if(gone, [](const WorkName& work) { return ::service::is_fill(work.first); });
+  const bool may_drop = !gone.empty() && entry.id.index < keeps_work_from_ && findings_.exempt(Exemption::work_dropped_by_old_rules);
+  if (gone.size() > (has_earlier_rules ? listed_count : 0) && !may_drop)
+    report("work vanishes that has neither run nor been named", *gone.begin());
+
+  // An item of the earlier list has no row.
+  if (command && command->kind == ::service::CommandKind::retry_work) return;
+  for (const WorkName& work : settled.ran) {
+    if (!erased.contains(work)) report("work has succeeded, but stays in its table", work);
   }
 }
 
 void WorkOracle::on_applied(base::LogIndex index, const Replay::Effect& effect) {
   for (const Replay::WorkEvent& event : effect.work) on_event(index, event);
   for (const Change& change : effect.changes) {
-    if (change.table != "$failed") continue;
+    if (!is_failed_work(change.table, change.key)) continue;
     if (change.value) failed_rows_.insert(change.key);
     else failed_rows_.erase(change.key);
   }
-  if (failed_rows_.size() < crashed_.size()) {
-    findings_.safety(kName, "work has vanished after its handler crashed (" + *crashed_.begin() + ")", {.index = index});
+  if (replay_.keeps_work()) keeps_work_from_ = std::min(keeps_work_from_, index);
+  if (replay_.parks_failed_work()) parks_work_from_ = std::min(parks_work_from_, index);
+  if (expects_newest_level_ && replay_.is_founded() && node::Level{replay_.level()} != node::newest_level()) {
+    findings_.safety(kName,
+                     "the cluster serves at feature level " + std::to_string(replay_.level()) + ", although it has only today's builds",
+                     {.index = index});
   }
 
   const bool has_risen = std::exchange(version_, replay_.version()) < replay_.version();
@@ -70,7 +130,7 @@ std::string WorkOracle::find_unfinished(const Tables& tables) const {
     if (!find_row(tables, state, "active") || find_row(tables, state, "complete") || has_old_rules()) continue;
     return "an index is never completed (" + definition_.tables[index.entries].name + ")";
   }
-  return crashed_.empty() ? "" : "failed work has been neither retried nor discarded (" + *crashed_.begin() + ")";
+  return failed_rows_.empty() ? "" : "failed work has been neither retried nor discarded";
 }
 
 }  // namespace sim::service

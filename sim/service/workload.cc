@@ -212,10 +212,4 @@ std::string delivery_count(const std::string& outbox) { return probe_count("the 
 
 std::string success_count(const lockstep::detail::Method& method) { return probe_count(method.name + " succeeds"); }
 
-Workload without_checks(Workload workload) {
-  workload.make_model = nullptr;
-  std::erase_if(workload.checks, [](const auto& check) { return check.kind != lockstep::detail::Check::Kind::sometimes; });
-  return workload;
-}
-
 }  // namespace sim::service

@@ -60,7 +60,4 @@ std::string probe_count(std::string_view name);
 std::string delivery_count(const std::string& outbox);
 std::string success_count(const lockstep::detail::Method& method);
 
-// The user's model and predicates know nothing of handlers that are skipped.
-Workload without_checks(Workload workload);
-
 }  // namespace sim::service

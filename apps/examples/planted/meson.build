@@ -84,6 +84,12 @@ foreach bug, oracle : {
   'keys-expire-early': 'retries',
   'keys-index-not-loaded': 'state hash',
   'keys-timer-stops': 'linearizability',
+  'reminders-failed-timer-is-lost': 'kept work',
+  'reminders-exception-is-stored': 'state hash',
+  'reminders-ticks-ignore-limits': 'limits',
+  'reminders-restore-loses-level': 'backups',
+  'reminders-old-command-runs': 'retries',
+  'reminders-storing-is-skipped': 'crashed handlers',
   'last-profiles-edit-skips-index': 'store',
 }
   test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},

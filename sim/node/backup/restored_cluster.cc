@@ -152,6 +152,17 @@ void RestoredCluster::delay_last_member() {
   members_.back()->restart(io::sim::CrashKind::power_loss);
 }
 
+void RestoredCluster::lose_last_founder() {
+  simulation_.run_for(std::chrono::milliseconds(simulation_.decisions().below("restore-founder-lost-after", {}, 1000)));
+  members_.back()->cut_power();
+  simulation_.run_for(std::chrono::seconds(20));
+  members_.back()->restart(io::sim::CrashKind::power_loss);
+}
+
+void RestoredCluster::restart_all() {
+  for (const auto& member : members_) member->restart(io::sim::CrashKind::process_kill);
+}
+
 void RestoredCluster::interrupt_start() {
   const std::uint64_t entry_count = simulation_.decisions().below("restore-interrupted-after", {}, 8);
   static_cast<void>(simulation_.run_until([&] { return log_.size() >= entry_count; }, std::chrono::seconds(5)));

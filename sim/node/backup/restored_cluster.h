@@ -60,6 +60,9 @@ class RestoredCluster {
   void interrupt_start();
   // One member starts late, so the leader waits before it sets the feature level.
   void delay_last_member();
+  // One member connects to the others, and is then down for longer than their leader waits for it.
+  void lose_last_founder();
+  void restart_all();
   std::string wait_until_ready();
   bool is_ready() const;
   std::string stop();

@@ -10,7 +10,6 @@ constexpr std::int64_t kPageBytes = 8192;
 constexpr std::int64_t kRowBytes = 200;
 constexpr std::int64_t kLargeBytes = 2'000;  // a row of this size may occupy a whole page
 constexpr std::int64_t kEmptyStoreBytes = 40'000;
-constexpr std::int64_t kCostMax = 64 << 10;  // for one request in a plan
 
 ModelAlarms alarms_in(const etcdserverpb::AlarmResponse& answer) {
   ModelAlarms alarms;
@@ -29,16 +28,16 @@ void AlarmOracle::on_committed(base::LogIndex index, StoreGrowth growth) {
   const ModelAlarms& now = log_.newest();
   if (now == active_) return;
   for (const ModelAlarm& one : now) {
-    if (active_.count(one) == 0) check_reason(one);
+    if (active_.count(one) == 0) check_reason(one, static_cast<std::int64_t>(growth.request_bytes_max));
   }
   counts_.ended += now.size() < active_.size() ? 1 : 0;
   active_ = now;
 }
 
-void AlarmOracle::check_reason(const ModelAlarm& alarm) {
+void AlarmOracle::check_reason(const ModelAlarm& alarm, std::int64_t cost_max) {
   if (asked_for_.count(alarm) > 0) return;
   ++counts_.raised;
-  const bool can_be_full = quota_bytes_ > 0 && written_bytes_ + kEmptyStoreBytes + kCostMax >= quota_bytes_;
+  const bool can_be_full = quota_bytes_ > 0 && written_bytes_ + kEmptyStoreBytes + cost_max >= quota_bytes_;
   if (alarm.first == etcdserverpb::NOSPACE && !can_be_full) {
     findings_.safety(kName, alarms_text({alarm}) + " was raised, but no store can have reached its quota of " +
                                 std::to_string(quota_bytes_) + " bytes: all writes together take at most " +

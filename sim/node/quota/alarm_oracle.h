@@ -31,6 +31,7 @@ struct AlarmCounts {
 struct StoreGrowth {
   std::size_t bytes = 0;
   std::size_t rows = 0;
+  std::size_t request_bytes_max = 64U << 10U;  // of any request so far, which raises the alarm if it does not fit
 };
 
 class AlarmOracle {
@@ -52,7 +53,7 @@ class AlarmOracle {
   const AlarmCounts& counts() const { return counts_; }
 
  private:
-  void check_reason(const ModelAlarm& alarm);
+  void check_reason(const ModelAlarm& alarm, std::int64_t cost_max);
 
   const AlarmLog& log_;
   const std::int64_t quota_bytes_;

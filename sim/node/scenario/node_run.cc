@@ -208,7 +208,7 @@ void NodeRun::on_committed(const base::Entry& entry) {
   const std::optional<std::string_view> raise = repairs_from_ ? std::nullopt : message_of(entry, node::kRaiseLevelCommand);
   if (raise && node::parse(raised, *raise) && node::Level{raised.level()} >= node::Level::self_repair) repairs_from_ = entry.id.index;
   renewals_.on_committed(entry);
-  upgrades_.on_committed(entry, now());
+  upgrades_.on_committed(entry, roster_, now());
   for (const auto& kind : kinds_) kind->on_committed(entry, now());
 }
 

@@ -61,22 +61,26 @@ void Upgrades::on_founding_level(std::uint32_t level) {
   findings_.safety(kName, "a new cluster has a feature level that no majority of its initial members supports");
 }
 
+bool Upgrades::is_member(const Roster& roster, std::uint32_t machine) const {
+  const auto is_here = [&](const raft::Member& member) { return roster.is_started_for(machine, member.id); };
+  return !configuration_ || std::any_of(configuration_->members.begin(), configuration_->members.end(), is_here);
+}
+
 void Upgrades::check_finished(const Roster& roster, base::Duration now) const {
   constexpr base::Duration kRaisedWithin = std::chrono::seconds(30);
   if (level_ == levels_.newest || now < std::max(plan_.faults_until, changed_at_) + kRaisedWithin) return;
   std::size_t upgraded = 0;
   for (const std::uint32_t machine : serving_) {
-    const auto is_here = [&](const raft::Member& member) { return roster.is_started_for(machine, member.id); };
     const auto is_cut_off = [&](const Broken& broken) { return broken.member == machine && broken.ailment != Ailment::undialled; };
-    const bool is_member = !configuration_ || std::any_of(configuration_->members.begin(), configuration_->members.end(), is_here);
-    if (is_member && understood_.at(machine) == levels_.newest && std::none_of(plan_.broken.begin(), plan_.broken.end(), is_cut_off))
+    if (is_member(roster, machine) && understood_.at(machine) == levels_.newest &&
+        std::none_of(plan_.broken.begin(), plan_.broken.end(), is_cut_off))
       ++upgraded;
   }
   if (upgraded < (configuration_ ? configuration_->members.size() : plan_.members)) return;
   findings_.report(VerdictKind::liveness, kName, "all members are upgraded, but the cluster has not adopted their version", {});
 }
 
-void Upgrades::on_committed(const base::Entry& entry, base::Duration now) {
+void Upgrades::on_committed(const base::Entry& entry, const Roster& roster, base::Duration now) {
   if (entry.kind == base::EntryKind::configuration) {
     if (base::Result<raft::Configuration> next = raft::decode_configuration(entry.bytes())) configuration_ = std::move(*next);
     changed_at_ = now;
@@ -102,7 +106,8 @@ void Upgrades::on_committed(const base::Entry& entry, base::Duration now) {
   }
   for (const auto& [machine, understood] : understood_) {
     if (needed <= understood || late_founders_.contains(machine)) continue;
-    if (plan_.spares > 0 && findings_.exempt(Exemption::level_with_membership)) continue;
+    const bool may_be_outside = !serving_.contains(machine) || !is_member(roster, machine);
+    if (plan_.spares > 0 && may_be_outside && findings_.exempt(Exemption::level_with_membership)) continue;
     findings_.safety(kName, entry_text(entry.id) + " holds a command that " + member_name(machine) + " does not support");
   }
 }

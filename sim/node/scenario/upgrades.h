@@ -59,12 +59,13 @@ class Upgrades {
   // Whether the process has rightly stopped, and must be upgraded.
   bool is_too_old(std::uint32_t machine, const base::Error& error) const;
   void set_serving(std::uint32_t machine, bool is_serving);
-  void on_committed(const base::Entry& entry, base::Duration now);
+  void on_committed(const base::Entry& entry, const Roster& roster, base::Duration now);
   // Call it at the end of the run. A cluster whose members all support the newest level must have reached it.
   void check_finished(const Roster& roster, base::Duration now) const;
 
  private:
   bool installs_old_build(std::uint32_t machine, base::Duration now) const;
+  bool is_member(const Roster& roster, std::uint32_t machine) const;
   void on_founding_level(std::uint32_t level);
 
   const Plan& plan_;
