@@ -1,0 +1,114 @@
+#!/usr/bin/python3
+"""A cluster of the release 0.5.0 that has failed, parked and held work is upgraded, with a rollback half-way. It loses none of it.
+
+usage: fifth_release_test.py FAULTY LOCKSTEP SOURCE [TEST...]
+
+The old programs are built from the history of the git repository SOURCE. Without it the test is skipped.
+"""
+import shutil
+import sys
+import unittest
+from pathlib import Path
+
+SOURCE = Path(sys.argv[3]).resolve()
+sys.path[:0] = [str(SOURCE / 'property_tests/archive'), str(SOURCE / 'property_tests/crashes')]
+from archive_rig import Archiver, command, wait_until  # noqa: E402
+from releases import build_released  # noqa: E402
+from supervised import FAULTY, LOCKSTEP, CrashTest, SupervisedCluster  # noqa: E402
+
+RELEASE = 'c1a1efbd'
+RELEASED_LEVEL = 19
+
+
+class MixedCluster(SupervisedCluster):  # type: ignore[misc]
+    def __init__(self, directory: str, program: Path) -> None:
+        super().__init__(directory, 3, '--enable-log-api')
+        self.programs = dict.fromkeys(self.names, str(program))
+        self.bugs = dict.fromkeys(self.names, 'null trap refusal')
+
+    def command(self, name: str) -> list[str]:
+        return [self.programs[name] if word == FAULTY else word for word in super().command(name)]
+
+    def deploy(self, name: str, program: object) -> None:
+        self.take_down(name)
+        self.programs[name] = str(program)
+        self.bring_up(name)
+        self.wait_until_all_serve()
+
+    def levels(self) -> set[float]:
+        return {self.metric(name, 'lockstep_feature_level') for name in self.names}
+
+    def value_of(self, key: str) -> str:
+        return str(self.call_until_answered('Get', {'key': key}).get('value', ''))
+
+
+class FifthReleaseTest(CrashTest):  # type: ignore[misc]
+    def archive(self, tool: Path, name: str, cluster: MixedCluster) -> Archiver:
+        archiver = self.enterContext(Archiver(str(tool), Path(self.directory, name), cluster.endpoints, '--file-time=1s'))
+        archiver.catch_up()
+        return archiver
+
+    def restore_held(self, tool: Path, cluster: MixedCluster) -> None:
+        backup = Path(self.directory, 'backup')
+        command(tool, 'snapshot', 'save', backup, '--endpoints', cluster.client_url('m0'))
+        cluster.take_down(*cluster.names)
+        members = ','.join(f'{name}={cluster.peer_url(name)}' for name in cluster.names)
+        for name in cluster.names:
+            shutil.rmtree(Path(self.directory, name))
+            command(tool, 'snapshot', 'restore', backup, '--hold', '--name', name, '--data-dir', Path(self.directory, name),
+                    '--initial-cluster', members, '--initial-advertise-peer-urls', cluster.peer_url(name))
+        cluster.bring_up(*cluster.names)
+        cluster.wait_until_all_serve()
+
+    def test_work_survives_the_upgrade(self) -> None:
+        old, old_tool = (build_released(SOURCE, RELEASE, Path(self.directory), target)
+                         for target in ('property_tests/crashes/faulty', 'apps/lockstep/lockstep'))
+        cluster = self.enterContext(MixedCluster(self.directory, old))
+        cluster.supervisor.start()
+        self.addCleanup(cluster.supervisor.join)
+        self.addCleanup(cluster.is_over.set)
+        cluster.wait_until_all_serve()
+
+        # Two timers crash and fail. That disables their handler, so the third is parked.
+        first_archiver = self.archive(old_tool, 'first', cluster)
+        for count, key in enumerate(['null', 'trap'], 1):
+            cluster.call_until_answered('Remind', {'key': key})
+            wait_until(lambda count=count: len(cluster.crashes().get('failed', [])) == count, 'the failed timer')
+            cluster.wait_until_all_serve()
+        cluster.call_until_answered('Remind', {'key': 'parked'})
+        cluster.call_until_answered('Send', {'key': 'request'})
+        wait_until(lambda: all(cluster.metric(name, 'lockstep_service_unfinished_work{kind="timers",name="reminders"}') == 1
+                               for name in cluster.names), 'the parked timer')
+        first_archiver.catch_up()
+        first_archiver.finish()
+
+        self.restore_held(old_tool, cluster)
+        second_archiver = self.archive(old_tool, 'second', cluster)
+        cluster.call_until_answered('Remind', {'key': 'held'})
+        failed = cluster.crashes()['failed']
+
+        cluster.bugs = dict.fromkeys(cluster.names, '')
+        steps = [('m0', FAULTY), ('m1', FAULTY), ('m0', old), ('m1', old), ('m2', FAULTY), ('m1', FAULTY), ('m0', FAULTY)]
+        for number, (name, program) in enumerate(steps):
+            self.assertEqual(cluster.levels(), {RELEASED_LEVEL})
+            cluster.deploy(name, program)
+            cluster.call_until_answered('Remind', {'key': f'step{number}'})
+            self.assertEqual(cluster.crashes()['failed'], failed)
+        wait_until(lambda: min(cluster.levels()) > RELEASED_LEVEL and not cluster.crashes()['handlers'], 'the new level, and the handler')
+        self.assertEqual((cluster.crashes()['failed'], cluster.value_of('parked')), (failed, ''))
+
+        for words in ('snapshot release', 'crashes retry-work --all'):
+            command(LOCKSTEP, *words.split(), '--endpoints', cluster.endpoints)
+        done = {key: 'fired' for key in ['null', 'trap', 'parked', 'held', *(f'step{number}' for number in range(len(steps)))]}
+        done['request'] = 'sent'
+        wait_until(lambda: {key: cluster.value_of(key) for key in done} == done, 'all work')
+        self.assert_equal_state(cluster, **done)
+
+        second_archiver.catch_up()
+        second_archiver.finish()
+        for archiver in (first_archiver, second_archiver):
+            self.assertIn('The state equals the members', command(FAULTY, 'archive', 'verify', archiver.directory))
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)
