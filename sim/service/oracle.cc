@@ -427,6 +427,7 @@ void ServiceOracle::check_progress(base::Duration now) {
   const bool is_full = replay_.has_alarm(etcdserverpb::NOSPACE) || replay_.has_timer_without_space();
   if (is_full && now > faults_until_ && findings_.exempt(Exemption::limits_wait_for_alarm)) full_until_ = now;
   if (stall_ || now <= faults_until_ + kLeaderWithin) return;
+  if (plan_.sizes.contains("held_call_bytes") || plan_.sizes.contains("memory_limit_bytes")) streams_.excuse_refused(now);
   const bool are_all_well = plan_.broken.empty() && plan_.spares == 0;
   while (are_all_well && settled_index_.value() < log_.size() && log_[settled_index_.value()].at + kSettledWithin < now &&
          faults_until_ + kSettledWithin < now)
@@ -451,12 +452,9 @@ void ServiceOracle::check_progress(base::Duration now) {
 
 void ServiceOracle::at_end(base::Duration now) {
   check_progress(now);
-  // A member that may hold only a few calls can refuse a stream for ever.
-  const bool has_room = !plan_.sizes.contains("held_call_bytes") && !plan_.sizes.contains("memory_limit_bytes");
   const base::Duration settled_at = now - *wait_limit({});
   const bool has_settled = settled_at >= faults_until_;
-  const std::optional<StreamOracle::Lag> lag = streams_.at_end(has_settled && has_room ? std::optional(settled_at) : std::nullopt);
-  if (!has_room && counts_.contains("streams_opened")) findings_.exempt(Exemption::streams_with_memory_limit);
+  const std::optional<StreamOracle::Lag> lag = streams_.at_end(has_settled ? std::optional(settled_at) : std::nullopt);
   if (lag && !stall_) stall_ = {StreamCheck::kName, lag->message, lag->subject};
   const bool has_had_space = has_settled && settled_at >= full_until_;
   const std::string neglected = has_had_space ? outboxes_.find_neglected(settled_at) : "";

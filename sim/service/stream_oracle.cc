@@ -1,15 +1,22 @@
 #include "sim/service/stream_oracle.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace sim::service::inline lockstep_internal {
 
-StreamOracle::Id StreamOracle::on_opened(OperationName name, const Call& call, base::Duration now) {
+StreamOracle::Id StreamOracle::on_opened(OperationName name, const Call& call, base::Duration now, std::function<bool()> is_refused) {
   ++counts_["streams_opened"];
   const PastState present{states_.last_index(), reference_.tables(), reference_.moment};
-  streams_.emplace(++opened_count_, Stream{name, StreamCheck(reference_, call), now, present});
+  streams_.emplace(++opened_count_, Stream{name, StreamCheck(reference_, call), now, present, std::move(is_refused)});
   return opened_count_;
+}
+
+void StreamOracle::excuse_refused(base::Duration now) {
+  for (auto& [id, stream] : streams_) {
+    if (stream.is_refused() && findings_.exempt(Exemption::streams_with_memory_limit)) stream.opened_at = now;
+  }
 }
 
 // Taking the earliest state that fits leaves the most states for the later messages.

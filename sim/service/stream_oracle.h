@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,7 +27,9 @@ class StreamOracle {
   StreamOracle(const Definition& definition, Reference& reference, const PastStates& states, Findings& findings, Counts& counts)
       : definition_(definition), reference_(reference), states_(states), findings_(findings), counts_(counts) {}
 
-  Id on_opened(OperationName name, const Call& call, base::Duration now);
+  Id on_opened(OperationName name, const Call& call, base::Duration now, std::function<bool()> is_refused);
+  // Restarts the time limit of each stream that its members refuse for lack of memory.
+  void excuse_refused(base::Duration now);
   void on_message(Id id, const std::string& message);
   // Call it when a stream ends with the status OK, or with an error that no fault explains.
   void on_ended(Id id, const rpc::Status& status);
@@ -45,8 +48,9 @@ class StreamOracle {
   struct Stream {
     OperationName name;
     StreamCheck check;
-    base::Duration opened_at{};
-    PastState state;  // the earliest that can have given the last message
+    base::Duration opened_at{};  // or when it was last refused
+    PastState state;             // the earliest that can have given the last message
+    std::function<bool()> is_refused;
   };
 
   bool find_step(Stream& stream, const Answer& answer, bool is_end);

@@ -40,7 +40,8 @@ void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base:
   if (request.memberid() == kManualAlarmId) return;
   const base::MemberId member(request.memberid());
   if (self_repair_of(plan_) > 0) {
-    unrepaired_ = member;  // judged at the end, because it is correct if too many members are damaged
+    // The alarm is correct if too many members have been damaged by now.
+    if (!(machines_->has_lacked_sound_quorum() && findings_.exempt(Exemption::too_much_damage))) unrepaired_ = member;
     return;
   }
   for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
@@ -60,7 +61,7 @@ void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base:
 }
 
 void CorruptionOracle::at_end(base::Duration now) {
-  if (unrepaired_ && !(machines_->has_lacked_sound_quorum() && findings_.exempt(Exemption::too_much_damage))) {
+  if (unrepaired_) {
     findings_.report(VerdictKind::liveness, "repaired",
                      "a CORRUPT alarm was raised for member ID " + to_text(*unrepaired_) + " instead of a repair", {});
   }
