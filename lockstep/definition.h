@@ -51,6 +51,8 @@ class Rows {
   virtual bool erase(TableId table, std::string_view key) = 0;
   // Sets a timer, or cancels it if `deadline` is nullopt. Returns whether the timer was set before.
   virtual bool set_timer(TableId table, std::string_view key, std::optional<Time> deadline) = 0;
+  // Returns whether that timer or task has failed, and waits for an operator.
+  virtual bool has_failed(TableId table, std::string_view key) = 0;
   // Reports that a row does not have the table's types, so the call must fail.
   virtual void on_undecodable(TableId table) = 0;
   // This error or Wait replaces the handler's result, whatever the handler does next. The first one counts.
@@ -191,6 +193,7 @@ struct Definition {
   std::size_t condition_count = 0;
   Rows* rows = nullptr;                            // while a handler runs
   FieldOrder field_order = FieldOrder::by_number;  // applies to rows, and to the responses to writes
+  bool fills_whole_indexes = true;                 // see service::Rules
 };
 
 Definition& definition_of(Service& service);

@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <tuple>
+#include <utility>
+#include <variant>
 
 namespace lockstep::detail {
 
@@ -30,12 +32,13 @@ const std::string& name_of(const Definition& definition, const IndexDefinition& 
 std::string completion_of(const Definition& definition, const IndexDefinition& index) { return "$" + name_of(definition, index); }
 
 // A stored row for which the user's function throws is not in the index. Otherwise it could never be erased.
-std::optional<std::string> stored_prefix(const IndexDefinition& index, std::string_view value) {
+std::optional<std::string> stored_prefix(const IndexDefinition& index, std::string_view value, Outcome* outcome = nullptr) {
   std::optional<std::string> prefix;
-  catch_exceptions([&]() -> Outcome {
+  Outcome own = catch_exceptions([&]() -> Outcome {
     prefix = index.prefix_of(value);
     return {};
   });
+  if (outcome != nullptr) *outcome = std::move(own);
   return prefix;
 }
 
@@ -89,7 +92,13 @@ void fill_some(const Definition& definition, const IndexDefinition& index, Write
   for (std::size_t count = 0, bytes = 0; key && count < row_count && bytes < kFillBytesMax; ++count) {
     const std::string_view value = read_row(rows, index.table, *key).value_or("");
     bytes += value.size();
-    const std::optional<std::string> prefix = stored_prefix(index, value);
+    Outcome outcome;
+    const std::optional<std::string> prefix = stored_prefix(index, value, &outcome);
+    if (const Error* const error = std::get_if<Error>(&outcome); error != nullptr && definition.fills_whole_indexes) {
+      const TableDefinition& table = definition.tables[index.table];
+      return rows.interrupt(Error{Code::internal, "lockstep: the index \"" + name_of(definition, index) + "\" cannot take the row " +
+                                                      table.name + "[" + table.key_text(*key) + "], because " + error->message});
+    }
     if (prefix && !rows.contains(index.entries, *prefix + *key)) {
       if (index.is_unique && has_entry_with(rows, index, *prefix)) ++duplicates;
       rows.put(index.entries, *prefix + *key, {});

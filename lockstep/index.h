@@ -3,8 +3,8 @@
 //   lockstep::Table<Id, Inode> inodes{this, "inodes"};
 //   lockstep::Index<Id, Inode, std::string> by_owner{this, "by_owner", inodes, &Inode::owner, lockstep::since(2)};
 //
-// The function computes the *index key* from a row's value. If it returns an empty std::optional, the row is not in the index. It must
-// never change. Add another index instead, and retire this one with Service::drop().
+// The function computes the *index key* from a row's value. If it returns an empty std::optional, the row is not in the index. If it
+// throws, the write or the filling fails. Its results must never change. Add another index instead, and retire this one with drop().
 //
 // An index that a later release adds needs since() and a new version of the service. When the cluster reaches that version, a task fills
 // the index from the existing rows. A handler that reads it meanwhile waits until it is complete.

@@ -263,9 +263,9 @@ class Tasks final : public detail::Ordered<Key, void> {
     }
   }
 
-  // start() and cancel() return false if they changed nothing.
+  // start() and cancel() return false if they changed nothing. A task that has failed starts again.
   bool start(const Key& key) {
-    if (this->contains(key)) return false;
+    if (this->contains(key) && !this->rows().has_failed(this->id_, detail::encode(key))) return false;
     this->rows().set_timer(this->id_, detail::encode(key), this->writer().now);
     return true;
   }

@@ -49,7 +49,7 @@ std::string_view take_schema(std::string_view& payload) {
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::discard_parked;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::confirm_error;
 }
 
 bool is_call(std::string_view bytes) {
@@ -159,22 +159,6 @@ std::optional<OutboxResult> decode_result(const Command& command) {
   return OutboxResult{std::string(payload.substr(0, *size)), payload.substr(*size), command.number == 0};
 }
 
-std::string encode_place(const WorkPlace& place) {
-  std::string payload;
-  base::append_varint(payload, place.key.size() + 1);
-  base::append_varint(payload.append(place.key), static_cast<std::uint64_t>(place.deadline));
-  return payload;
-}
-
-std::optional<WorkPlace> decode_place(std::string_view payload) {
-  const std::optional<std::uint64_t> size = base::take_varint(payload);
-  if (!size || *size == 0 || *size > payload.size()) return std::nullopt;
-  const std::string_view key = payload.substr(0, *size - 1);
-  payload.remove_prefix(key.size());
-  const std::optional<std::uint64_t> deadline = base::take_varint(payload);
-  return deadline && payload.empty() ? std::optional(WorkPlace{static_cast<std::int64_t>(*deadline), key}) : std::nullopt;
-}
-
 std::string encode_crash_command(const CrashCommand& command) {
   ASSERT(is_about_crash(command.kind));
   const std::uint64_t number = command.kind == CommandKind::count_crash ? command.request : command.entry.value();
@@ -206,7 +190,9 @@ std::optional<CrashCommand> decode_crash_command(std::string_view bytes) {
 }
 
 bool is_amendment(std::string_view bytes) {
-  return !bytes.empty() && (CommandKind(bytes.front()) == CommandKind::skip || CommandKind(bytes.front()) == CommandKind::retry);
+  if (bytes.empty()) return false;
+  const auto kind = CommandKind(bytes.front());
+  return kind == CommandKind::skip || kind == CommandKind::retry || kind == CommandKind::confirm_error;
 }
 
 }  // namespace service

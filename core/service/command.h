@@ -29,25 +29,26 @@ enum class CommandKind : std::uint8_t {
   retry = 71,        // the member that drew the ID may run the entry again
   count_crash = 72,  // the handler `name` has crashed outside the log
   enable = 73,       // forgets the crashes of the handler `name`
-  // These commands need feature level 17. The first three are for what levels before 20 have left (state/earlier/earlier_work.h).
+  // These commands need feature level 17.
   retry_work = 74,    // runs the failed work `number` of the handler `name` again
-  discard_work = 75,  // removes the failed work `number` from the list; 0 forgets the count of lost work
-  resume_fill = 76,   // starts the task `name` again, if its index is incomplete
+  discard_work = 75,  // removes the failed work `number`; 0 forgets the count of the work that levels before 20 have lost
+  resume_fill = 76,   // starts the task `name` again, if its index is incomplete; only levels before 20 end such a task
   release = 77,       // ends the hold of a restore
 
   // These commands need feature level 18.
   erase_dropped = 78,  // erases the first `number` rows of the table `name`, if that is dropped
   edit = 79,           // `payload` is a lockstep::EditRequest
 
-  // 80 is kCallWithKey. These commands need feature level 20. `name` is the handler, and `payload` says which of its work is meant.
-  retry_parked = 81,
-  discard_parked = 82,
+  // 80 is kCallWithKey. This command needs feature level 20, is encoded as a CrashCommand, and amends the entry `number`.
+  confirm_error = 81,  // the work of one step has failed on a majority, so it fails without running wherever the entry is applied later
 };
 
 // From feature level 19 on, a call with an idempotency key begins with this byte. decode() gives it the kind `call`.
 inline constexpr std::uint8_t kCallWithKey = 80;
 
-constexpr bool is_about_crash(CommandKind kind) { return kind >= CommandKind::skip && kind <= CommandKind::enable; }
+constexpr bool is_about_crash(CommandKind kind) {
+  return (kind >= CommandKind::skip && kind <= CommandKind::enable) || kind == CommandKind::confirm_error;
+}
 
 // The `name` of a tick whose handlers may not make the tables grow, from feature level 16 on (state/growth.h).
 inline constexpr std::string_view kTickWithoutGrowth = "full";
@@ -114,15 +115,6 @@ std::string encode_result(std::string_view outbox, const OutboxResult& result, s
 // The result points into the command. nullopt: malformed.
 std::optional<OutboxResult> decode_result(const Command& command);
 
-// Names parked work among that of its handler, as its Deadline does (state/deadlines.h).
-struct WorkPlace {
-  std::int64_t deadline = 0;  // in nanoseconds
-  std::string_view key;
-};
-std::string encode_place(const WorkPlace& place);
-// The result points into `payload`. nullopt: malformed.
-std::optional<WorkPlace> decode_place(std::string_view payload);
-
 struct CrashCommand {
   CommandKind kind = CommandKind::skip;
   base::LogIndex entry;
@@ -137,7 +129,7 @@ struct CrashCommand {
 std::string encode_crash_command(const CrashCommand& command);
 // The result points into `bytes`. nullopt: malformed, or of another kind.
 std::optional<CrashCommand> decode_crash_command(std::string_view bytes);
-// A skip or a retry. Only a leader appends one, and none is ever forwarded.
+// A skip, a retry or a confirmed error. Only a leader appends one, and none is ever forwarded.
 bool is_amendment(std::string_view bytes);
 
 }  // namespace service

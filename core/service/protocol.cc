@@ -84,7 +84,8 @@ rpc::Status no_such_handler() {
 rpc::Status earlier_hook_first() { return failure(rpc::StatusCode::failed_precondition, "an earlier hook must run first"); }
 
 rpc::Status work_must_wait() {
-  return failure(rpc::StatusCode::failed_precondition, "the handler is disabled, or needs an index that is not complete");
+  return failure(rpc::StatusCode::failed_precondition,
+                 "the handler is disabled, or needs an index that is not complete; run `lockstep crashes enable`, or wait for the index");
 }
 
 rpc::Status failed_again(std::string_view error) {
@@ -130,7 +131,7 @@ rpc::Status status_of(node::ErrorId id) {
   constexpr Wording kWordings[] = {
       {ErrorId::no_space, StatusCode::resource_exhausted,
        "the disk is nearly full or the quota is reached, or the keys fill the memory, so writes may not add data; make space, then run "
-       "`lockstep alarm disarm`"},
+       "`lockstep alarm disarm`, or see `lockstep doctor`"},
       {ErrorId::request_too_large, StatusCode::invalid_argument, "the request is larger than the server's --max-request-bytes"},
       {ErrorId::request_too_many_requests, StatusCode::unavailable, "this member is overloaded; try again later"},
       {ErrorId::corrupt, StatusCode::data_loss, "the alarm CORRUPT is active; the leader's log names the member that differs"},

@@ -18,6 +18,7 @@ Rules Rules::at(Level level) {
           .stores_schema = level >= Level::stored_schema,
           .has_idempotency_keys = level >= Level::idempotency_keys,
           .parks_failed_work = level >= Level::parked_work,
+          .fills_whole_indexes = level >= Level::parked_work,
           .hides_exceptions = level >= Level::parked_work,
           .expires_commands = level >= Level::parked_work,
           .stores_level = level >= Level::parked_work};
@@ -32,7 +33,7 @@ Level lowest_level_with(std::string_view table) {
 }
 
 Level level_of_command(std::uint8_t kind) {
-  if (CommandKind{kind} >= CommandKind::retry_parked) return Level::parked_work;
+  if (CommandKind{kind} >= CommandKind::confirm_error) return Level::parked_work;
   if (kind == kCallWithKey) return Level::idempotency_keys;
   if (CommandKind{kind} >= CommandKind::erase_dropped) return Level::stored_schema;
   if (CommandKind{kind} >= CommandKind::retry_work) return Level::kept_work;

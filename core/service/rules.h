@@ -23,10 +23,11 @@ struct Rules {
   bool keeps_work;          // work that fails is not dropped, and a timer that waits keeps its deadline
   bool stores_schema;
   bool has_idempotency_keys;
-  bool parks_failed_work;  // it stays in its table, and exceptions count like crashes
-  bool hides_exceptions;   // a stored response lacks the exception's text
-  bool expires_commands;   // a call whose key may have been erased on its way has no effect
-  bool stores_level;       // in the header, which a backup has
+  bool parks_failed_work;    // it stays in its table, and exceptions count like crashes
+  bool fills_whole_indexes;  // a fill fails at a row for which the index's function throws, and does not omit it
+  bool hides_exceptions;     // a stored response lacks the exception's text
+  bool expires_commands;     // a call whose key may have been erased on its way has no effect
+  bool stores_level;         // in the header, which a backup has
 };
 
 // The lowest level of a cluster that has written a backup without a level. `table` is any that has a row there.

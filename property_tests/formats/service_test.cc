@@ -196,7 +196,6 @@ TEST_CASE("a call with an idempotency key is that of feature level 19") {
 TEST_CASE("parked work and a header with a level are those of feature level 20") {
   using service::CommandKind;
   const service::Deadline parked{lockstep::Time(std::chrono::seconds(5)), "due", "key", "error"};
-  const std::string place = service::encode_place({parked.at.time_since_epoch().count(), parked.key});
   service::Header header;
   header.name = "jobs.Queue";
   header.is_held = true;
@@ -204,8 +203,8 @@ TEST_CASE("parked work and a header with a level are those of feature level 20")
   header.keys_erased_until = lockstep::Time(std::chrono::seconds(7));
 
   Pieces pieces("docs/formats/service.md, feature level 20");
-  pieces.add("retry", service::encode({CommandKind::retry_parked, 0xb1d, 0, "due", place}));
-  pieces.add("discard", service::encode({CommandKind::discard_parked, 0, 0, "due", place}));
+  pieces.add("retry", service::encode({CommandKind::retry_work, 0xb1d, service::id_of(parked), "due"}));
+  pieces.add("error", service::encode_crash_command({CommandKind::confirm_error, base::LogIndex(118), {}, 2}));
   pieces.add("parked", service::key_of(parked));
   pieces.add("id", std::to_string(service::id_of(parked)));
   pieces.add("header", encode(header));
@@ -215,7 +214,7 @@ TEST_CASE("parked work and a header with a level are those of feature level 20")
   check_golden("service-level-20.txt", pieces.text());
 
   auto golden = Pieces::read(read_golden("service-level-20.txt"));
-  CHECK(service::decode_place(service::decode(golden["retry"]).value().payload).value().key == "key");
+  CHECK(service::decode_crash_command(golden["error"]).value().step == 2);
   CHECK(encode(service::decode_header(golden["header"]).value()) == golden["header"]);
 }
 

@@ -235,11 +235,16 @@ base::Result<int> run_crashes_trust(const runs::Flags& flags) {
 
 // --- enable -------------------------------------------------------------------------------------------
 
+runs::Flag other_builds_flag() {
+  return {"allow-other-builds", "", "go on if a member is down or runs another build; it diverges if that lacks the fix"};
+}
+
 base::Result<int> run_crashes_enable(const runs::Flags& flags) {
   const base::Result<AdminOptions> options = options_with_argument(flags, "the handler's name, which `lockstep crashes list` shows");
   if (!options) return base::fail(options.error());
   EnableHandlerRequest request;
   request.set_name(flags.words().front());
+  request.set_allow_other_builds(flags.has("allow-other-builds"));
   const auto enable = [&request](AdminClient& client) -> base::Result<std::string> {
     bool is_repeated = false;
     const base::Status enabled = client.change([&](const MemberList& /*current*/) {
@@ -247,7 +252,7 @@ base::Result<int> run_crashes_enable(const runs::Flags& flags) {
       const rpc::Status status = call_crashes(client, "Enable", request, response);
       return std::exchange(is_repeated, true) && status.code == rpc::StatusCode::not_found ? rpc::Status() : status;
     });
-    if (!enabled) return base::fail(enabled.error());
+    if (!enabled) return base::fail(enabled.error().code, without_program(enabled.error().detail));
     return "Enabled " + request.name() + ".";
   };
   return with_client(*options, enable, std::bind_front(print_sentence, *options));
@@ -416,8 +421,8 @@ runs::Command crashes_enable_command() {
       .summary = "enable a handler that has crashed or failed twice",
       .description =
           "Forgets the crashes of a method, a table of timers or tasks, an outbox, a hook or a gauge, so that it runs again. A new build on "
-          "all members does so by itself.",
-      .flags = admin_flags(),
+          "all members does so by itself. After an exception, all members must respond and run the same build.",
+      .flags = admin_flags({other_builds_flag()}),
       .example = "crashes enable Put --endpoints 10.0.0.1:2379",
       .exit_codes = kChangeExitCodes,
       .run = run_crashes_enable};
@@ -430,9 +435,7 @@ runs::Command crashes_retry_work_command() {
           .description =
               "Runs failed work once more, on the current state. It stays parked unless it succeeds. Deploy a fix to all members first, "
               "because a handler that still crashes ends all members again.",
-          .flags = admin_flags(
-              {{"all", "", "retry all failed work, oldest first, instead of one ID"},
-               {"allow-other-builds", "", "go on if a member is down or runs another build; it diverges if that lacks the fix"}}),
+          .flags = admin_flags({{"all", "", "retry all failed work, oldest first, instead of one ID"}, other_builds_flag()}),
           .example = "crashes retry-work 42 --endpoints 10.0.0.1:2379",
           .exit_codes = kChangeExitCodes,
           .run = [](const runs::Flags& flags) {
@@ -441,16 +444,18 @@ runs::Command crashes_retry_work_command() {
 }
 
 runs::Command crashes_discard_work_command() {
-  return {.name = "crashes discard-work",
-          .arguments = "[ID] --accept-data-loss",
-          .summary = "remove failed work without running it",
-          .description = "Removes a timer, a task, a hook or an outbox result that has failed. It can never run again.",
-          .flags = admin_flags({{"all", "", "discard all failed work instead of one ID, except hooks that only wait"},
-                                {"lost", "", "only reset the count of the work that release 0.5.0 has lost"},
-                                {"accept-data-loss", "", "confirm that the work will never be done"}}),
-          .example = "crashes discard-work 42 --accept-data-loss --endpoints 10.0.0.1:2379",
-          .exit_codes = kChangeExitCodes,
-          .run = [](const runs::Flags& flags) { return run_on_work(WorkAction::discard, flags); }};
+  return {
+      .name = "crashes discard-work",
+      .arguments = "[ID] --accept-data-loss",
+      .summary = "remove failed work without running it",
+      .description =
+          "Removes a timer, a task, a hook or an outbox result that has failed. It can never run again. A disabled handler stays so until `crashes enable`.",
+      .flags = admin_flags({{"all", "", "discard all failed work instead of one ID, except hooks that only wait"},
+                            {"lost", "", "only reset the count of the work that release 0.5.0 has lost"},
+                            {"accept-data-loss", "", "confirm that the work will never be done"}}),
+      .example = "crashes discard-work 42 --accept-data-loss --endpoints 10.0.0.1:2379",
+      .exit_codes = kChangeExitCodes,
+      .run = [](const runs::Flags& flags) { return run_on_work(WorkAction::discard, flags); }};
 }
 
 runs::Command snapshot_release_command() {

@@ -16,7 +16,7 @@ constexpr double kQuotaNearly = 0.8;
 constexpr double kRefusingBytes = 64e6;
 constexpr double kTightBytes = 512e6;
 constexpr std::string_view kShrinkService =
-    "Delete data through the service's own methods, discard any failed work, or restart all members with a larger --quota-backend-bytes";
+    "Delete data through the service's own methods, or restart all members with a larger --quota-backend-bytes";
 
 const MemberFacts* find_member(const ClusterFacts& facts, std::uint64_t id) {
   const auto found = std::find_if(facts.members.begin(), facts.members.end(), [id](const MemberFacts& one) { return one.listed.id == id; });
@@ -175,7 +175,14 @@ void judge_alarms(const ClusterFacts& facts, Findings& findings) {
     if (member.answer && share_of_quota(*member.answer) >= kQuotaNearly) finding.members.push_back(name_of(member.listed));
   }
   finding.seen = use_text(*answer);
-  if (answer->service) {
+  // The member raises no alarm in this case (core/node/request/quota.cc).
+  const double key_bytes = answer->metrics.sum("lockstep_service_idempotency_key_bytes");
+  if (share_of_quota(*answer) >= 1 && key_bytes > quota_of(*answer) / 8) {
+    finding.cause = Cause::keys_full;
+    finding.what = "Idempotency keys fill the store, so writes that add data are rejected until enough keys have expired";
+    finding.seen += ", of which the keys and their responses take " + size_text(key_bytes);
+    finding.todo = "Restart all members with a larger --quota-backend-bytes, or give keys a shorter lifetime or smaller responses";
+  } else if (answer->service) {
     finding.todo = kShrinkService;
   } else {
     finding.todo =

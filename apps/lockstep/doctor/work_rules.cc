@@ -107,13 +107,13 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
   if (kind == "retrying") {
     return {.cause = Cause::work_in_progress,
             .what = "The outbox " + name + " is retrying " + count + " of its requests",
-            .todo = "If this lasts, check the system that receives them"};
+            .todo = "If this lasts, remove the cause of the last error"};
   }
   if (kind == "outbox") {
     return {.cause = Cause::outbox_stuck,
             .what = "The outbox " + name + " cannot finish " + count + " of its requests",
             .todo =
-                "Repair the system that receives them; the leader keeps retrying. If that refuses them for good, run a build whose "
+                "Remove the cause of the last error; the leader keeps retrying. If the receiver refuses them for good, run a build whose "
                 "function returns the refusal as a response. If calls of the function hang, restart the leader",
             .commands = {list}};
   }

@@ -13,6 +13,9 @@ base::Status PendingWork::take(const sqlite::RowView& row) {
   const std::optional<service::RowParts> parts = row.bucket == sqlite::Bucket::key ? service::decode_row(row.value) : std::nullopt;
   if (!parts) return next_.take(row);
 
+  // Only the failed result of an outbox has a value there.
+  if (parts->table == "$parked" && !parts->value.empty()) return next_.take(row);
+
   // The timers of sessions and indexes have no effect outside the cluster.
   const std::string table = service::scheduled_table(*parts);
   if (!table.empty() && !table.starts_with('$') && !service::is_hook(table)) key_hashes_[table].push_back(base::hash64(parts->key));

@@ -29,7 +29,7 @@ std::optional<std::string> new_member_mismatch(const LineageClaim& member, const
   const bool is_restored = member.origin > kEmptyOrigin;
   if (is_restored && other.origin != 0 && other.origin != member.origin) {
     return claimant(member) + " was restored from a backup, but " + claimant(other) +
-           " began with other data. Restore the same backup on all members";
+           " began with other data. Restore the same backup on all members, with the same release of the tool, and with --hold on all or none";
   }
   return std::nullopt;
 }

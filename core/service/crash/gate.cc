@@ -1,6 +1,7 @@
 #include "core/service/crash/gate.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 
 #include "core/base/assert.h"
@@ -10,6 +11,8 @@
 namespace service::inline lockstep_internal {
 
 namespace {
+
+constexpr base::Duration kUnconfirmedErrorLifetime = std::chrono::minutes(1);
 
 // A lack of file descriptors passes, and the caller asks again.
 base::Result<bool> later_or_failed(const base::Error& error) {
@@ -92,6 +95,25 @@ void CrashGate::on_counted() {
   uncounted_.erase(uncounted_.begin());
 }
 
+void CrashGate::forget_old_errors() {
+  while (!unconfirmed_errors_.empty() && unconfirmed_errors_.begin()->second + kUnconfirmedErrorLifetime < world_.clock.now())
+    unconfirmed_errors_.erase(unconfirmed_errors_.begin());
+}
+
+void CrashGate::on_error(std::uint64_t step) {
+  forget_old_errors();
+  if (!has_confirmed_error(step)) unconfirmed_errors_.emplace(Step(admitted_, step), world_.clock.now());
+}
+
+std::vector<CrashGate::Step> CrashGate::unconfirmed_errors() {
+  constexpr std::size_t kReportedErrors = 64;
+  forget_old_errors();
+  std::vector<Step> oldest;
+  for (auto one = unconfirmed_errors_.begin(); one != unconfirmed_errors_.end() && oldest.size() < kReportedErrors; ++one)
+    oldest.push_back(one->first);
+  return oldest;
+}
+
 CrashRecord CrashGate::record_in_log(std::string_view handler, const replica::Command& command, std::uint64_t step) const {
   const base::LogIndex entry = command.id.index;
   ASSERT(entry == admitted_);
@@ -134,10 +156,12 @@ base::Result<bool> CrashGate::admit(const Request& request) {
   ASSERT(request.command.id.index == machine_.applied().next());
   never_completed_from_ = std::min(never_completed_from_, request.first_new);
   skips_.clear();
+  confirmed_errors_.clear();
   for (const std::string_view amendment : request.amendments) {
     const CrashCommand command = *decode_crash_command(amendment);
     ASSERT(command.entry == request.command.id.index);
     if (command.kind == CommandKind::skip) skips_.push_back(command);
+    if (command.kind == CommandKind::confirm_error) confirmed_errors_.insert(command.step);
   }
   while (!records_.empty() && records_.front().entry <= request.command.id.index) {
     if (!is_released(records_.front(), request)) {

@@ -16,9 +16,13 @@
 // If the process dies, the next one finds the record blocked, or finds none. The entry runs only on a turn after the durable removal.
 //
 // A record of a handler outside the log is removed at once, and is *uncounted* until the log has its crash.
+//
+// Work that throws has no record, and the member goes on. But a fixed build would succeed where this one has failed. So the member keeps
+// such an error in memory, as *unconfirmed*, until the log has a `confirm_error` (recovery/build_monitor.h).
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -63,9 +67,18 @@ class CrashGate final : public replica::ApplyGate {
   const std::vector<CrashRecord>& uncounted() const { return uncounted_; }
   void on_counted();
 
+  using Step = std::pair<base::LogIndex, std::uint64_t>;
+  // The oldest ones. An error that no majority confirms within a minute is forgotten.
+  std::vector<Step> unconfirmed_errors();
+
   // --- for the machine ---
   // The cluster's decisions about the entry that was admitted last. The views last for this turn.
   const std::vector<CrashCommand>& skips() const { return skips_; }
+  bool has_confirmed_error(std::uint64_t step) const { return confirmed_errors_.contains(step); }
+  // The work of this step of that entry has failed.
+  void on_error(std::uint64_t step);
+  void on_confirmed(const CrashCommand& error) { unconfirmed_errors_.erase({error.entry, error.step}); }
+  void on_store_replaced() { unconfirmed_errors_.clear(); }
   // The record to write if the process dies in this handler now.
   CrashRecord record_in_log(std::string_view handler, const replica::Command& command, std::uint64_t step) const;
   CrashRecord record_outside_log(std::string_view handler, HandlerRole role, std::uint64_t request) const;
@@ -77,6 +90,7 @@ class CrashGate final : public replica::ApplyGate {
 
  private:
   void check_invariants() const;
+  void forget_old_errors();
   bool is_released(const CrashRecord& record, const Request& request);
   base::Status remove(const CrashRecord& record);
 
@@ -94,6 +108,8 @@ class CrashGate final : public replica::ApplyGate {
   std::uint64_t retry_id_ = 0;
   std::optional<base::Instant> removed_at_;  // the turn in which a record was last removed
   std::vector<CrashCommand> skips_;
+  std::set<std::uint64_t> confirmed_errors_;                     // steps of the admitted entry
+  std::map<Step, base::Instant> unconfirmed_errors_;             // with the time of each
   base::LogIndex admitted_;                                      // the entry that may run
   std::pair<base::LogIndex, std::set<base::MemberId>> sources_;  // with the entry that they are for
   bool is_snapshot_confirmed_ = false;

@@ -1,5 +1,6 @@
 #include "core/service/recovery/crash_service.h"
 
+#include <algorithm>
 #include <string>
 
 #include "core/base/utf8.h"
@@ -18,14 +19,31 @@ std::optional<FailedWork> find_failed(const Machine& machine, std::uint64_t id) 
   return std::nullopt;
 }
 
-// An error is the disk's.
-base::Result<std::string> key_text(Machine& machine, const FailedWork& work) {
-  if (work.kind == WorkKind::timer) return machine.schema().timer_key_text(work.handler, work.key_start);
-  if (work.kind == WorkKind::hook || !work.parked) return work.key_start;
-  const base::Result<std::optional<std::string_view>> row = machine.row(*machine.tables().find(work.handler), work.parked->key);
-  if (!row) return base::fail(row.error());
-  return lockstep::detail::decode_outbox_row(row->value_or("")).value_or(lockstep::detail::OutboxRow()).key;
-}
+// The key of a result is in its request's row, and reading many of those would take too long.
+class KeyTexts {
+ public:
+  explicit KeyTexts(Machine& machine) : machine_(machine) {}
+
+  // An error is the disk's.
+  base::Result<std::string> of(const FailedWork& work) {
+    if (work.kind == WorkKind::timer) return machine_.schema().timer_key_text(work.handler, work.key_start);
+    if (work.kind == WorkKind::hook || !work.parked) return work.key_start;
+
+    const TableId table = *machine_.tables().find(work.handler);
+    const std::size_t cost = std::max(machine_.tables().size_if_large(table, work.parked->key).value_or(0), kRowCost);
+    if (cost > bytes_left_) return std::string();
+    bytes_left_ -= cost;
+    const base::Result<std::optional<std::string_view>> row = machine_.row(table, work.parked->key);
+    if (!row) return base::fail(row.error());
+    return lockstep::detail::decode_outbox_row(row->value_or("")).value_or(lockstep::detail::OutboxRow()).key;
+  }
+
+ private:
+  static constexpr std::size_t kRowCost = 64U << 10U;
+
+  Machine& machine_;
+  std::size_t bytes_left_ = 32 * kRowCost;
+};
 
 }  // namespace
 
@@ -66,11 +84,12 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     handler.set_disabled(one.is_disabled());
     handler.set_refused_requests(static_cast<std::uint32_t>(one.refused_request_count()));
   }
+  KeyTexts keys(machine);
   for (const FailedWork& one : machine.work().failed()) {
     lockstep::ListCrashesResponse::Failed& failed = *response.add_failed();
     failed.set_id(one.id);
     failed.set_handler(base::to_valid_utf8(one.handler));
-    const base::Result<std::string> key = key_text(machine, one);
+    const base::Result<std::string> key = keys.of(one);
     if (!key) {
       call.fail(status_of(node::ErrorId::stopped));
       return context_.failure.on_read_failed(key.error());
@@ -109,10 +128,14 @@ void CrashService::trust(rpc::UnaryCall& call, const lockstep::TrustMemberReques
 }
 
 void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerRequest& request) {
-  if (context_.machine.crash_tables().crashes_of(request.name()).crashes.empty()) {
+  const CrashedHandler handler = context_.machine.crash_tables().crashes_of(request.name());
+  if (handler.crashes.empty()) {
     return call.fail(failure(rpc::StatusCode::not_found, "no crash of that handler is counted; `lockstep crashes list` shows the names"));
   }
-  writes_.take(context_, writes_).start(call, encode_crash_command({CommandKind::enable, {}, request.name()}));
+  // A member that crashes stops before it can diverge, but one that throws does not.
+  const std::string command = encode_crash_command({CommandKind::enable, {}, request.name()});
+  const bool needs_one_build = handler.builds.contains(kUnnamedBuilds) && !request.allow_other_builds();
+  needs_one_build ? work_retry_.start(call, command) : writes_.take(context_, writes_).start(call, command);
 }
 
 void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
@@ -123,17 +146,14 @@ void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRe
     return call.fail(failure(rpc::StatusCode::failed_precondition, "a restore holds this work; see `lockstep snapshot release --help`"));
   }
   if (!context_.allows(Growth::reserve)) {
-    return call.fail(failure(rpc::StatusCode::failed_precondition, "the store is full; erase rows, raise the quota, or discard the work"));
+    return call.fail(failure(rpc::StatusCode::failed_precondition, "the store is full; erase rows, or raise the quota"));
   }
   const std::string command = retry_command(*failed, context_.machine.crash_gate().build());
   request.allow_other_builds() ? writes_.take(context_, writes_).start(call, command) : work_retry_.start(call, command);
 }
 
 void CrashService::discard_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
-  // The log decides about an ID of the earlier list, which this member may not have yet.
-  FailedWork work;
-  work.id = request.id();
-  writes_.take(context_, writes_).start(call, discard_command(find_failed(context_.machine, request.id()).value_or(work)));
+  writes_.take(context_, writes_).start(call, encode({CommandKind::discard_work, 0, request.id()}));
 }
 
 void CrashService::release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {

@@ -114,6 +114,11 @@ lockstep::CrashReport CrashRecovery::own_report() const {
   report.set_is_installing(context_.replica.is_installing());
   report.set_is_log_full(context_.replica.is_log_full());
   report.set_skips_automatically(skips_automatically_);
+  for (const auto& [entry, step] : gate().unconfirmed_errors()) {
+    lockstep::CrashReport::Step& error = *report.add_unconfirmed_errors();
+    error.set_entry(entry.value());
+    error.set_step(step);
+  }
   const CrashRecord* const pending = gate().pending();
   // Another build promises nothing, although it asks for its retry only when it has reached the entry.
   if (pending == nullptr || (pending->build != gate().build() && gate().retry_id() == 0)) return report;

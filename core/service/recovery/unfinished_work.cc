@@ -98,9 +98,11 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   }
   add_unfinished(all, "lost", "", machine.work().earlier().list().lost_count(), "the list of failed work had no space for it");
 
+  // Only the leader knows whether the timers that were parked for space may run again.
+  const bool may_grow = context.leadership.leader() == machine.member() && context.allows(Growth::reserve);
   for (const Deadline& first : parked) {
     const bool is_listed_above = first.reason == kParkedWhileHeld || is_failure(first.reason) || is_hook(first.table);
-    if (is_listed_above || !machine.work().still_waits(first, context.allows(Growth::reserve))) continue;
+    if (is_listed_above || !machine.work().still_waits(first, may_grow)) continue;
     add_unfinished(all, "timers", first.table, 1, parked_text(first.reason));
   }
 

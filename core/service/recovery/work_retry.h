@@ -1,4 +1,4 @@
-// core/service/recovery/work_retry.h: proposes an operator's retry of failed work if all members run the same build.
+// core/service/recovery/work_retry.h: proposes an operator's command that lets failed work run, if all members run the same build.
 //
 // A fix changes what the handler does with exactly this input, so members with and without it would diverge.
 //   idle -> polling -> idle: the call has failed, was cancelled, or has become a write

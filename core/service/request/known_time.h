@@ -16,7 +16,7 @@ class KnownTime {
   // What the member learns counts after at least `delay`, and at most three times that.
   explicit KnownTime(base::Duration delay) : delay_(delay) {}
 
-  // Call it when the member begins to accept requests.
+  // Call it when the member begins to read requests, with a cluster time from before it accepted connections.
   void reset(base::Instant now, lockstep::Time cluster_time) { periods_.fill({now, cluster_time}); }
   // Call it after each entry.
   void learn(base::Instant now, lockstep::Time cluster_time) {

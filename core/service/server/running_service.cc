@@ -43,6 +43,7 @@ std::string version_path(const Schema& schema) { return "/lockstep.service.Peers
 RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
     : has_ui_rows_(options.has_ui_rows),
       has_edits_(options.has_edits),
+      time_at_start_(machine.header().now),
       callers_(parts.world, machine.schema().definition(), options.admins, machine.handlers().watch().get()),
       context_(parts, machine, callers_, options.unread_bytes_max),
       version_path_(version_path(machine.schema())),
@@ -102,7 +103,9 @@ bool RunningService::begin_initial_check(io::Completion& done) {
 }
 
 base::Status RunningService::on_serving() {
-  context_.known_time.reset(context_.world.clock.now(), context_.machine.header().now);
+  // A request may have waited in an accepted connection since the process started.
+  context_.known_time.reset(context_.world.clock.now(), time_at_start_);
+  context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
   crash_recovery_.on_serving();
   return {};
 }
@@ -164,6 +167,8 @@ void RunningService::add_metrics(node::MetricsText& text) {
     text.gauge("lockstep_service_idempotency_keys", "Stored idempotency keys.", machine.tables().size(machine.schema().keys()));
     text.gauge("lockstep_service_idempotency_keys_max", "The count from which new idempotency keys are refused.",
                definition.keys.count_max);
+    text.gauge("lockstep_service_idempotency_key_bytes", "The size of the stored idempotency keys and their responses.",
+               machine.expiring_bytes());
   }
   for (TableId table = 0; table < machine.tables().table_count(); ++table) {
     if (machine.tables().name(table).starts_with('$')) continue;

@@ -73,6 +73,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
 
   const bool has_ui_rows_;
   const bool has_edits_;
+  const lockstep::Time time_at_start_;  // the cluster time in the store that this process has opened
   Callers callers_;
   CallContext context_;
   const std::string version_path_;

@@ -18,8 +18,7 @@ namespace service::inline lockstep_internal {
 using lockstep::detail::is_success;
 using lockstep::detail::Outcome;
 
-HandlerRunner::HandlerRunner(const io::World& world, node::Machine& machine, State& state, const CrashGate& gate,
-                             const CrashCounter& crashes)
+HandlerRunner::HandlerRunner(const io::World& world, node::Machine& machine, State& state, CrashGate& gate, const CrashCounter& crashes)
     : world_(world), machine_(machine), state_(state), gate_(gate), crashes_(crashes), reports_(world, state.definition()) {
   for (const Method& method : state.definition().methods) requests_.emplace_back(method.request->New());
 }
@@ -88,6 +87,8 @@ void HandlerRunner::describe(lockstep::Write& at, const EntryContext& entry, std
 // Returns the outcome of a handler that must not run.
 std::optional<Outcome> HandlerRunner::refusal(EntryContext& entry, const RunningHandler& which) const {
   if (crashes_.skips_step(entry, which)) return lockstep::Error{lockstep::Code::internal, handler_crashed().message};
+  if (entry.is_in_log() && gate_.has_confirmed_error(entry.step))
+    return lockstep::Error{lockstep::Code::internal, "it has failed on a majority of the members, so this one has not run it"};
   if (crashes_.is_disabled(which.name, which.role, &entry)) {
     const bool is_work = entry.is_in_log() && which.role == HandlerRole::uncalled;
     if (is_work) return lockstep::Wait{std::string(kParkedWhileDisabled)};
@@ -232,6 +233,7 @@ base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& w
   const auto* const error = std::get_if<lockstep::Error>(&*outcome);
   if (work_observer_ != nullptr) work_observer_->on_work(which, error != nullptr ? &error->message : nullptr);
   if (error != nullptr) {
+    if (entry.rules.parks_failed_work && !entry.is_step_skipped()) gate_.on_error(entry.step);
     const std::string whose = work.kind == WorkKind::result ? "an outbox's result" : "a " + std::string(which.kind) + "'s";
     world_.observer.log(io::Level::error, whose + " handler failed, and its changes were dropped",
                         {{"table", which.name}, {"error", error->message}});

@@ -4,7 +4,7 @@
 //
 // Invariants:
 //   - After a handler that has not succeeded, the transaction has no changes and there are no effects.
-//   - A handler that the cluster has skipped or disabled does not run.
+//   - A handler that the cluster has skipped or disabled does not run, and neither does one whose error it has confirmed.
 //   - If the process dies while a handler runs, the watch has that handler's crash record.
 #pragma once
 
@@ -31,7 +31,7 @@ class HandlerRunner final : private RowLossListener, private node::CommitWait {
   using Outcome = lockstep::detail::Outcome;
 
   // All references outlive it.
-  HandlerRunner(const io::World& world, node::Machine& machine, State& state, const CrashGate& gate, const CrashCounter& crashes);
+  HandlerRunner(const io::World& world, node::Machine& machine, State& state, CrashGate& gate, const CrashCounter& crashes);
 
   // Either may be null.
   void set_watch(std::shared_ptr<HandlerWatch> watch) { watch_ = std::move(watch); }
@@ -80,7 +80,7 @@ class HandlerRunner final : private RowLossListener, private node::CommitWait {
   const io::World& world_;
   node::Machine& machine_;
   State& state_;
-  const CrashGate& gate_;
+  CrashGate& gate_;
   const CrashCounter& crashes_;
   std::shared_ptr<HandlerWatch> watch_;
   WorkObserver* work_observer_ = nullptr;

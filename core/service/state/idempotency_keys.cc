@@ -47,9 +47,10 @@ std::uint64_t key_id(std::string_view caller, std::string_view key) {
 void KeyIndex::on_stored(std::string_view row_key, std::string_view value, std::size_t omitted_bytes) {
   const auto [expiry, id] = split_row_key(row_key);
   expiries_.emplace(id, expiry);
+  const std::uint64_t size = row_key.size() + value.size() + omitted_bytes;
   // Most keys expire last.
-  bytes_.try_emplace(bytes_.end(), std::chrono::ceil<std::chrono::seconds>(expiry))->second +=
-      row_key.size() + value.size() + omitted_bytes;
+  bytes_.try_emplace(bytes_.end(), std::chrono::ceil<std::chrono::seconds>(expiry))->second += size;
+  total_bytes_ += size;
 
   KeyRow row;
   if (!counts_callers_ || !lockstep::detail::decode(value, row)) return;
@@ -60,7 +61,7 @@ void KeyIndex::on_stored(std::string_view row_key, std::string_view value, std::
 lockstep::Time KeyIndex::on_erased(std::string_view row_key) {
   const auto [expiry, id] = split_row_key(row_key);
   expiries_.erase(id);
-  while (!bytes_.empty() && bytes_.begin()->first + kKeyBytesDelay < expiry) bytes_.erase(bytes_.begin());
+  while (!bytes_.empty() && bytes_.begin()->first + kKeyBytesDelay < expiry) total_bytes_ -= bytes_.extract(bytes_.begin()).mapped();
 
   if (const auto caller = callers_.find(id); caller != callers_.end()) {
     if (--counts_[caller->second] == 0) counts_.erase(caller->second);
@@ -75,8 +76,8 @@ std::optional<lockstep::Time> KeyIndex::expiry_of(std::uint64_t id) const {
 }
 
 std::uint64_t KeyIndex::row_bytes(lockstep::Time now) const {
-  std::uint64_t sum = 0;
-  for (auto second = bytes_.lower_bound(now - kKeyBytesDelay); second != bytes_.end(); ++second) sum += second->second;
+  std::uint64_t sum = total_bytes_;
+  for (auto second = bytes_.begin(); second != bytes_.end() && second->first < now - kKeyBytesDelay; ++second) sum -= second->second;
   return sum;
 }
 

@@ -46,7 +46,7 @@ class KeyIndex {
   std::size_t size() const { return expiries_.size(); }
 
   // These may differ between members, so no entry's result depends on them.
-  std::uint64_t memory_bytes() const { return (size() + callers_.size()) * kBytesPerKey; }
+  std::uint64_t memory_bytes() const { return (size() + callers_.size()) * kBytesPerKey + bytes_.size() * kBytesPerSecond; }
   // The size of the rows. It includes those that were erased in the last seconds before `now`, which the store may still count.
   std::uint64_t row_bytes(lockstep::Time now) const;
   // Returns 0 unless the service limits the keys of a caller.
@@ -54,10 +54,12 @@ class KeyIndex {
 
  private:
   static constexpr std::size_t kBytesPerKey = 24;  // with the unused part of the nodes
+  static constexpr std::size_t kBytesPerSecond = 48;
 
   // A hash table would stop the loop when it grows.
   absl::btree_map<std::uint64_t, lockstep::Time> expiries_;  // by ID
   std::map<lockstep::Time, std::uint64_t> bytes_;            // by expiry, in whole seconds
+  std::uint64_t total_bytes_ = 0;                            // their sum
   bool counts_callers_;
   absl::btree_map<std::uint64_t, std::uint64_t> callers_;  // their hashes, by ID
   absl::btree_map<std::uint64_t, std::uint32_t> counts_;   // by such a hash

@@ -87,6 +87,27 @@ TEST_CASE("a unique index keeps old duplicates, and refuses new ones") {
   cluster.put(0, row("c", "4", "", "x"));
 }
 
+TEST_CASE("a fill fails at a row for which the index's function throws, and a fixed build completes it") {
+  FeaturesCluster cluster(1, first_release);
+  cluster.start();
+  REQUIRE_EQ(cluster.run(0, "Load", counted("a", 5, "ann")), "");
+  cluster.restart(0, [] {
+    auto service = std::make_unique<Features>(2);
+    for (lockstep::detail::IndexDefinition& index : lockstep::detail::definition_of(*service).indexes)
+      index.prefix_of = [](std::string_view /*value*/) { return std::to_string(std::stoi("x")); };
+    return service;
+  });
+  cluster.sim.run_for(10s);
+  const std::string failed = R"(lockstep_service_unfinished_work{kind="index",name="by_owner"})";
+  CHECK_EQ(cluster.metric(0, failed), 1);
+
+  cluster[0].options.config.build = "fixed";
+  cluster.restart(0, second_release);
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.metric(0, failed), 0);
+  CHECK_EQ(cluster.metric(0, R"(lockstep_service_table_rows{table="by_owner"})"), 6);  // with the row `versions`
+}
+
 TEST_CASE("an index that was added without a new version says so") {
   FeaturesCluster cluster(1, [] {
     auto service = std::make_unique<Features>(2);

@@ -48,9 +48,8 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::retry: return "CrashRetry";
     case CommandKind::count_crash: return "CrashCount";
     case CommandKind::enable: return "HandlerEnable";
-    case CommandKind::retry_parked:
+    case CommandKind::confirm_error: return "ErrorConfirm";
     case CommandKind::retry_work: return "WorkRetry";
-    case CommandKind::discard_parked:
     case CommandKind::discard_work: return "WorkDiscard";
     case CommandKind::resume_fill: return "FillResume";
     case CommandKind::release: return "HoldRelease";
@@ -78,6 +77,7 @@ std::unique_ptr<node::Store> Machine::make_store() {
 
 void Machine::on_store_replaced() {
   versions_.on_store_replaced();
+  crash_gate_.on_store_replaced();
   build_check_.on_store_replaced();
   versions_.report_schema();
   state_.history().restart(applied());
@@ -109,8 +109,7 @@ base::Status Machine::check(const std::optional<Command>& command) const {
                                                "\", which this build lacks; run the build that wrote it, and raise the service's "
                                                "version when you add an outbox");
   }
-  const bool names_handler =
-      command->kind == CommandKind::retry_parked || command->kind == CommandKind::retry_work || command->kind == CommandKind::resume_fill;
+  const bool names_handler = command->kind == CommandKind::retry_work || command->kind == CommandKind::resume_fill;
   return names_handler && !schema().has_work_handler(name) ? schema().missing_handler(name) : base::Status();
 }
 
@@ -189,6 +188,7 @@ base::Status Machine::apply_for_service(const replica::Command& logged, std::str
   const Rules current = rules();
   state_.header().advance(command->stamp.monotonic);
   schema().definition().field_order = current.has_canonical_bytes ? FieldOrder::by_number : FieldOrder::unknown_last;
+  schema().definition().fills_whole_indexes = current.fills_whole_indexes;
   if (current.keeps_several_rows) state_.tables().allow_several_garbage_rows();
   Transaction rows = handlers_.begin();
   EntryContext entry{.rows = rows,
@@ -225,11 +225,9 @@ base::Status Machine::execute(EntryContext& entry) {
 
     case CommandKind::tick: return work_.tick(entry);
     case CommandKind::outbox_result: return work_.take_result(entry);
-    case CommandKind::retry_parked: return work_.retry(entry);
-    case CommandKind::discard_parked: work_.discard(entry); break;
+    case CommandKind::retry_work: return work_.retry(entry);
+    case CommandKind::discard_work: work_.discard(entry); break;
     case CommandKind::release: state_.header().is_held = false; break;
-    case CommandKind::retry_work: return work_.earlier().retry_work(entry);
-    case CommandKind::discard_work: work_.earlier().discard_work(entry); break;
     case CommandKind::resume_fill: work_.earlier().resume_fill(entry); break;
 
     case CommandKind::set_version: return versions_.set_version(entry);
@@ -240,6 +238,7 @@ base::Status Machine::execute(EntryContext& entry) {
 
     case CommandKind::skip:
     case CommandKind::retry: break;  // they have had their effect at the entry that they amend
+    case CommandKind::confirm_error: crash_gate_.on_confirmed(*decode_crash_command(entry.logged->bytes)); break;
     case CommandKind::count_crash: crashes_.count_crash(entry); break;
     case CommandKind::enable: crashes_.enable(entry); break;
   }

@@ -12,12 +12,6 @@
 
 namespace service::inline lockstep_internal {
 
-namespace {
-
-std::string place_of(const Deadline& parked) { return encode_place({parked.at.time_since_epoch().count(), parked.key}); }
-
-}  // namespace
-
 Scheduler::Scheduler(const io::World& world, State& state, HandlerRunner& handlers, CrashCounter& crashes)
     : world_(world),
       state_(state),
@@ -187,27 +181,21 @@ base::Status Scheduler::take_result(EntryContext& entry) {
 // --- the operator's commands --------------------------------------------------------------------------
 
 std::string retry_command(const FailedWork& work, std::uint64_t build) {
-  if (!work.parked) return encode({CommandKind::retry_work, 0, work.id, work.handler});
-  return encode({CommandKind::retry_parked, build, 0, work.handler, place_of(*work.parked)});
+  return encode({CommandKind::retry_work, build, work.id, work.handler});
 }
 
-std::string discard_command(const FailedWork& work) {
-  if (!work.parked) return encode({CommandKind::discard_work, 0, work.id});
-  return encode({CommandKind::discard_parked, 0, 0, work.handler, place_of(*work.parked)});
-}
-
-// Returns nullopt unless the command names an item of failed(). That may have changed since the command was made.
-std::optional<Deadline> Scheduler::named_work(const Command& command) const {
-  const std::optional<WorkPlace> place = decode_place(command.payload);
-  if (!place || is_fill(command.name)) return std::nullopt;
-  const Deadline named{lockstep::Time(lockstep::Duration(place->deadline)), std::string(command.name), std::string(place->key)};
-  std::optional<Deadline> parked = find_parked(state_.schema(), state_.tables(), named);
-  return parked && (is_failure(parked->reason) || is_hook(parked->table)) ? parked : std::nullopt;
+// Returns nullopt unless failed() has that item, and it is parked.
+std::optional<Deadline> Scheduler::parked_work(std::uint64_t id) const {
+  for (FailedWork& one : failed()) {
+    if (one.id == id) return std::move(one.parked);
+  }
+  return std::nullopt;
 }
 
 base::Status Scheduler::retry(EntryContext& entry) {
-  std::optional<Deadline> place = named_work(entry.command);
-  if (!place) return entry.refuse(no_such_work());
+  std::optional<Deadline> place = parked_work(entry.command.number);
+  if (!place) return earlier_.retry_work(entry);
+  if (place->table != entry.command.name) return entry.refuse(no_such_work());
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
   if (state_.is_dropped(place->table)) return entry.refuse(no_such_handler());
   const bool is_pending_hook = is_hook(place->table) && place->reason != kParkedAfterError;
@@ -237,11 +225,8 @@ base::Status Scheduler::retry(EntryContext& entry) {
 }
 
 void Scheduler::discard(EntryContext& entry) {
-  const std::optional<Deadline> place = named_work(entry.command);
-  if (!place) {
-    entry.answer = answer_of(no_such_work());
-    return;
-  }
+  const std::optional<Deadline> place = parked_work(entry.command.number);
+  if (!place) return earlier_.discard_work(entry);
   entry.rows.remove(*place);
   world_.observer.log(io::Level::warn, "an operator has discarded failed work",
                       {{"handler", place->table}, {"id", std::to_string(id_of(*place))}});

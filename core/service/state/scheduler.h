@@ -65,7 +65,7 @@ class Scheduler {
   base::Status start_hook(EntryContext& entry, std::string_view name);
 
  private:
-  std::optional<Deadline> named_work(const Command& command) const;
+  std::optional<Deadline> parked_work(std::uint64_t id) const;
   base::Status fire(EntryContext& entry, Deadline timer);
   base::Result<std::string> attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes,
                                     std::string* error = nullptr);
@@ -79,8 +79,7 @@ class Scheduler {
   std::vector<base::Duration> costs_;  // by table; they differ between members
 };
 
-// The commands for an item of failed(). `build` is the proposer's.
+// The command for an item of failed(). `build` is the proposer's.
 std::string retry_command(const FailedWork& work, std::uint64_t build);
-std::string discard_command(const FailedWork& work);
 
 }  // namespace service

@@ -123,6 +123,14 @@ bool Transaction::set_timer(TableId table, std::string_view key, std::optional<l
   return before.has_value();
 }
 
+bool Transaction::has_failed(TableId table, std::string_view key) {
+  if (tables_.size(schema_.parked()) == 0) return false;
+  Deadline timer{{}, tables_.name(table), std::string(key)};
+  if (!lockstep::detail::decode(get(table, key).value_or(""), timer.at)) return false;
+  const std::optional<Deadline> parked = find_parked(schema_, tables_, std::move(timer));
+  return parked && is_failure(parked->reason);
+}
+
 void Transaction::remove(const Deadline& deadline) {
   erase(deadline.reason.empty() ? schema_.deadlines() : schema_.parked(), key_of(deadline));
   if (const std::optional<TableId> table = tables_.find(deadline.table)) erase(*table, deadline.key);

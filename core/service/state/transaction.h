@@ -48,6 +48,7 @@ class Transaction final : public lockstep::detail::Rows {
   void put(TableId table, std::string_view key, std::string_view value) noexcept override;
   bool erase(TableId table, std::string_view key) noexcept override;
   bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override;
+  bool has_failed(TableId table, std::string_view key) override;
   void on_undecodable(TableId table) override;
   void interrupt(lockstep::detail::Outcome outcome) override;
   void on_scanned(TableId table, const lockstep::detail::KeyRange& /*whole*/, const lockstep::detail::KeyRange& part) override {

@@ -1,5 +1,6 @@
 // Work that waits or fails.
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <string>
 
@@ -21,6 +22,7 @@ class Reminders : public lockstep::Service {
     method("Load", &Reminders::load);
     method("Send", &Reminders::send);
     method("Get", &Reminders::get);
+    method("Put", &Reminders::start);
     on_version(1, &Reminders::begin);
   }
 
@@ -43,11 +45,17 @@ class Reminders : public lockstep::Service {
     return "response" + std::to_string(++delivery_count);
   }
   void on_sent(lockstep::Write& at, const Row& request, const std::string& response) { on_due(at, request.key() + ":" + response); }
+  Row start(lockstep::Write& /*at*/, const Row& request) { return row(jobs_.start(request.key()) ? "started" : "running"); }
+  lockstep::Step on_step(lockstep::Write& at, const std::string& key) {
+    on_due(at, key);
+    return lockstep::Step::done;
+  }
   Row get(const Row& /*request*/) const { return row({}, done_.get()); }
 
   const bool& is_broken_;
   lockstep::Value<std::string> done_{this, "done"};
   lockstep::Timers<std::string> due_{this, "due", &Reminders::on_due};
+  lockstep::Tasks<std::string> jobs_{this, "jobs", &Reminders::on_step};
   lockstep::Outbox<Row, std::string> letters_{this, "letters", deliver, &Reminders::on_sent};
 };
 
@@ -141,6 +149,68 @@ TEST_CASE("a handler that keeps throwing loses no timer, and pauses until all me
   CHECK_EQ(cluster.row_count("due"), kCount);
   cluster.deploy(2, "fixed");
   CHECK_EQ(cluster.row_count("due"), 2);
+}
+
+TEST_CASE("a member that was down while work threw does not run that work with its fixed build") {
+  const bool is_fixed_build_broken = false;
+  RemindersCluster cluster(3);
+  cluster.start();
+  cluster.sim.run_for(1s);
+  cluster[2].crash();
+  cluster.sim.run_for(10s);
+  cluster.fire("t", 5);
+
+  cluster[2].make_service = [&] { return std::make_unique<Reminders>(is_fixed_build_broken); };
+  cluster.deploy(2, "fixed");
+  CHECK_EQ(cluster.get(2, ""), "");
+  CHECK_EQ(cluster.metric(2, R"(lockstep_service_table_rows{table="due"})"), 5);
+}
+
+TEST_CASE("an error of a minority is not confirmed, so a later member runs that work") {
+  std::array<bool, 3> is_broken = {};
+  RemindersCluster cluster(3);
+  for (std::size_t i = 0; i < 3; ++i) cluster[i].make_service = [&is_broken, i] { return std::make_unique<Reminders>(is_broken[i]); };
+  cluster.start();
+  const std::size_t leader = cluster.leader();
+  const std::size_t late = (leader + 1) % 3;
+  cluster[late].crash();
+  is_broken[leader] = true;
+  REQUIRE_EQ(cluster.run(leader, "Load", counted("t", 1)), "");
+  cluster.sim.run_for(1s);
+
+  cluster[late].start();
+  cluster.sim.run_for(1s);
+  CHECK_EQ(cluster.metric(late, R"(lockstep_service_table_rows{table="due"})"), 0);
+}
+
+TEST_CASE("a handler that has thrown once pauses while the builds differ, and the operator must insist to enable it") {
+  RemindersCluster cluster(3);
+  cluster.start();
+  cluster.fire("t", 1);
+  const std::string disabled = R"(lockstep_service_disabled_method{method="due"})";
+  CHECK_EQ(cluster.metric(0, disabled), 0);
+  cluster.deploy(2, "fixed");
+  CHECK_EQ(cluster.metric(0, disabled), 1);
+
+  lockstep::EnableHandlerRequest request;
+  request.set_name("due");
+  CHECK_FALSE(static_cast<bool>(cluster.call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/Enable", request)));
+  request.set_allow_other_builds(true);
+  CHECK(static_cast<bool>(cluster.call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/Enable", request)));
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.metric(0, disabled), 0);
+}
+
+TEST_CASE("a write starts a failed task again") {
+  RemindersCluster cluster;
+  cluster.start();
+  const auto start = [&cluster] { return cluster.call<Row>(0, "/features.Rows/Put", row("job"))->key(); };
+  CHECK_EQ(start(), "started");
+  cluster.sim.run_for(10s);
+  cluster.is_broken = false;
+  CHECK_EQ(start(), "started");
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.get(0, ""), "job ");
 }
 
 TEST_CASE("retrying the work that has thrown enables its handler, and a failed retry does not disable it") {
