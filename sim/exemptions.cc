@@ -159,7 +159,7 @@ constexpr ExemptionInfo kExemptions[] = {
     {Exemption::call_at_lost_member, "call_at_lost_member",
      "A waiting call has no time limit if it is bound to a member that has restarted or stays broken."},
     {Exemption::streams_with_memory_limit, "streams_with_memory_limit",
-     "A stream need not catch up while its members refuse it, at the run's limit on memory or held calls."},
+     "Under a limit on memory or held calls, a stream need not catch up while no member serves it."},
     {Exemption::repeated_crashes_outside_log, "repeated_crashes_outside_log",
      "A read handler may kill members more than once each before it is disabled, because faults may lose crash records."},
     {Exemption::slow_scans_hastened, "slow_scans_hastened",

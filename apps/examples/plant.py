@@ -166,6 +166,9 @@ SWITCHED = {
     'reminders-failed-timer-is-lost': (SCHEDULER, 'if (work.kind == WorkKind::timer) entry.rows.park(place);',
                                        'if (BUG && work.kind == WorkKind::timer && is_failure(place.reason)) return;\n'
                                        '  if (work.kind == WorkKind::timer) entry.rows.park(place);'),
+    # A member that applies an entry late runs its work, although the log says that it has failed.
+    'reminders-confirmed-error-runs': ('core/service/crash/gate.cc', 'if (command.kind == CommandKind::confirm_error)',
+                                       'if (!BUG && command.kind == CommandKind::confirm_error)'),
     # A key or a session stores an exception's text.
     'reminders-exception-is-stored': ('core/service/state/calls.cc', 'has_thrown && rules', '!BUG && has_thrown && rules'),
     # The leader does not ask for room before a tick.

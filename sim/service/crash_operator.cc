@@ -213,6 +213,7 @@ std::optional<Remedy> remedy_for(const lockstep::ListCrashesResponse& list, std:
       continue;
     lockstep::EnableHandlerRequest request;
     request.set_name(handler.name());
+    request.set_allow_other_builds(draw % 3 != 0);
     return Remedy{"/lockstep.Crashes/Enable", request.SerializeAsString()};
   }
 

@@ -10,6 +10,8 @@ namespace sim::service::inline lockstep_internal {
 void CrashOracle::on_committed(const base::Entry& entry) {
   using ::service::CommandKind;
   open_.push_back(entry);
+  committed_ = entry.id.index;
+  if (std::exchange(term_, entry.id.term) != entry.id.term) term_began_ = committed_;
   const std::optional<::service::CrashCommand> command = ::service::decode_crash_command(command_of(entry));
   if (!command) return;
   if (command->kind == CommandKind::retry) ++counts_["crash_retries"];
@@ -17,6 +19,11 @@ void CrashOracle::on_committed(const base::Entry& entry) {
   if (command->kind == CommandKind::enable) {
     ++counts_["crashes_forgotten"];
     crashes_outside_log_.erase(std::string(command->handler));
+  }
+  if (command->kind == CommandKind::confirm_error) {
+    ++counts_["errors_confirmed"];
+    // A deposed leader could pass on an earlier entry without its confirmation.
+    if (command->entry >= term_began_) confirmed_errors_.emplace(std::pair(command->entry, command->step), committed_);
   }
   if (command->kind != CommandKind::skip) return;
   kept_.push_back(entry);
@@ -43,6 +50,12 @@ std::vector<CrashOracle::Decided> CrashOracle::on_applied(base::LogIndex index) 
 }
 
 void CrashOracle::on_handler_returned(const std::string& member, base::LogIndex entry, std::uint64_t step) {
+  const auto confirmed = confirmed_errors_.find({entry, step});
+  const auto [absent_from, absent_until] = absences_[member];
+  if (confirmed != confirmed_errors_.end() && absent_from < entry && confirmed->second <= absent_until) {
+    findings_.safety(kName, "member " + member + " ran a handler of entry " + to_text(entry) + ", although its error is confirmed",
+                     {.member = member, .index = entry});
+  }
   if (!skipped_steps_.contains({entry, step})) return;
   findings_.safety(kName, "member " + member + " ran a handler of entry " + to_text(entry) + ", although the cluster has skipped it",
                    {.member = member, .index = entry});

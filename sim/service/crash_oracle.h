@@ -2,6 +2,7 @@
 //
 //   - No entry is skipped after any member has completed it. Only such a member can have acknowledged it.
 //   - No member completes a handler that the cluster has skipped.
+//   - A member that was down while work threw, and until that error was confirmed, does not run that work.
 //   - A handler that always crashes outside the log is disabled after a few crashes of each member.
 //   - A member blames a handler after three deaths without a record at one place, or ten in one read handler, and never after fewer.
 //
@@ -48,6 +49,8 @@ class CrashOracle {
 
   // The handler of this step has returned on a member.
   void on_handler_returned(const std::string& member, base::LogIndex entry, std::uint64_t step);
+  void on_process_ended(const std::string& member) { absences_[member].first = committed_; }
+  void on_process_started(const std::string& member) { absences_[member].second = committed_; }
   void on_crash_outside_log(std::string_view handler);
 
   void on_death_without_record(std::uint32_t member, const ::service::CrashRecord& place);
@@ -64,14 +67,19 @@ class CrashOracle {
   const std::uint32_t machine_count_;
   Findings& findings_;
   Counts& counts_;
+  base::LogIndex committed_;
   base::LogIndex completed_;       // by any member
   std::deque<base::Entry> open_;   // the committed entries after that
   std::vector<base::Entry> kept_;  // the skips
   std::multimap<base::LogIndex, ::service::CrashCommand> skips_;
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_steps_;
-  std::map<std::string, std::uint32_t, std::less<>> crashes_outside_log_;  // by handler, since it was last enabled
-  std::map<std::pair<std::uint32_t, Place>, int> deaths_;                  // without a record, by member
-  std::map<std::uint32_t, std::pair<Place, int>> last_deaths_;             // those in a row, by member
+  base::Term term_;
+  base::LogIndex term_began_;
+  std::map<std::pair<base::LogIndex, std::uint64_t>, base::LogIndex> confirmed_errors_;  // with the index of the confirmation
+  std::map<std::string, std::pair<base::LogIndex, base::LogIndex>> absences_;  // the commit index before and after each member's last one
+  std::map<std::string, std::uint32_t, std::less<>> crashes_outside_log_;      // by handler, since it was last enabled
+  std::map<std::pair<std::uint32_t, Place>, int> deaths_;                      // without a record, by member
+  std::map<std::uint32_t, std::pair<Place, int>> last_deaths_;                 // those in a row, by member
 };
 
 }  // namespace sim::service

@@ -24,8 +24,8 @@ using lockstep::detail::TableId;
 // The service's tables use it until it is destroyed, which undoes all changes.
 class MemoryTransaction final : public lockstep::detail::Rows {
  public:
-  MemoryTransaction(Definition& definition, Tables& tables, bool may_write, Execution& execution)
-      : definition_(definition), tables_(tables), may_write_(may_write), execution_(execution) {
+  MemoryTransaction(Definition& definition, Tables& tables, const Moment& moment, bool may_write, Execution& execution)
+      : definition_(definition), tables_(tables), moment_(moment), may_write_(may_write), execution_(execution) {
     definition_.rows = this;
   }
   MemoryTransaction(const MemoryTransaction&) = delete;
@@ -72,6 +72,10 @@ class MemoryTransaction final : public lockstep::detail::Rows {
     execution_.timers.emplace_back(name(table), key);
     return change(table, key, deadline ? std::optional(lockstep::detail::encode(*deadline)) : std::nullopt);
   }
+  bool has_failed(TableId table, std::string_view key) override {
+    const std::pair<std::string, std::string> work(name(table), key);
+    return moment_.failed.contains(work) && std::ranges::count(execution_.timers, work) == 0;
+  }
   void on_undecodable(TableId table) override {
     execution_.bug =
         "the table \"" + name(table) + "\" has a row that does not fit its types; a type has changed, or a string is not UTF-8";
@@ -102,6 +106,7 @@ class MemoryTransaction final : public lockstep::detail::Rows {
 
   Definition& definition_;
   Tables& tables_;
+  const Moment& moment_;
   const bool may_write_;
   Execution& execution_;
   Changes undo_;
@@ -121,7 +126,7 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
   at.index = moment.index;
   at.wall_time += moment.wall_time;
   bool has_returned = false;
-  MemoryTransaction transaction(definition, tables, may_write, out);
+  MemoryTransaction transaction(definition, tables, moment, may_write, out);
   transaction.at = &at;
   Outcome outcome;
   const auto run = [&] {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,7 +34,8 @@ struct Moment {
   std::uint32_t version = 1;
   lockstep::Time now = {};
   lockstep::Duration wall_time{};
-  std::uint64_t origin = 0;  // lockstep::detail::Effects::origin
+  std::uint64_t origin = 0;                                   // lockstep::detail::Effects::origin
+  std::set<std::pair<std::string, std::string>> failed = {};  // the tables and keys of the timers and tasks that have failed
 
   // The report of a crash uses these fields.
   base::LogIndex entry = {};  // the last one that the reference has reached

@@ -17,10 +17,12 @@ namespace {
 // Passes each handler of one process to the simulator's own watch, and lets it crash.
 class ProcessWatch final : public ::service::HandlerWatch {
  public:
-  ProcessWatch(::service::HandlerWatch* outer, const MemberEvents& events, io::Disk& disk) : outer_(outer), events_(events), disk_(disk) {}
+  ProcessWatch(::service::HandlerWatch* outer, const MemberEvents& events, io::Disk& disk)
+      : outer_(outer), events_(events), on_ended_(events.on_ended), disk_(disk) {}
 
   ~ProcessWatch() override {
     if (note_at_death_) *events_.note = *note_at_death_;
+    on_ended_();
   }
 
   ::service::AppliedNote* applied_note() override { return events_.note; }
@@ -39,6 +41,7 @@ class ProcessWatch final : public ::service::HandlerWatch {
  private:
   ::service::HandlerWatch* const outer_;
   const MemberEvents& events_;
+  const std::function<void()> on_ended_;
   io::Disk& disk_;
   const ::service::RunningHandler* running_ = nullptr;
   bool is_dead_ = false;  // the rest of its last turn has no effect

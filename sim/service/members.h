@@ -21,6 +21,7 @@ struct MemberEvents {
   std::function<void()> on_damaged;  // as MemberSetup::on_damaged()
   ::service::ChangeObserver on_change;
   std::function<void(io::Disk& disk)> on_starting;
+  std::function<void()> on_ended;
   // Is called before each handler, and works like HandlerBugs::strike().
   std::function<bool(const ::service::RunningHandler& handler, io::Disk& disk)> crashes;
   std::function<void(const ::service::RunningHandler& handler)> on_returned;

@@ -107,6 +107,9 @@ void Replay::apply_crash_command(const ::service::CrashCommand& command) {
   if (command.kind == CommandKind::skip && !skipped_.contains({command.entry, command.step})) {
     effect_.problem = "skips a handler of an earlier entry that was applied without it";
   }
+  if (command.kind == CommandKind::confirm_error && !thrown_.contains({command.entry, command.step})) {
+    effect_.problem = "confirms an error that the handler of an earlier entry has not had";
+  }
   if (command.kind == CommandKind::count_crash) count_crash(command, static_cast<Role>(command.step), command.request);
   if (command.kind != CommandKind::enable) return;
   const std::string handler(command.handler);
@@ -205,10 +208,11 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     case ::service::CommandKind::retry: effect_.what = "let a member run an entry again"; break;
     case ::service::CommandKind::count_crash: effect_.what = "count a crash outside the log"; break;
     case ::service::CommandKind::enable: effect_.what = "forget a handler's crashes"; break;
-    case ::service::CommandKind::retry_parked: retry_parked(command); break;
-    case ::service::CommandKind::discard_parked: discard_parked(command); break;
-    case ::service::CommandKind::retry_work: retry_work(command); break;
-    case ::service::CommandKind::discard_work: discard_work(command.number); break;
+    case ::service::CommandKind::confirm_error: effect_.what = "confirm that work has failed"; break;
+    case ::service::CommandKind::retry_work: named_work(command.number) ? retry_parked(command.number) : retry_work(command); break;
+    case ::service::CommandKind::discard_work:
+      named_work(command.number) ? discard_parked(command.number) : discard_work(command.number);
+      break;
     case ::service::CommandKind::resume_fill: resume_fill(std::string(command.name)); break;
     case ::service::CommandKind::release:
       effect_.what = "release the work that a restore has held";
@@ -217,7 +221,7 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     case ::service::CommandKind::erase_dropped: erase_dropped(std::string(command.name), command.number); break;
     case ::service::CommandKind::edit: edit(command, caller); break;
   }
-  const bool lacks_level = command.kind >= ::service::CommandKind::retry_parked ? !parks_failed_work() : !keeps_work();
+  const bool lacks_level = command.kind >= ::service::CommandKind::confirm_error ? !parks_failed_work() : !keeps_work();
   if (command.kind >= ::service::CommandKind::retry_work && lacks_level) effect_.problem = "needs a feature level that the cluster lacks";
 }
 
@@ -272,7 +276,7 @@ void Replay::take_result(const ::service::Command& command) {
   const Execution execution = reference_.take_result(outbox, result->row, effect_.result->response);
   if (!execution.has_thrown) return record_effects(execution);
   set_parked(name, Parked{"error", effect_.result->response});
-  count_error(name, {});
+  count_error(name, {}, 0);
 }
 
 Replay::Fate Replay::call(const ::service::Command& command) {
@@ -345,7 +349,7 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
   if (execution.waits_for && keeps_work()) return park(timer, *execution.waits_for);
   if (!execution.has_thrown) return record_effects(execution);
   park(timer, "error");
-  count_error({timer.table, timer.key}, timer.deadline);
+  count_error({timer.table, timer.key}, timer.deadline, step);
 }
 
 void Replay::record_effects(const Changes& changes) {
@@ -359,6 +363,7 @@ void Replay::record_effects(const Changes& changes) {
 
 void Replay::set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline) {
   if (const auto old = timers_.extract({table, key})) {
+    reference_.moment.failed.erase({table, key});
     const Timer& timer = old.mapped();
     if (timer.waits_for.empty()) effect_.changes.push_back({"$deadlines", encode(std::tuple(timer.deadline, table, key)), std::nullopt});
     else effect_.changes.push_back({"$parked", encode(std::tuple(table, timer.waits_for, timer.deadline, key)), std::nullopt});

@@ -164,15 +164,15 @@ class Replay {
   bool still_waits(const Timer& timer, bool may_grow) const;
   void park(Timer timer, std::string reason);
   void set_parked(const WorkName& name, std::optional<Parked> parked);
-  void count_error(const WorkName& name, lockstep::Time deadline);
+  void count_error(const WorkName& name, lockstep::Time deadline, std::uint64_t step);
   void forget_error(const WorkName& name, lockstep::Time deadline);
   bool has_failed_work(const std::string& handler) const;
   std::optional<WorkName> first_parked_hook() const;
   void start_hook(const std::string& name, std::uint64_t step);
   std::optional<std::string> try_hook(const std::string& name, std::uint64_t step);
-  void retry_parked(const ::service::Command& command);
-  void discard_parked(const ::service::Command& command);
-  std::optional<std::pair<WorkName, lockstep::Time>> named_work(const ::service::Command& command) const;
+  void retry_parked(std::uint64_t id);
+  void discard_parked(std::uint64_t id);
+  std::optional<std::pair<WorkName, lockstep::Time>> named_work(std::uint64_t id) const;
 
   // These functions are defined in replay_earlier_work.cc.
   void set_failed(std::uint64_t id, std::optional<Failed> work);
@@ -232,6 +232,7 @@ class Replay {
   std::vector<::service::CrashCommand> skips_;         // the skips of the newest entry
   std::map<std::uint64_t, std::string> skipped_keys_;  // the keys of its timers, by step
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;
+  std::set<std::pair<base::LogIndex, std::uint64_t>> thrown_;      // the entries and steps whose work has thrown
   std::map<std::string, std::map<std::uint64_t, Crash>> crashes_;  // by handler and ID
 };
 

@@ -71,6 +71,7 @@ void Replay::retry_work(const ::service::Command& command) {
   if (!is_timer) reference_.change({{work.handler, {}, encode(std::pair(work.key, work.request))}});
   const Execution execution = is_timer ? reference_.fire(work.handler, work.key) : reference_.take_result(work.handler, {}, work.response);
   if (execution.waits_for || execution.has_thrown) reference_.change({removal});
+  if (execution.has_thrown) thrown_.emplace(entry_.index, 0);
   if (execution.has_thrown) set_failed(id, Failed{work.kind, work.handler, Cause::error, work.key, work.request, work.response});
   if (execution.waits_for || execution.has_thrown) return;
 

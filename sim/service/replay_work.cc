@@ -60,6 +60,7 @@ void Replay::park(Timer timer, std::string reason) {
   reference_.change({row});
   effect_.changes.push_back(row);
   effect_.changes.push_back({"$parked", encode(std::tuple(timer.table, reason, timer.deadline, timer.key)), std::string()});
+  if (has_failed(reason)) reference_.moment.failed.emplace(row.table, row.key);
   timer.waits_for = std::move(reason);
   timers_[{row.table, row.key}] = std::move(timer);
 }
@@ -72,7 +73,8 @@ void Replay::set_parked(const WorkName& name, std::optional<Parked> parked) {
   parked_[name] = std::move(*parked);
 }
 
-void Replay::count_error(const WorkName& name, lockstep::Time deadline) {
+void Replay::count_error(const WorkName& name, lockstep::Time deadline, std::uint64_t step) {
+  thrown_.emplace(entry_.index, step);
   const std::uint64_t id = ::service::id_of({deadline, name.first, name.second});
   count_crash({.kind = ::service::CommandKind::count_crash, .entry = {}, .handler = name.first, .id = id, .builds = {0, build_}},
               Role::uncalled, 0);
@@ -122,19 +124,21 @@ void Replay::start_hook(const std::string& name, std::uint64_t step) {
 // --- the operator's commands --------------------------------------------------------------------------
 
 // Returns nullopt unless that work has failed, or is a hook.
-std::optional<std::pair<Replay::WorkName, lockstep::Time>> Replay::named_work(const ::service::Command& command) const {
-  const ::service::WorkPlace place = ::service::decode_place(command.payload).value();
-  const WorkName name(command.name, place.key);
-  const lockstep::Time deadline{lockstep::Duration(place.deadline)};
-  const auto timer = timers_.find(name);
-  const bool is_failed_timer = timer != timers_.end() && timer->second.deadline == deadline && has_failed(timer->second.waits_for);
-  return is_failed_timer || parked_.contains(name) ? std::optional(std::pair(name, deadline)) : std::nullopt;
+std::optional<std::pair<Replay::WorkName, lockstep::Time>> Replay::named_work(std::uint64_t id) const {
+  for (const auto& [name, timer] : timers_) {
+    if (has_failed(timer.waits_for) && ::service::id_of({timer.deadline, name.first, name.second}) == id)
+      return std::pair(name, timer.deadline);
+  }
+  for (const auto& [name, parked] : parked_) {
+    if (::service::id_of({{}, name.first, name.second}) == id) return std::pair(name, lockstep::Time());
+  }
+  return std::nullopt;
 }
 
-void Replay::retry_parked(const ::service::Command& command) {
+void Replay::retry_parked(std::uint64_t id) {
   effect_.what = "run failed work again";
-  const auto work = named_work(command);
-  if (!work || has_alarm(etcdserverpb::CORRUPT)) return;
+  const auto work = named_work(id);
+  if (has_alarm(etcdserverpb::CORRUPT)) return;
   const WorkName& name = work->first;
   const lockstep::Time deadline = work->second;
   if (::service::is_hook(name.first)) {
@@ -164,13 +168,12 @@ void Replay::retry_parked(const ::service::Command& command) {
   if (timer) reference_.change({{name.first, name.second, encode(deadline)}});
   if (!execution.has_thrown) return;
   park_again("error");
-  count_error(name, deadline);
+  count_error(name, deadline, 0);
 }
 
-void Replay::discard_parked(const ::service::Command& command) {
+void Replay::discard_parked(std::uint64_t id) {
   effect_.what = "discard failed work";
-  const auto work = named_work(command);
-  if (!work) return;
+  const auto work = named_work(id);
   const WorkName& name = work->first;
   effect_.work.push_back({WorkEvent::Kind::discarded, name.first});
   set_parked(name, std::nullopt);

@@ -267,6 +267,8 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     events.on_damaged = [this] { oracle_.on_late_fault(now()); };
     events.on_change = std::bind_front(&ChangeComparison::on_change, &changes_, name);
     events.on_starting = std::bind_front(&HandlerBugs::read_note, &bugs_, member);
+    crashes_.on_process_started(name);
+    events.on_ended = std::bind_front(&CrashOracle::on_process_ended, &crashes_, name);
     events.crashes = std::bind_front(&HandlerBugs::strike, &bugs_, member, build);
     events.on_returned = [this, name, member](const ::service::RunningHandler& handler) {
       if (!handler.record) return;

@@ -28,7 +28,7 @@ class StreamOracle {
       : definition_(definition), reference_(reference), states_(states), findings_(findings), counts_(counts) {}
 
   Id on_opened(OperationName name, const Call& call, base::Duration now, std::function<bool()> is_refused);
-  // Restarts the time limit of each stream that its members refuse for lack of memory.
+  // Restarts the time limit of each stream that no member serves now.
   void excuse_refused(base::Duration now);
   void on_message(Id id, const std::string& message);
   // Call it when a stream ends with the status OK, or with an error that no fault explains.

@@ -41,11 +41,8 @@ class StreamReader final : private io::Timer {
     clock_.arm(*this, begins_at_);
   }
 
-  // The last member that the client has asked had no memory for the stream.
-  bool is_refused() const {
-    const std::string& failure = client_.last_failure();
-    return failure.find("too many calls are waiting") != std::string::npos || failure.find("is overloaded") != std::string::npos;
-  }
+  // No member serves the stream now.
+  bool is_refused() const { return !client_.last_failure().empty(); }
 
  private:
   void on_ready() {

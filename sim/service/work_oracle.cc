@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/node/level.h"
+#include "core/service/state/deadlines.h"
 #include "core/service/work.h"
 #include "sim/exemptions.h"
 #include "sim/node/checks/node_command.h"
@@ -80,8 +81,14 @@ void WorkOracle::check_changes(const base::Entry& entry, const Changes& changes,
   };
 
   const std::optional<::service::Command> command = ::service::decode(command_of(entry));
-  if (command && command->kind == ::service::CommandKind::discard_parked)
-    gone.erase({std::string(command->name), std::string(::service::decode_place(command->payload).value().key)});
+  if (command && command->kind == ::service::CommandKind::discard_work) {
+    for (const Change& change : changes) {
+      std::tuple<std::string, std::string, lockstep::Time, std::string> parked;
+      if (change.table != "$parked" || !lockstep::detail::decode(change.key, parked)) continue;
+      const auto& [table, reason, deadline, key] = parked;
+      if (::service::id_of({deadline, table, key}) == command->number) gone.erase({table, key});
+    }
+  }
   std::erase_if(gone, [&](const WorkName& work) {
     const auto drops_it = [&](const lockstep::detail::Drop& drop) {
       return drop.name == ::service::declared_name(work.first) && drop.since <= version;
@@ -96,7 +103,8 @@ void WorkOracle::check_changes(const base::Entry& entry, const Changes& changes,
     report("work vanishes that has neither run nor been named", *gone.begin());
 
   // An item of the earlier list has no row.
-  if (command && command->kind == ::service::CommandKind::retry_work) return;
+  const bool retries_listed_work = std::ranges::count(changes, "$failed", &Change::table) > 0;
+  if (command && command->kind == ::service::CommandKind::retry_work && retries_listed_work) return;
   for (const WorkName& work : settled.ran) {
     if (!erased.contains(work)) report("work has succeeded, but stays in its table", work);
   }

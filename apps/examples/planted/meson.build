@@ -85,6 +85,7 @@ foreach bug, oracle : {
   'keys-index-not-loaded': 'state hash',
   'keys-timer-stops': 'linearizability',
   'reminders-failed-timer-is-lost': 'kept work',
+  'reminders-confirmed-error-runs': 'crashed handlers',
   'reminders-exception-is-stored': 'state hash',
   'reminders-ticks-ignore-limits': 'limits',
   'reminders-restore-loses-level': 'backups',
