@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: .ci/campaign.sh CPU-MINUTES [FLAG...]
 #
-# Runs a campaign with fresh seeds for lockstepd and for six services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
+# Runs a campaign with fresh seeds for lockstepd and for seven services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
 # the FLAGs. The results are in build/campaign. The exit code is 1 if a run failed.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -16,8 +16,9 @@ shift
 
 # Each simulator, and its share of the time in percent. Together they use every feature of the framework; only profiles_sim drops tables.
 simulators=(apps/lockstep/lockstep property_tests/service/features_sim property_tests/service/accounts_sim apps/examples/queue/jobs_sim
-            apps/examples/orders/orders_sim property_tests/service/keys_sim property_tests/evolution/profiles_sim)
-shares=(50 9 12 6 7 8 8)
+            apps/examples/orders/orders_sim property_tests/service/keys_sim property_tests/evolution/profiles_sim
+            property_tests/service/reminders_sim)
+shares=(44 9 10 5 6 7 9 10)
 
 require_packages "${packages_build[@]}" libcurl4-openssl-dev
 configure build g++

@@ -42,7 +42,7 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
     const auto key =
         std::tuple(entry.id.index.value(), skip.step, std::string(skip.handler), skip.is_by_operator, skipped_keys_[skip.step]);
     effect_.changes.push_back({"$skipped", encode(key), std::string()});
-    skipped_rows_.insert(key);
+    if (std::ranges::count(skipped_rows_, key) == 0) skipped_rows_.push_back(key);
     skipped_.emplace(entry.id.index, skip.step);
   }
   effect_.write_count = reference_.moment.index;

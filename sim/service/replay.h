@@ -228,9 +228,9 @@ class Replay {
   lockstep::Time keys_erased_until_;
   std::map<WorkName, Parked> parked_;       // parked timers are in `timers_`
   std::map<std::uint64_t, Failed> failed_;  // the list of earlier feature levels, by ID
-  std::set<std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>> skipped_rows_;
-  std::vector<::service::CrashCommand> skips_;         // the skips of the newest entry
-  std::map<std::uint64_t, std::string> skipped_keys_;  // the keys of its timers, by step
+  std::vector<std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>> skipped_rows_;  // as they were written
+  std::vector<::service::CrashCommand> skips_;                                                          // the skips of the newest entry
+  std::map<std::uint64_t, std::string> skipped_keys_;                                                   // the keys of its timers, by step
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;
   std::set<std::pair<base::LogIndex, std::uint64_t>> thrown_;      // the entries and steps whose work has thrown
   std::map<std::string, std::map<std::uint64_t, Crash>> crashes_;  // by handler and ID

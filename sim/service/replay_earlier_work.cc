@@ -97,7 +97,7 @@ void Replay::forget_skipped_entries() {
     std::get<0>(row) = 0;
     std::get<1>(row) = skipped_rows_.size();
     effect_.changes.push_back({"$skipped", encode(row), std::string()});
-    skipped_rows_.insert(std::move(row));
+    skipped_rows_.push_back(std::move(row));
   }
 }
 

@@ -113,6 +113,12 @@ void draw_long_freezes(io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kFirstId = 32'000;  // after those of the wrong builds
   const base::Duration lifetime = std::chrono::milliseconds(size_or(plan, kKeyLifetime, 0));
   if (lifetime == base::Duration() || !decisions.happens("plan-long-freezes", {}, 600'000)) return;
+  // Only if nothing else can delay a request does the oracle know that a late one has waited in the frozen member.
+  if (decisions.happens("plan-freezes-alone", {}, 500'000)) {
+    std::erase_if(plan.rates, [](const auto& rate) { return !rate.first.starts_with("disk."); });
+    std::erase_if(plan.actions,
+                  [](const Action& one) { return one.kind == ActionKind::cut_link || one.kind == ActionKind::no_descriptors; });
+  }
   base::Duration at{};
   for (std::uint32_t id = kFirstId;; ++id) {
     at += decisions.between("plan-freeze-at", {id}, std::chrono::seconds(2), std::chrono::seconds(8));

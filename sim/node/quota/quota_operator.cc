@@ -87,7 +87,7 @@ void QuotaOperator::do_act(const Act& act) {
       // Skips a member that does not respond, because the other members also need to free space.
       return members_[act.server]->ask(kDefragmentPath, {}, [this](const rpc::Status&, std::string_view) { done({}); });
     case Step::list: return list();
-    case Step::disarm: return disarm(act.alarm);
+    case Step::disarm: return disarm(act.alarm, act.is_repeated);
     case Step::look: return list_alarms_on(act.server);
     case Step::raise: return raise();
   }
@@ -116,19 +116,19 @@ void QuotaOperator::list() {
               });
 }
 
-void QuotaOperator::disarm(const ModelAlarm& alarm) {
+void QuotaOperator::disarm(const ModelAlarm& alarm, bool is_repeated) {
   etcdserverpb::AlarmRequest request;
   request.set_action(etcdserverpb::AlarmRequest::DEACTIVATE);
   request.set_alarm(alarm.first);
   request.set_memberid(alarm.second);
   const base::LogIndex asked_at = oracles_.alarms.committed();
-  caller_.ask(kAlarmPath, request.SerializeAsString(), [this, alarm, asked_at](const rpc::Status& status, std::string_view answer) {
+  caller_.ask(kAlarmPath, request.SerializeAsString(), [=, this](const rpc::Status& status, std::string_view answer) {
     etcdserverpb::AlarmResponse response;
     if (status.code == rpc::StatusCode::ok && node::parse(response, answer)) {
       oracles_.alarms.on_ended(alarm, response, asked_at);
-      // Another operator may have disarmed the alarm first.
-      if (response.alarms_size() > 0) {
-        acts_.push_back({Step::disarm, 0, alarm});
+      // Another operator may have disarmed the alarm first. A service's pending work raises it again at once if the store is still full.
+      if (response.alarms_size() > 0 && !is_repeated) {
+        acts_.push_back({Step::disarm, 0, alarm, true});
         plan_at_each_member(Step::look);
       }
     }

@@ -56,6 +56,7 @@ class QuotaOperator final : private io::Timer {
     Step step;
     std::uint32_t server = 0;  // for defragment
     ModelAlarm alarm{};        // for disarm
+    bool is_repeated = false;  // likewise
   };
 
   void on_timer() override { run_next_step(); }
@@ -65,7 +66,7 @@ class QuotaOperator final : private io::Timer {
   void do_act(const Act& act);
   void compact();
   void list();
-  void disarm(const ModelAlarm& alarm);
+  void disarm(const ModelAlarm& alarm, bool is_repeated);
   void list_alarms_on(std::uint32_t server);
   void raise();
   void done(const rpc::Status& status);
