@@ -177,7 +177,7 @@ SWITCHED = {
     'reminders-restore-loses-level': ('core/service/backup/backup_file.cc', '.level = level}', '.level = BUG ? level_ : level}'),
     # A command is never too old for its key.
     'reminders-old-command-runs': ('core/service/request/methods.cc', 'command.number = is_stored ?',
-                                   'command.number = BUG ? std::uint64_t{INT64_MAX / 2} : is_stored ?'),
+                                   'command.number = BUG ? std::uint64_t{1} << 40U : is_stored ?'),
     # A kill after a handler has returned looks like one within it.
     'reminders-storing-is-skipped': ('core/service/crash/running_note.cc', '= has_returned ?', '= !BUG && has_returned ?'),
     # A skip drops all timers of its tick.

@@ -79,7 +79,7 @@ struct Command {
 
   // What the attempts of one call have in common; 0 if it must not be retried.
   std::uint64_t retry_id() const { return key ? key->id : session; }
-  // Of a call with a key: the cluster time, in nanoseconds, that its member knew when the request arrived (request/known_time.h).
+  // Of a call with a key: the cluster time, in milliseconds, that its member knew when the request arrived (request/known_time.h).
   std::uint64_t known_time() const { return number; }
   // Of a command that runs work: the build of the member that has proposed it, which an exception is counted against.
   std::uint64_t build() const { return session; }

@@ -33,7 +33,7 @@ std::optional<Replay::Fate> Replay::check_key(const ::service::Command& command)
   effect_.call.key = key.text;
   const std::optional<Execution> known = keys_.find(effect_.call, now(), key.count_max);
   if (!known) {
-    const lockstep::Time known_time{lockstep::Duration(static_cast<std::int64_t>(command.known_time()))};
+    const lockstep::Time known_time{std::chrono::milliseconds(static_cast<std::int64_t>(command.known_time()))};
     if (keys_erased_until_ >= known_time + key.lifetime / 2) return Fate::too_old;
     if (used_keys_.contains(whole_write(effect_.call))) reference_.on_late_retry();
     return std::nullopt;

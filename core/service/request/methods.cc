@@ -139,7 +139,8 @@ std::optional<rpc::Status> Methods::read_key(const rpc::CallContext& call, std::
 
   // A retry of a write that has been executed must be void if it does not find the key, however new its request is.
   command.session = 0;
-  command.number = is_stored ? 0 : static_cast<std::uint64_t>(context_.known_time.at(now).time_since_epoch().count());
+  const auto known = std::chrono::floor<std::chrono::milliseconds>(context_.known_time.at(now).time_since_epoch());
+  command.number = is_stored ? 0 : static_cast<std::uint64_t>(known.count());
   return std::nullopt;
 }
 

@@ -48,8 +48,9 @@ void KeyIndex::on_stored(std::string_view row_key, std::string_view value, std::
   const auto [expiry, id] = split_row_key(row_key);
   expiries_.emplace(id, expiry);
   const std::uint64_t size = row_key.size() + value.size() + omitted_bytes;
-  // Most keys expire last.
-  bytes_.try_emplace(bytes_.end(), std::chrono::ceil<std::chrono::seconds>(expiry))->second += size;
+  // Most keys expire in the last second.
+  const lockstep::Time second = std::chrono::ceil<std::chrono::seconds>(expiry);
+  (!bytes_.empty() && bytes_.rbegin()->first == second ? bytes_.rbegin()->second : bytes_[second]) += size;
   total_bytes_ += size;
 
   KeyRow row;
@@ -88,7 +89,7 @@ std::uint32_t KeyIndex::count_of(std::string_view caller) const {
 
 // A client may retry for half of the lifetime. The other half is for the way from its member into the log.
 bool is_void(const Command& command, lockstep::Time keys_erased_until) {
-  const lockstep::Duration until = keys_erased_until.time_since_epoch() - command.key->lifetime / 2;
+  const auto until = std::chrono::floor<std::chrono::milliseconds>(keys_erased_until.time_since_epoch()) - command.key->lifetime / 2;
   return keys_erased_until > lockstep::Time() && until >= lockstep::Duration() &&
          static_cast<std::uint64_t>(until.count()) >= command.known_time();
 }

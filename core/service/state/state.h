@@ -52,7 +52,12 @@ class State {
   const Tables& tables() const { return store().tables(); }
   CrashTables crash_tables() const { return {schema_, tables()}; }
 
-  Rules rules() const { return Rules::at(store().members().level()); }
+  const Rules& rules() const {
+    const node::Level level = store().members().level();
+    if (level != cached_rules_.first) [[unlikely]]
+      cached_rules_ = {level, Rules::at(level)};
+    return cached_rules_.second;
+  }
   bool has_alarm(etcdserverpb::AlarmType type) const { return store().alarms().is_active(type); }
   // Some member has begun to serve clients.
   bool is_founded() const;
@@ -79,6 +84,7 @@ class State {
   const Schema& schema_;
   const StoredSchema declared_;
   node::StoreSwitch& stores_;
+  mutable std::pair<node::Level, Rules> cached_rules_{node::kFirstLevel, Rules::at(node::kFirstLevel)};  // each write asks several times
   ChangeHistory history_;
   MachineListener* listener_ = nullptr;
   ChangeObserver on_change_;
