@@ -46,6 +46,7 @@ class CrashOracle {
   // A member has applied this entry. Returns the entries that no member had applied before.
   std::vector<Decided> on_applied(base::LogIndex index);
   bool was_completed(base::LogIndex index) const { return index <= completed_; }
+  bool was_skipped(base::LogIndex entry, std::uint64_t step) const { return skipped_steps_.contains({entry, step}); }
 
   // The handler of this step has returned on a member.
   void on_handler_returned(const std::string& member, base::LogIndex entry, std::uint64_t step);

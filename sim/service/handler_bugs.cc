@@ -108,8 +108,9 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
     if (has_faults && std::ranges::any_of(bugs_, is_its_bug)) note.stores = *handler.record;
     return false;
   }
-  // The operator may have seen the record of a step that the entry no longer reaches. Once it is completed, only a retry can help.
-  const bool is_doomed_step = is_doomed(handler.entry) && crashed_steps_.contains(step) && !crashes_.was_completed(handler.entry);
+  // The operator may have seen the record of a step that the entry no longer reaches. If it is completed without a skip, only a retry helps.
+  const bool may_be_skipped = !crashes_.was_completed(handler.entry) || crashes_.was_skipped(handler.entry, step.second);
+  const bool is_doomed_step = is_doomed(handler.entry) && crashed_steps_.contains(step) && may_be_skipped;
   const auto bug = has_faults ? std::find_if(bugs_.begin(), bugs_.end(), is_hit) : bugs_.end();
   if (!is_doomed_step && bug == bugs_.end()) return has_faults && kill_innocently(member, handler);
 
