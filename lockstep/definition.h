@@ -153,10 +153,12 @@ struct OutboxDefinition {
 
 // A handler that runs once, when the cluster reaches `version`.
 struct Hook {
-  std::string name;  // `on_version(2)`, or `index by_owner since(2)`; the log names it
+  std::string name;  // `on_version(2)`, `on_version(2,copy_users)` or `index by_owner since(2)`; the log names it
   std::uint32_t version = 1;
   std::function<void(Write& at)> run;
   const void* address = nullptr;
+
+  bool is_of_author() const { return name.starts_with("on_version"); }
 };
 
 struct MetricDefinition {
@@ -186,6 +188,7 @@ struct Definition {
   std::vector<IndexDefinition> indexes;
   std::vector<OutboxDefinition> outboxes;
   std::vector<Hook> hooks;
+  std::vector<std::string> endless_tasks;
   std::vector<MetricDefinition> metrics;
   std::optional<Result<Authenticator>> authenticator;
   std::string problem;  // not empty: the constructor has misused the API

@@ -133,16 +133,27 @@ class Service {
   }
 
   // `handler` runs once, through the log, when the cluster reaches this version. A new cluster runs the handlers of all versions in order,
-  // before any call. It never runs in a cluster that has reached the version already.
+  // before any call. A cluster that has reached the version without it refuses the build.
   template <typename Handler>
   void on_version(std::uint32_t version, Handler handler) {
+    on_version(version, {}, handler);
+  }
+  // The name lets a cluster tell this handler from one that another branch has added for the same version. The handlers of one version run
+  // in the order of their names.
+  template <typename Handler>
+  void on_version(std::uint32_t version, const std::string& name, Handler handler) {
     using Owner = typename detail::HookOwner<Handler>::type;
     static_assert(!std::is_void_v<Owner>, "on_version() takes a member function `void name(lockstep::Write& at)`");
     if constexpr (!std::is_void_v<Owner>) {
       const auto run = [this, handler](Write& at) { (static_cast<Owner&>(*this).*handler)(at); };
-      definition_.hooks.push_back({"on_version(" + std::to_string(version) + ")", version, run, detail::address_of(handler)});
+      const std::string arguments = std::to_string(version) + (name.empty() ? "" : "," + name);
+      definition_.hooks.push_back({"on_version(" + arguments + ")", version, run, detail::address_of(handler)});
     }
   }
+
+  // The cluster leaves a version only when the tasks that its handlers of on_version() have started are done, and those that they start. This
+  // call exempts the tasks of one name, which never end or which no later version needs.
+  void upgrade_despite_tasks(std::string name) { definition_.endless_tasks.push_back(std::move(name)); }
 
   // Retires a table, an index, timers, tasks or an outbox (docs/changing-a-service.md). From that version on no handler may use it, and the
   // leader erases its rows. A task may still be copying them, so that version waits until no task is running or has failed.

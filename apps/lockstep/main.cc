@@ -63,6 +63,7 @@ runs::CommandTable command_table(const runs::Program& program) {
             {status_command(), doctor_command(), member_list_command(), member_add_command(), member_promote_command(), member_update_command(),
              member_remove_command(), alarm_disarm_command(), crashes_list_command(), crashes_skip_command(), crashes_retry_command(),
              crashes_trust_command(), crashes_enable_command(), crashes_retry_work_command(), crashes_discard_work_command(),
+             upgrade_status_command(), upgrade_finalize_command(), upgrade_ignore_tasks_command(),
              promote_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_release_command(),
              snapshot_status_command(), snapshot_hashkv_command()}},
            {"Restore to any moment", archive_commands},

@@ -63,6 +63,8 @@ constexpr Flag kFlags[] = {
     {"strict-reconfig-check", Kind::boolean, Support::used, "true", "reject membership changes that could cause quorum loss"},
     {"self-repair", Kind::text, Support::used, "store",
      "what a damaged member repairs by itself: store (its store and old WAL segments), all (also a lost WAL, under a new member ID) or off"},
+    {"upgrade-finalization", Kind::text, Support::used, "automatic",
+     "when an upgrade becomes irreversible: automatic (once all members run the new build) or manual (at `lockstep upgrade finalize`)"},
     {"max-learners", Kind::number, Support::used, "1", "maximum number of learners (non-voting members) in the cluster"},
     {"discovery-srv", Kind::text, Support::used, "", "DNS domain whose SRV records list the members of a new cluster"},
     {"discovery-srv-name", Kind::text, Support::used, "",

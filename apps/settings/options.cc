@@ -185,6 +185,10 @@ Parsed<bool> fill_cluster(const Settings& settings, ProcessOptions& options, nod
   if (repair != "off" && repair != "store" && repair != "all")
     return failed("--self-repair must be store, all or off, not \"" + std::string(repair) + "\"");
   config.self_repair = repair == "off" ? node::RepairMode::off : repair == "all" ? node::RepairMode::all : node::RepairMode::store;
+  const std::string_view finalization = settings.get("upgrade-finalization");
+  if (finalization != "automatic" && finalization != "manual")
+    return failed("--upgrade-finalization must be automatic or manual, not \"" + std::string(finalization) + "\"");
+  config.finalizes_manually = finalization == "manual";
   config.strict_reconfig_check = boolean_of(settings, "strict-reconfig-check");
   config.max_learners = static_cast<std::uint64_t>(std::max<std::int64_t>(number_of(settings, "max-learners"), 0));
   // etcd's default, which sample files spell out, follows the member's name.

@@ -1,5 +1,5 @@
 # One generated library. Include its headers as "core/api/kv.pb.h"; our warnings stop at them.
-api_protos = ['auth', 'auth_record', 'auth_types', 'checks', 'cluster', 'election', 'etcd_files', 'header', 'kv', 'lease', 'lease_record', 'level', 'lock', 'log', 'maintenance',
+api_protos = ['auth', 'auth_record', 'auth_types', 'checks', 'cluster', 'election', 'etcd_files', 'header', 'kv', 'lease', 'lease_record', 'level', 'upgrade', 'lock', 'log', 'maintenance',
   'membership', 'mvcc', 'standby', 'trace', 'watch']
 protoc = find_program('protoc')
 api_generate = [find_program('python3'), files('generate.py')]

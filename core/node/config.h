@@ -95,6 +95,7 @@ struct Config {
   // Any other mode needs a listener that restarts the server (ServerListener::on_restart_needed()). The daemon's default is `store`.
   RepairMode self_repair = RepairMode::off;
   PlannedRestarts planned_restarts = PlannedRestarts::off;  // likewise
+  bool finalizes_manually = false;                          // --upgrade-finalization (cluster/upgrade_service.h)
   std::string build;  // identifies the executable; a divergence between different builds is not repaired
 
   // No flag says so: a lower one makes this member take part as an earlier version would, for tests of upgrades.

@@ -30,8 +30,9 @@ enum class Level : std::uint32_t {
   stored_schema = 18,     // a service stores its schema, and has the commands that erase dropped tables and edit rows
   idempotency_keys = 19,  // a call of a service may have an idempotency key
   parked_work = 20,       // a service parks failed work, stores its level, and refuses a call that is too old for its key
+  schema_history = 21,    // a service's schema has format 2, and its header names the tasks that its hooks have started
 };
-inline constexpr Level kNewestLevel = Level::parked_work;
+inline constexpr Level kNewestLevel = Level::schema_history;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

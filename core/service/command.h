@@ -41,6 +41,9 @@ enum class CommandKind : std::uint8_t {
 
   // 80 is kCallWithKey. This command needs feature level 20, is encoded as a CrashCommand, and amends the entry `number`.
   confirm_error = 81,  // the work of one step has failed on a majority, so it fails without running wherever the entry is applied later
+
+  // This command needs feature level 21. If the header lacks its list of tasks, `payload` has that list, with a space after each name.
+  ignore_tasks = 82,  // the version `number` does not wait for the tasks `name`
 };
 
 // From feature level 19 on, a call with an idempotency key begins with this byte. decode() gives it the kind `call`.

@@ -21,7 +21,8 @@ service_lib = static_library('lockstep_service',
   'command.cc', 'fingerprint.cc', 'rules.cc', 'schema.cc', 'validation.cc',
   'backup/backup.cc', 'backup/backup_file.cc',
   'crash/applied_note.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc', 'crash/running_note.cc',
-  'evolution/comparison.cc', 'evolution/declared_schema.cc', 'evolution/merge.cc', 'evolution/row_check.cc', 'evolution/stored_schema.cc',
+  'evolution/client_changes.cc', 'evolution/comparison.cc', 'evolution/declared_schema.cc', 'evolution/merge.cc', 'evolution/row_check.cc',
+  'evolution/stored_schema.cc',
   'inspect/catalog.cc', 'inspect/datum.cc', 'inspect/key_prefix.cc', 'inspect/row_json.cc',
   'leader/divergence_search.cc', 'leader/drop_eraser.cc', 'leader/outbox_sender.cc', 'leader/schema_monitor.cc',
   'leader/ticker.cc', 'leader/versions.cc',
@@ -52,7 +53,7 @@ kinds_dep = declare_dependency(sources: kinds_proto[1], dependencies: features_d
 
 # `service` tests the replicated state, and `service_member` the rest. They are two programs, so that ./test compiles only the first.
 test('service', executable('service_test',
-  'schema_test.cc',
+  'schema_test.cc', 'leader/versions_test.cc',
   'state/drops_test.cc', 'state/garbage_test.cc', 'state/idempotency_keys_test.cc',
   'state/growth_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
   'state/timers_test.cc', 'state/work_test.cc',

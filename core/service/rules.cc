@@ -21,7 +21,9 @@ Rules Rules::at(Level level) {
           .fills_whole_indexes = level >= Level::parked_work,
           .hides_exceptions = level >= Level::parked_work,
           .expires_commands = level >= Level::parked_work,
-          .stores_level = level >= Level::parked_work};
+          .stores_level = level >= Level::parked_work,
+          .awaits_tasks = level >= Level::schema_history,
+          .has_schema_history = level >= Level::schema_history};
 }
 
 // The releases that have services support the levels up to 10, 15 and 19. So any release that knows the table can run at the result.
@@ -33,6 +35,7 @@ Level lowest_level_with(std::string_view table) {
 }
 
 Level level_of_command(std::uint8_t kind) {
+  if (CommandKind{kind} >= CommandKind::ignore_tasks) return Level::schema_history;
   if (CommandKind{kind} >= CommandKind::confirm_error) return Level::parked_work;
   if (kind == kCallWithKey) return Level::idempotency_keys;
   if (CommandKind{kind} >= CommandKind::erase_dropped) return Level::stored_schema;

@@ -28,6 +28,8 @@ struct Rules {
   bool hides_exceptions;     // a stored response lacks the exception's text
   bool expires_commands;     // a call whose key may have been erased on its way has no effect
   bool stores_level;         // in the header, which a backup has
+  bool awaits_tasks;         // a version waits for the tasks that hooks have started
+  bool has_schema_history;   // the stored schema has hooks, enums and removed fields
 };
 
 // The lowest level of a cluster that has written a backup without a level. `table` is any that has a row there.

@@ -94,11 +94,23 @@ std::string check_metrics(const Definition& definition) {
   return {};
 }
 
+bool has_tasks_named(const Definition& definition, const std::string& name) {
+  return std::ranges::any_of(definition.tables,
+                             [&name](const auto& table) { return table.name == name && table.has_tasks && !table.is_internal; });
+}
+
 std::string check_hooks(const Definition& definition) {
+  for (const std::string& name : definition.endless_tasks) {
+    if (!has_tasks_named(definition, name)) return "it has upgrade_despite_tasks(\"" + name + "\"), but no tasks have that name";
+  }
   std::set<std::string> names;
   for (const lockstep::detail::Hook& hook : definition.hooks) {
     if (hook.version == 0) return "`" + hook.name + "` names no version; versions begin at 1";
     if (hook.version > definition.version) return "`" + hook.name + "` " + too_new(hook.version);
+    if (const std::size_t comma = hook.name.find(','); comma != std::string::npos) {
+      const std::string own_name = hook.name.substr(comma + 1, hook.name.size() - comma - 2);
+      if (!is_identifier(own_name)) return "`" + hook.name + "` needs a name of up to 100 letters, digits and `_`";
+    }
     if (!names.insert(hook.name).second) return "`" + hook.name + "` has two handlers; call one from the other";
   }
   return {};
@@ -125,9 +137,11 @@ std::string check_drop(const Definition& definition, const lockstep::detail::Dro
     if (table.name == drop.name && drop.since <= definition.oldest_version) {
       return "has taken effect in every version from oldest_version() on; delete it, and the declaration of that name";
     }
-    const std::string hook = "on_version(" + std::to_string(drop.since) + ")";
-    if (table.name == drop.name && find_hook(definition, hook) != nullptr) {
-      return "would erase the rows before " + hook + " or its tasks could copy them; drop it in version " + std::to_string(drop.since + 1);
+    const auto hook =
+        std::ranges::find_if(definition.hooks, [&](const auto& one) { return one.is_of_author() && one.version == drop.since; });
+    if (table.name == drop.name && hook != definition.hooks.end()) {
+      return "would erase the rows before " + hook->name + " or its tasks could copy them; drop it in version " +
+             std::to_string(drop.since + 1);
     }
   }
   for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
@@ -138,8 +152,7 @@ std::string check_drop(const Definition& definition, const lockstep::detail::Dro
     }
   }
   for (const std::string& name : drop.unrelated_tasks) {
-    const auto is_it = [&name](const auto& table) { return table.name == name && table.has_tasks && !table.is_internal; };
-    if (std::ranges::none_of(definition.tables, is_it)) return "has despite_tasks(\"" + name + "\"), but no tasks have that name";
+    if (!has_tasks_named(definition, name)) return "has despite_tasks(\"" + name + "\"), but no tasks have that name";
   }
   return {};
 }

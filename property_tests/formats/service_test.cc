@@ -218,4 +218,28 @@ TEST_CASE("parked work and a header with a level are those of feature level 20")
   CHECK(encode(service::decode_header(golden["header"]).value()) == golden["header"]);
 }
 
+TEST_CASE("a schema with a history and a header with tasks are those of feature level 21") {
+  service::StoredSchema schema{.service = "jobs.Queue", .version = 3, .format = service::SchemaFormat::with_history};
+  schema.hooks["on_version(2,copy)"] = 2;
+  schema.tables["jobs"] = {.kind = service::TableKind::table, .key = "enum:int32", .value = ".Job", .enums = {{"key0", {{"LOW", {1}}}}}};
+  schema.writes["Put"] = {.request = ".Job", .response = ".Job"};
+  schema.reads["Get"] = {.request = ".Job", .response = ".Job"};
+  schema.messages[".Job"][1] = {.name = "state", .type = "enum", .label = "singular", .json_name = "s", .values = {{"LOST", {-1, true}}}};
+  schema.messages[".Job"][2] = {.name = "old", .type = "bool", .label = "singular", .is_removed = true};
+  service::Header header;
+  header.name = "jobs.Queue";
+  header.level = 21;
+  header.begun_tasks.emplace().insert("copies");
+
+  Pieces pieces("docs/formats/service.md and docs/formats/schema.md, feature level 21");
+  pieces.add("schema", to_text(schema));
+  pieces.add("header", encode(header));
+  pieces.add("ignore", service::encode({service::CommandKind::ignore_tasks, 0, 3, "scrubs", "copies scrubs "}));
+  check_golden("service-level-21.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-21.txt"));
+  CHECK(to_text(service::parse_schema(golden["schema"]).value()) == golden["schema"]);
+  CHECK(service::decode_header(golden["header"]).value().begun_tasks == header.begun_tasks);
+}
+
 }  // namespace formats

@@ -45,6 +45,7 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
     if (std::ranges::count(skipped_rows_, key) == 0) skipped_rows_.push_back(key);
     skipped_.emplace(entry.id.index, skip.step);
   }
+  std::erase_if(begun_, [this](const WorkName& task) { return !timers_.contains(task); });
   effect_.write_count = reference_.moment.index;
   return std::exchange(effect_, {});
 }
@@ -52,6 +53,7 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
 Changes Replay::begin_history(bool is_held, std::uint32_t level) {
   is_held_ = is_held;
   is_founded_ = false;
+  is_restored_ = true;
   entry_ = {};
   level_ = level;
   lineage_ = 0;
@@ -218,6 +220,10 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
       effect_.what = "release the work that a restore has held";
       is_held_ = false;
       break;
+    case ::service::CommandKind::ignore_tasks:
+      effect_.what = "let the next version begin despite some tasks";
+      std::erase_if(begun_, [&command](const WorkName& task) { return task.first == command.name; });
+      break;
     case ::service::CommandKind::erase_dropped: erase_dropped(std::string(command.name), command.number); break;
     case ::service::CommandKind::edit: edit(command, caller); break;
   }
@@ -230,6 +236,7 @@ void Replay::set_version(const ::service::Command& command) {
   const std::optional<std::vector<::service::NamedHook>> hooks = ::service::decode_hooks(command.payload);
   if (keeps_work() && has_alarm(etcdserverpb::CORRUPT)) return;
   if (!store_schema(command)) return;
+  if (command.number > version_) check_overtaking(static_cast<std::uint32_t>(command.number));
   std::uint64_t step = 0;
   for (const ::service::NamedHook& hook : hooks.value_or(std::vector<::service::NamedHook>())) {
     if (hook.version <= version_) continue;
@@ -347,6 +354,7 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
 
   const Execution execution = reference_.fire(timer.table, timer.key);
   if (execution.waits_for && keeps_work()) return park(timer, *execution.waits_for);
+  if (begun_.contains({timer.table, timer.key})) note_begun_tasks(execution);
   if (!execution.has_thrown) return record_effects(execution);
   park(timer, "error");
   count_error({timer.table, timer.key}, timer.deadline, step);

@@ -170,6 +170,8 @@ class Replay {
   std::optional<WorkName> first_parked_hook() const;
   void start_hook(const std::string& name, std::uint64_t step);
   std::optional<std::string> try_hook(const std::string& name, std::uint64_t step);
+  void note_begun_tasks(const Execution& execution);
+  void check_overtaking(std::uint32_t version);
   void retry_parked(std::uint64_t id);
   void discard_parked(std::uint64_t id);
   std::optional<std::pair<WorkName, lockstep::Time>> named_work(std::uint64_t id) const;
@@ -232,7 +234,9 @@ class Replay {
   std::vector<::service::CrashCommand> skips_;                                                          // the skips of the newest entry
   std::map<std::uint64_t, std::string> skipped_keys_;                                                   // the keys of its timers, by step
   std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;
-  std::set<std::pair<base::LogIndex, std::uint64_t>> thrown_;      // the entries and steps whose work has thrown
+  std::set<std::pair<base::LogIndex, std::uint64_t>> thrown_;  // the entries and steps whose work has thrown
+  std::set<WorkName> begun_;                                   // the tasks that hooks have started, directly or through other tasks
+  bool is_restored_ = false;
   std::map<std::string, std::map<std::uint64_t, Crash>> crashes_;  // by handler and ID
 };
 

@@ -36,12 +36,34 @@ bool Replay::does_drop_wait(std::uint64_t version) const {
   return false;
 }
 
+// This follows single tasks, where members follow whole tables.
+void Replay::note_begun_tasks(const Execution& execution) {
+  for (const WorkName& started : execution.timers) {
+    const lockstep::detail::TableDefinition* const table = find_table(definition_, started.first);
+    if (table->has_tasks && !table->is_internal) begun_.insert(started);
+  }
+}
+
+// Only a leader that awaits tasks makes a schema with a history.
+void Replay::check_overtaking(std::uint32_t version) {
+  if ((!is_founded_ && !is_restored_) || !schema_ || schema_->format != ::service::SchemaFormat::with_history) return;
+  for (const WorkName& task : begun_) {
+    const auto does_without_it = [&](const lockstep::detail::Drop& drop) {
+      const bool names_it = (drop.name == task.first && drop.discards_work) || std::ranges::count(drop.unrelated_tasks, task.first) > 0;
+      return drop.since <= version && names_it;
+    };
+    if (std::ranges::count(definition_.endless_tasks, task.first) == 0 && std::ranges::none_of(definition_.drops, does_without_it))
+      effect_.problem = "raises the version before a task that a hook has started is done";
+  }
+}
+
 // Returns false if the command has no effect.
 bool Replay::store_schema(const ::service::Command& command) {
   const std::string text(::service::schema_in(command.payload));
   if (text.empty()) return !schema_;
   base::Result<::service::StoredSchema> next = ::service::parse_schema(text);
-  if (!next || to_text(*next) != text || node::Level{level_} < node::Level::stored_schema) {
+  const bool has_history = next && next->format == ::service::SchemaFormat::with_history;
+  if (!next || to_text(*next) != text || node::Level{level_} < (has_history ? node::Level::schema_history : node::Level::stored_schema)) {
     effect_.problem = "has no valid schema at this feature level";
     return false;
   }

@@ -105,6 +105,7 @@ std::optional<std::string> Replay::try_hook(const std::string& name, std::uint64
   if (is_refused(name, Role::uncalled, 0)) return "disabled";
   const Execution execution = reference_.run_hook(name);
   if (execution.waits_for) return execution.waits_for;
+  note_begun_tasks(execution);
   record_effects(execution);
   effect_.work.push_back({WorkEvent::Kind::done, name});
   return std::nullopt;
@@ -162,6 +163,7 @@ void Replay::retry_parked(std::uint64_t id) {
                                           : reference_.take_result(name.first, name.second, response);
   if (!is_disabled && !execution.waits_for && !execution.has_thrown) {
     set_parked(name, std::nullopt);
+    if (begun_.contains(name)) note_begun_tasks(execution);
     return record_effects(execution);
   }
   std::tie(crashes_, effect_.changes) = before;

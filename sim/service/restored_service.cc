@@ -173,7 +173,7 @@ class RestoredService final : public Restoration {
 
       const auto is_expected = [](const auto& work) {
         return work.kind() == "held" || work.kind() == "retrying" || work.kind() == "outbox" || work.kind() == "drop" ||
-               work.kind() == "migrating";
+               work.kind() == "migrating" || work.kind() == "awaited";
       };
       const bool is_quiet = is_listed && cluster_.is_ready() && (has_last_version() || waits_for_drop(list)) &&
                             std::all_of(list.unfinished().begin(), list.unfinished().end(), is_expected);

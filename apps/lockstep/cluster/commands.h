@@ -21,6 +21,9 @@ runs::Command crashes_trust_command();
 runs::Command crashes_enable_command();
 runs::Command crashes_retry_work_command();
 runs::Command crashes_discard_work_command();
+runs::Command upgrade_status_command();
+runs::Command upgrade_finalize_command();
+runs::Command upgrade_ignore_tasks_command();
 runs::Command snapshot_release_command();
 
 }  // namespace lockstep

@@ -357,6 +357,27 @@ base::Result<int> run_snapshot_release(const runs::Flags& flags) {
   return with_client(*options, release_work, std::bind_front(print_sentence, *options));
 }
 
+base::Result<int> run_ignore_tasks(const runs::Flags& flags) {
+  const base::Result<AdminOptions> options = options_with_argument(flags, "the name of the tasks, which `lockstep crashes list` shows");
+  if (!options) return base::fail(options.error());
+  if (!flags.has("accept-data-loss")) {
+    return runs::usage_error("if these tasks are a migration, the next version will miss rows; pass --accept-data-loss to go on");
+  }
+  IgnoreTasksRequest request;
+  request.set_name(flags.words().front());
+  const auto ignore = [&request](AdminClient& client) -> base::Result<std::string> {
+    bool is_repeated = false;
+    const base::Status ignored = client.change([&](const MemberList& /*current*/) {
+      CrashesResponse response;
+      const rpc::Status status = call_crashes(client, "IgnoreTasks", request, response);
+      return std::exchange(is_repeated, true) && status.code == rpc::StatusCode::not_found ? rpc::Status() : status;
+    });
+    if (!ignored) return base::fail(ignored.error().code, without_program(ignored.error().detail));
+    return "The next version no longer waits for " + request.name() + ".";
+  };
+  return with_client(*options, ignore, std::bind_front(print_sentence, *options));
+}
+
 }  // namespace
 
 runs::Command crashes_list_command() {
@@ -456,6 +477,19 @@ runs::Command crashes_discard_work_command() {
       .example = "crashes discard-work 42 --accept-data-loss --endpoints 10.0.0.1:2379",
       .exit_codes = kChangeExitCodes,
       .run = [](const runs::Flags& flags) { return run_on_work(WorkAction::discard, flags); }};
+}
+
+runs::Command upgrade_ignore_tasks_command() {
+  return {.name = "upgrade ignore-tasks",
+          .arguments = "NAME --accept-data-loss",
+          .summary = "let a service's next version begin before some tasks have finished",
+          .description =
+              "A version waits for the tasks that earlier hooks have started, because they may be a migration. Use this command for tasks "
+              "that never end. They keep running, and a table that the version drops still waits for them.",
+          .flags = admin_flags({{"accept-data-loss", "", "confirm that the next version does not need the result of these tasks"}}),
+          .example = "upgrade ignore-tasks scrubs --accept-data-loss --endpoints 10.0.0.1:2379",
+          .exit_codes = kChangeExitCodes,
+          .run = run_ignore_tasks};
 }
 
 runs::Command snapshot_release_command() {

@@ -60,6 +60,17 @@ void judge_downgrade(const ClusterFacts& facts, Findings& findings) {
 }
 
 void judge_level(const ClusterFacts& facts, Findings& findings) {
+  Finding held{
+      .cause = Cause::unfinalized,
+      .what = "An upgrade is not finalized, so its new features are off",
+      .seen = "members with --upgrade-finalization=manual run a build that the cluster has not adopted",
+      .todo = "Finalize it once all members run that build and you no longer want to roll back",
+      .commands = {command(facts, "upgrade status", all_endpoints(facts)), command(facts, "upgrade finalize", all_endpoints(facts))}};
+  for (const MemberFacts& member : facts.members) {
+    if (member.answer && member.answer->metrics.sum("lockstep_upgrade_unfinalized") > 0) held.members.push_back(name_of(member.listed));
+  }
+  if (!held.members.empty()) return findings.push_back(std::move(held));
+
   const std::uint32_t newest = node::to_number(node::kNewestLevel);
   for (const MemberFacts& member : facts.members) {
     if (!member.answer) continue;

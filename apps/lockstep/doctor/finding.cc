@@ -36,9 +36,9 @@ constexpr std::array<std::string_view, kCauseCount> kWords = {
     "user-needed",       "out-of-reach",
     "entry-skipped",     "work-in-progress",
     "table-undeclared",  "standby",
-    "number-of-voters",  "earlier-level",
-    "open-to-all",       "open-pages",
-    "login-refused",
+    "number-of-voters",  "unfinalized",
+    "earlier-level",     "open-to-all",
+    "open-pages",        "login-refused",
 };
 static_assert(!kWords.back().empty());
 

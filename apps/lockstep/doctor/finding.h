@@ -73,6 +73,7 @@ enum class Cause : std::uint8_t {
   table_undeclared,
   standby,
   number_of_voters,
+  unfinalized,
   earlier_level,
   open_to_all,
   open_pages,

@@ -20,6 +20,13 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
                    .what = "An upgrade of the service has not finished",
                    .todo = "The cluster takes a new version or schema once all members are up, and run the same build"};
   }
+  if (kind == "awaited") {
+    return Finding{
+        .cause = Cause::work_in_progress,
+        .what = "The service's next version waits for the tasks " + name,
+        .todo = "Let them finish. If they never end, and that version does not need their result, run `lockstep upgrade ignore-tasks " +
+                shell_word(name) + "`"};
+  }
   if (kind == "drop" || kind == "migrating") {
     return Finding{
         .cause = kind == "drop" ? Cause::work_stuck : Cause::work_in_progress,

@@ -53,7 +53,7 @@ void Founding::on_timer() {
   round_.follow(peers_of(context_.replica.configuration(), context_.replica.identity().member));
   if (round_count_ == 0) first_round_at_ = context_.world.clock.now();
   round_count_ = std::min(round_count_ + 1, kFoundingRoundsMax);
-  round_.ask(level_.path, {}, round_count_ * kFoundingRoundTimeout);
+  round_.ask(level_.path, kFoundingRequest, round_count_ * kFoundingRoundTimeout);
 }
 
 void Founding::on_round_over(std::vector<PeerResponse> responses) {

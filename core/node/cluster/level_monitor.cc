@@ -22,14 +22,18 @@ AgreedLevel feature_level(const Context& context) {
                                "raised the feature level: members that run an earlier version can no longer join or run in this cluster",
                                {{"feature-level", std::int64_t{current()}}});
   };
-  return {kPeerLevelPath, to_number(context.config.understood_level), current, raise_command, log_raised};
+  AgreedLevel level{kPeerLevelPath, to_number(context.config.understood_level), current, raise_command, log_raised};
+  level.is_held = [&context] { return context.awaits_finalization(); };
+  return level;
 }
 
 std::uint32_t understood_level(const std::optional<std::string>& response) {
   return to_number((response ? parse_level(*response) : std::nullopt).value_or(Level::first));
 }
 
-bool LevelMonitor::is_reached() const { return level_.current() >= level_.supported || !is_founded(machine_.members()); }
+bool LevelMonitor::is_reached() const {
+  return level_.current() >= level_.supported || !is_founded(machine_.members()) || level_.is_held();
+}
 
 std::optional<std::string> LevelMonitor::next(const std::vector<std::optional<std::string>>& answers) {
   std::uint32_t lowest = level_.supported;

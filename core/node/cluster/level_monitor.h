@@ -25,9 +25,14 @@ struct AgreedLevel {
   std::function<std::optional<std::uint32_t>(std::uint32_t target)> step = [](std::uint32_t target) { return target; };
   // Whether a new cluster may begin to serve clients.
   std::function<bool(bool has_target, bool has_step)> is_usable = [](bool has_target, bool /*has_step*/) { return has_target; };
+  // This member keeps a running cluster at its current level (upgrade_service.h).
+  std::function<bool()> is_held = {};
 };
 // `context` outlives the result.
 AgreedLevel feature_level(const Context& context);
+
+// The request with which the leader of a new cluster asks for a level. No member holds that back.
+inline constexpr std::string_view kFoundingRequest = "founding";
 
 // The level that a member supports, given its response, or nullopt if it did not respond.
 std::uint32_t understood_level(const std::optional<std::string>& response);

@@ -6,6 +6,7 @@
 #include "core/node/level.h"
 #include "core/node/metrics/families.h"
 #include "core/node/request/quota.h"
+#include "core/node/request/upgrade_status.h"
 #include "io/measure_list.h"
 #include "io/memory_ledger.h"
 
@@ -41,6 +42,10 @@ void add_own_families(MetricsText& text, const Context& context, const rpc::Serv
              context.machine.backend().unmaterialised_bytes());
   text.gauge("lockstep_feature_level", "The cluster's feature level, which every member supports.",
              static_cast<std::uint64_t>(context.machine.members().level()));
+  if (context.config.finalizes_manually) {
+    text.gauge("lockstep_upgrade_unfinalized", "1 while this member keeps the cluster from rising to its build.",
+               upgrade_status(context).awaits_operator() ? 1 : 0);
+  }
   text.gauge("lockstep_key_memory_bytes", "Estimated memory of the index of keys.", context.machine.key_memory_bytes());
   if (context.quota != nullptr && context.quota->key_memory_max() < INT64_MAX) {
     text.gauge("lockstep_key_memory_max_bytes", "Memory of the index of keys at which this member raises NOSPACE.",

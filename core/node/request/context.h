@@ -55,6 +55,9 @@ struct Context : MemberParts {
   Repairs* repairs = nullptr;                 // null only in tests
   bool is_restored = false;                   // the cluster has begun with data; valid once it has its feature level
   bool has_feature_level = false;             // this member knows that the cluster has set its first one (cluster/founding.h)
+  bool is_finalized = false;                  // an operator has let the cluster rise to this process's build
+
+  bool awaits_finalization() const { return config.finalizes_manually && !is_finalized; }
 };
 
 // The gates before a request is looked at (behaviour reference §2.1, gate 2), and whether there is a member to

@@ -11,6 +11,10 @@
 #include "core/node/request/context.h"
 #include "io/completion.h"
 
+namespace lockstep {
+class UpgradeStatus;
+}  // namespace lockstep
+
 namespace node::inline lockstep_internal {
 
 struct AgreedLevel;
@@ -47,6 +51,7 @@ class RunningApplication {
   virtual void on_state_difference(base::MemberId /*member*/, base::LogIndex /*last_equal*/) {}
   virtual void add_metrics(MetricsText& text) = 0;
   virtual void add_status(etcdserverpb::StatusResponse& /*response*/) {}
+  virtual void add_upgrade_status(lockstep::UpgradeStatus& /*status*/) const {}
   // Returns false while a new cluster serves only administrators.
   virtual bool has_data_for_backup() const { return true; }
   // Creates a backup source for the store's rows as they are after the entry `applied`.

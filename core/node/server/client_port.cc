@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/node/cluster/cluster_service.h"
+#include "core/node/cluster/upgrade_service.h"
 #include "core/node/debug/profile_endpoint.h"
 #include "core/node/debug/vars_endpoint.h"
 #include "core/node/maintenance/admin_service.h"
@@ -44,6 +45,7 @@ ClientPort::ClientPort(ClusterContext& cluster, EarlyClientListener& early_liste
                                                            access_, &context_.application->request_observer()))) {
   add<AdminService>(context_, store_readers_);
   add<ClusterService>(cluster);
+  add<UpgradeService>(context_);
   health_.add_to(*server_);
   set_learner(context_.is_learner);
   health_.set_serving(true);

@@ -1,5 +1,6 @@
 #include "core/node/server/peer_service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/api/checks.pb.h"
@@ -15,7 +16,7 @@ namespace node::inline lockstep_internal {
 
 void PeerService::add_to(rpc::Server& server) {
   server_ = &server;
-  if (understood_ > Level::first) add_constant(kPeerLevelPath, std::to_string(to_number(understood_)));
+  if (understood_ > Level::first) add_level(kPeerLevelPath, to_number(understood_), feature_level);
   if (understood_ >= Level::downgrades) {  // no earlier version knows these
     add(kPeerDamagedPath, std::bind_front(&PeerService::report_damage, this));
     add(kPeerStatePath, std::bind_front(&PeerService::respond_with_state_hashes, this));
@@ -47,6 +48,21 @@ void PeerService::add(std::string_view path, Method method) {
 void PeerService::add_constant(std::string_view path, std::string_view text) {
   add_handler(path, kPeerLevelPath,
               [sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view /*request*/) { call.respond(sealed); });
+}
+
+void PeerService::add_level(std::string_view path, std::uint32_t supported, std::function<AgreedLevel(Context& context)> level_of) {
+  if (!finalizes_manually_) return add_constant(path, std::to_string(supported));
+  add_handler(path, kPeerLevelPath,
+              [this, path, supported, describe = std::move(level_of)](rpc::UnaryCall& call, std::string_view request) {
+                std::uint32_t allowed = supported;
+                if (peer::unseal(request, path) != kFoundingRequest) {
+                  if (context_ == nullptr)
+                    return call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
+                  const AgreedLevel level = describe(*context_);
+                  if (level.is_held()) allowed = std::min(supported, level.current());
+                }
+                call.respond(peer::seal(std::to_string(allowed), path));
+              });
 }
 
 void PeerService::add_ungated(std::string_view path, UngatedMethod method) {

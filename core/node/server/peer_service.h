@@ -1,6 +1,7 @@
 // core/node/server/peer_service.h: what members ask each other besides consensus, on the peer listener.
 //
-//   /lockstep.etcd.Peers/Level          () -> the newest feature level that this member understands (level.h), in digits
+//   /lockstep.etcd.Peers/Level          () -> the newest feature level that this member understands (level.h), in digits; or
+//                                       the current one while an upgrade is not finalized (cluster/upgrade_service.h)
 //   /lockstep.etcd.Peers/Damaged        lockstep.records.DamagedMember -> () when the alarm CORRUPT is active for it, and otherwise raised
 //   /lockstep.etcd.Peers/State          () -> lockstep.records.StateHashes
 //   /lockstep.etcd.Peers/Members        () -> etcdserverpb.MemberListResponse, of what can no longer be undone, as far as this member knows
@@ -22,6 +23,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/node/cluster/level_monitor.h"
 #include "core/node/cluster/member_operation.h"
 #include "core/node/cluster/members_page.h"
 #include "core/node/level.h"
@@ -38,7 +40,8 @@ class PeerService {
   using Method = std::function<void(rpc::UnaryCall& call, std::string_view request)>;
 
   // A member that supports only the first level does not serve Level, like the release of that level.
-  PeerService(Level understood, const Lineage& lineage) : understood_(understood), lineage_(lineage) {}
+  PeerService(const Config& config, const Lineage& lineage)
+      : understood_(config.understood_level), finalizes_manually_(config.finalizes_manually), lineage_(lineage) {}
   // Registers the node's methods. `server` is where add() registers the application's.
   void add_to(rpc::Server& server);
   rpc::Server& server() { return *server_; }
@@ -46,6 +49,8 @@ class PeerService {
   void add(std::string_view path, Method method);
   // A method that always responds with this text.
   void add_constant(std::string_view path, std::string_view text);
+  // A method that responds with the highest level that this member allows. `level_of` describes that level once the member has opened its files.
+  void add_level(std::string_view path, std::uint32_t supported, std::function<AgreedLevel(Context& context)> level_of);
   // A method that is called at any time, with the unsealed request. If it returns nullopt, the call fails as unavailable.
   using UngatedMethod = std::function<std::optional<std::string>(std::string_view request)>;
   void add_ungated(std::string_view path, UngatedMethod method);
@@ -73,6 +78,7 @@ class PeerService {
   void change_member(rpc::UnaryCall& call, std::string_view request);
 
   const Level understood_;
+  const bool finalizes_manually_;
   const Lineage& lineage_;
   rpc::Server* server_ = nullptr;
   Context* context_ = nullptr;

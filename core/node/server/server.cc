@@ -144,7 +144,7 @@ class Server::Impl final : private io::EndOfTurn,
   Machine& machine_ = application_->machine();
   PublishedMembers published_members_{machine_};
   Lineage lineage_{world_, config_, machine_, *this};
-  PeerService peer_service_{config_.understood_level, lineage_};
+  PeerService peer_service_{config_, lineage_};
   Startup startup_;
   SelfRepair repair_;
   peer::Member member_;  // its server's handlers belong to the fields above

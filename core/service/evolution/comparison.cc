@@ -17,11 +17,6 @@ std::string_view take_element(std::string_view& type) {
 
 std::string_view without_width(std::string_view element) { return element.substr(0, element.find_last_not_of("0123456789") + 1); }
 
-std::string shown_type(const std::string& type) {
-  if (is_message_type(type)) return type.substr(1, type.find('~') - 1);
-  return type.find(',') != std::string::npos ? "<" + type + ">" : type;
-}
-
 std::string shown_field(const StoredField& field) {
   return "`" + (field.label == "singular" ? "" : field.label + " ") + (field.is_group ? "group " : "") + shown_type(field.type) + " " +
          field.name + "`" + (field.oneof.empty() ? "" : " in the oneof " + field.oneof);
@@ -67,6 +62,16 @@ class SchemaComparison {
       } else {
         compare_types("request", before.request, after->second.request);
       }
+    }
+  }
+
+  void compare_hooks() {
+    if (stored_.format == SchemaFormat::first) return;
+    for (const auto& [name, version] : build_.hooks) {
+      if (version > stored_.version || stored_.hooks.contains(name)) continue;
+      subject_ = "the hook " + name;
+      add("would never run, because the data has reached version " + std::to_string(version) + " without it",
+          "give it the version " + next_version() + with_next_version());
     }
   }
 
@@ -138,6 +143,59 @@ class SchemaComparison {
     compare_types("key", before.key, after.key);
     compare_types(before.kind == TableKind::outbox ? "request" : "value", before.value, after.value);
     compare_types("response", before.response, after.response);
+    for (const auto& [place, values] : before.enums) {
+      if (after.enums.contains(place)) compare_enums("the enum in its " + std::string(without_width(place)), values, after.enums.at(place));
+    }
+  }
+
+  // A name may replace another one, but only in the release that removes that.
+  void compare_enums(const std::string& which, const StoredEnum& before, const StoredEnum& after) {
+    std::map<int, std::string> removed;
+    for (const auto& [name, value] : before) {
+      if (value.is_removed) removed.emplace(value.number, name);
+    }
+    for (const auto& [name, value] : before) {
+      if (!value.is_removed) removed.erase(value.number);
+    }
+
+    const auto compare_value = [&](const std::string& name, int number) {
+      const std::string which_value = name + " in " + which;
+      const auto known = before.find(name);
+      if (known != before.end() && known->second.number != number) {
+        add("has changed " + which_value + " from " + std::to_string(known->second.number) + " to " + std::to_string(number) +
+                ", but the stored values keep their numbers",
+            "give it its old number, and give new values unused ones");
+      } else if (known == before.end() && removed.contains(number)) {
+        add("has given " + which_value + " the number " + std::to_string(number) + ", which rows may still have for " + removed.at(number),
+            "give it a number that has never been used");
+      }
+    };
+    for (const auto& [name, value] : after) compare_value(name, value.number);
+  }
+
+  // The stored values stay at their numbers, so a field would read those of another.
+  void compare_names(const std::string& stored_type, const std::string& build_type) {
+    const StoredMessage& fields = stored_.messages.at(stored_type);
+    bool has_same_field = false;
+    bool has_renamed_field = false;
+    for (const auto& [number, after] : build_.messages.at(build_type)) {
+      const auto before = fields.find(number);
+      if (before == fields.end()) continue;
+      (before->second.name == after.name ? has_same_field : has_renamed_field) = true;
+      const auto has_its_name = [&name = after.name](const auto& field) { return field.second.name == name; };
+      if (before->second.name == after.name || !(before->second.is_removed || std::ranges::any_of(fields, has_its_name))) continue;
+      add("has given the field " + after.name + " of " + shown_type(build_type) + " the number " + std::to_string(number) +
+              ", at which the data has the values of " + before->second.name,
+          "keep the number of each field, and give a new field a number that has never been used");
+    }
+
+    // If one of the two names is in both schemas, this is no renamed message.
+    const std::string old_name = "." + shown_type(stored_type);
+    const bool is_another = old_name != build_type && (stored_.messages.contains(build_type) || build_.messages.contains(old_name));
+    if (is_another && (has_renamed_field || (!has_same_field && !fields.empty()))) {
+      add("has changed the message " + shown_type(stored_type) + " to " + shown_type(build_type) + ", which has other fields",
+          std::string("keep the message, or ") + kReplace);
+    }
   }
 
   void compare_old_fields(const StoredMessage& fields, const std::string& build_type) {
@@ -163,6 +221,7 @@ class SchemaComparison {
     if (!compared_.emplace(stored_type, build_type).second) return;
     const StoredMessage& fields = stored_.messages.at(stored_type);
     compare_old_fields(fields, build_type);
+    if (stored_.format == SchemaFormat::with_history) compare_names(stored_type, build_type);
     // A oneof may get another name, but the same fields must exclude each other.
     std::map<std::string, std::string> new_oneofs = {{"", ""}};
     std::map<std::string, std::string> old_oneofs = new_oneofs;
@@ -177,12 +236,19 @@ class SchemaComparison {
       const bool has_same_label = before.label == after.label || (before.label == "required" && after.label == "optional");
       const bool has_same_oneof = new_oneofs.emplace(before.oneof, after.oneof).first->second == after.oneof &&
                                   old_oneofs.emplace(after.oneof, before.oneof).first->second == before.oneof;
-      if ((!are_messages && before.type != after.type) || !has_same_label || before.is_group != after.is_group || !has_same_oneof) {
+      const bool is_wider = is_wider_field(before.type, after.type);
+      if ((!are_messages && !is_wider && before.type != after.type) || !has_same_label || before.is_group != after.is_group ||
+          !has_same_oneof) {
         add("has changed field " + std::to_string(number) + " of " + shown_type(build_type) + " from " + shown_field(before) + " to " +
                 shown_field(after),
             "keep or remove the old field, and give the new one a number that has never been used");
       } else if (are_messages) {
         compare_messages(before.type, after.type);
+      } else if (is_wider && build_.version <= stored_.version) {
+        add("has widened " + shown_field(before) + " in " + shown_type(build_type) + ", whose large values earlier builds cannot read",
+            "raise the service's version to " + next_version());
+      } else {
+        compare_enums("the field " + after.name + " of " + shown_type(build_type), before.values, after.values);
       }
     }
   }
@@ -194,6 +260,16 @@ class SchemaComparison {
 };
 
 }  // namespace
+
+std::string shown_type(const std::string& type) {
+  if (is_message_type(type)) return type.substr(1, type.find('~') - 1);
+  return type.find(',') != std::string::npos ? "<" + type + ">" : type;
+}
+
+// These are varints, so the two widths have the same bytes.
+bool is_wider_field(std::string_view before, std::string_view after) {
+  return (before == "int32" && after == "int64") || (before == "uint32" && after == "uint64") || (before == "sint32" && after == "sint64");
+}
 
 std::optional<std::string> wider_type(std::string_view one, std::string_view other) {
   std::string wider;
@@ -224,6 +300,7 @@ std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const S
   SchemaComparison comparison(stored, build);
   comparison.compare_tables();
   comparison.compare_methods();
+  comparison.compare_hooks();
   comparison.compare_keys();
   // The version rises in steps, and the first one already stores the schema of the last.
   if (!comparison.changes.empty() && !stored.builds.empty() && stored.builds.back().version > build.version) {
@@ -236,6 +313,7 @@ std::vector<BreakingChange> doubtful_changes(const StoredSchema& stored, const S
   SchemaComparison comparison(stored, build);
   comparison.compare_tables();
   comparison.compare_methods();
+  for (BreakingChange& one : changes_for_clients(stored, build)) comparison.doubts.push_back(std::move(one));
   return std::move(comparison.doubts);
 }
 
@@ -246,7 +324,7 @@ bool reads_type(const StoredSchema& stored, const std::string& stored_type, cons
 }
 
 base::Status check_fit(const StoredSchema& stored, const StoredSchema& build) {
-  if (std::ranges::count(stored.builds, build.hash(), &StoredBuild::hash) > 0) return {};
+  if (std::ranges::count(stored.builds, in_format(build, stored.format).hash(), &StoredBuild::hash) > 0) return {};
   std::string text;
   for (const BreakingChange& one : breaking_changes(stored, build))
     text += (text.empty() ? "" : ". Also, ") + one.change + "; " + one.remedy;

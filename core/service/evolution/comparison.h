@@ -1,6 +1,7 @@
 // core/service/evolution/comparison.h: the rules by which a build may differ from the stored schema (docs/changing-a-service.md).
 //
-// All functions are pure. Messages are compared by their fields' numbers, so a release may rename both.
+// All functions are pure. Messages are compared by their fields' numbers, so a release may rename both. From format 2 on, the names
+// show whether a number has got another meaning.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +27,8 @@ bool reads_type(const StoredSchema& stored, const std::string& stored_type, cons
 
 // Changes that the rules allow, but that are seldom meant. No member refuses them.
 std::vector<BreakingChange> doubtful_changes(const StoredSchema& stored, const StoredSchema& build);
+// Those of them that may break the clients of the last release.
+std::vector<BreakingChange> changes_for_clients(const StoredSchema& stored, const StoredSchema& build);
 
 // The change of a build whose oldest_version() is above the version of the data.
 BreakingChange too_old(std::uint64_t version, std::uint32_t oldest_version);
@@ -39,6 +42,10 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
 // What is left of a schema that an operator replaces with that of a build which does not fit it: only the retired names.
 StoredSchema retired_part(StoredSchema stored);
 
+// A type as an author writes it.
+std::string shown_type(const std::string& type);
+// Whether a field of the second type reads all values of the first, and can hold more.
+bool is_wider_field(std::string_view before, std::string_view after);
 // Takes two types that are not messages, and returns the type that can hold all values of both. Returns nullopt if they differ in more than
 // the widths of integers.
 std::optional<std::string> wider_type(std::string_view one, std::string_view other);

@@ -9,9 +9,9 @@ namespace service::inline lockstep_internal {
 namespace {
 
 // `lines` begins with the version, and has semicolons for its line breaks.
-StoredSchema schema_from(std::string lines) {
+StoredSchema schema_from(std::string lines, const std::string& format = "2") {
   std::ranges::replace(lines, ';', '\n');
-  const base::Result<StoredSchema> schema = parse_schema("lockstep-schema 1\nservice S version=" + lines + "\nend\n");
+  const base::Result<StoredSchema> schema = parse_schema("lockstep-schema " + format + "\nservice S version=" + lines + "\nend\n");
   REQUIRE_MESSAGE(schema.has_value(), schema.error().detail);
   return *schema;
 }
@@ -73,6 +73,22 @@ TEST_CASE("each breaking change is named with its remedy") {
       {message + "field 1 a int32 optional", message + "field 1 a int32 optional oneof=x", "in the oneof x"},
       {message + "field 1 a int32 required", message, "raise the service's version to 2"},
       {message, message + "field 1 a int32 required", "make it optional"},
+      {message + "field 1 a int32 singular", message + "field 1 a int64 singular", "raise the service's version to 2"},
+      {message + "field 1 a int32 singular", "2" + message.substr(1) + "field 1 a int64 singular", ""},
+      {message + "field 1 a fixed32 singular", "2" + message.substr(1) + "field 1 a fixed64 singular", "has changed field 1"},
+      {"2", "3; hook on_version(2) version=2", "the hook on_version(2) would never run"},
+      {"2; hook on_version(2,a) version=2", "2; hook on_version(2,b) version=2", "give it the version 3"},
+      {"2; hook on_version(2) version=2", "3; hook on_version(3) version=3", ""},
+      {message + "field 1 a bool singular; field 2 b bool singular", message + "field 1 b bool singular; field 2 a bool singular",
+       "the number 1, at which the data has the values of a"},
+      {message + "field 1 a enum singular; enum X 1", message + "field 1 a enum singular; enum W 1; enum X 2",
+       "has changed X in the field a"},
+      {message + "field 1 a enum singular; enum X 1", message + "field 1 a enum singular; enum Y 1; enum Z 2", ""},
+      {"1; set a key=enum:int32; enum X 1 place=key0", "1; set a key=enum:int32; enum X 2 place=key0", "X in the enum in its key"},
+      {message + "field 1 a bool singular; message .N; field 1 b bool singular", "1; value v value=.N; message .N; field 1 b bool singular",
+       "has changed the message M to N"},
+      {message + "field 1 a bool singular; message .N; field 1 a bool singular", "1; value v value=.N; message .N; field 1 a bool singular",
+       ""},
   };
   for (const Case& c : cases) {
     const std::string refusal = refusal_of(schema_from(c.stored), c.build);
@@ -90,11 +106,53 @@ TEST_CASE("within a version, a build that has run stays acceptable") {
   CHECK_NE(refusal_of(after_builds({"1", "1; write W"}), "1"), "");
 }
 
-TEST_CASE("a removed field may return only with its type") {
+TEST_CASE("a removed field may return only with its name and its type") {
   const std::string without = "1; value v value=.M; message .M";
   const StoredSchema stored = after_builds({without + "; field 1 a string singular", without});
-  CHECK_EQ(refusal_of(stored, without + "; field 1 b string singular"), "");
+  CHECK_EQ(refusal_of(stored, "2" + without.substr(1) + "; field 1 a string singular"), "");
+  CHECK_NE(refusal_of(stored, without + "; field 1 b string singular"), "");
   CHECK_NE(refusal_of(stored, without + "; field 1 a bool singular"), "");
+}
+
+TEST_CASE("the number of a removed enum value is not used again, but a renamed value keeps its number") {
+  const std::string field = "1; value v value=.M; message .M; field 1 a enum singular; enum NONE 0";
+  CHECK_NE(refusal_of(after_builds({field + "; enum X 1", field}), field + "; enum Y 1"), "");
+  const StoredSchema renamed = after_builds({field + "; enum X 1", field + "; enum Y 1", field + "; enum Z 1"});
+  CHECK_NE(refusal_of(renamed, field + "; enum Z 1; enum X 2"), "");
+}
+
+TEST_CASE("a hook that the cluster has only planned does not count as started") {
+  const StoredSchema planned = merge_schemas({"S"}, schema_from("3; hook on_version(3) version=3"), 2);
+  const StoredSchema hot_fix = merge_schemas(planned, schema_from("3"), 3);
+  CHECK_NE(refusal_of(hot_fix, "3; hook on_version(3) version=3"), "");
+}
+
+TEST_CASE("a schema of format 1 takes the hooks of the next build as they are, and knows its own builds") {
+  const std::string build = "2; hook on_version(1) version=1";
+  const StoredSchema old = merge_schemas(schema_from("2; set a", "1"), in_format(schema_from(build), SchemaFormat::first), 2);
+  CHECK(to_text(old).find("hook") == std::string::npos);
+  CHECK_EQ(refusal_of(old, build), "");
+
+  const StoredSchema stored = merge_schemas(old, schema_from(build + "; set a"), 2);
+  CHECK_EQ(refusal_of(stored, "3; set a; hook on_version(1) version=1"), "");
+  CHECK_NE(refusal_of(stored, build + "; set a; hook on_version(2) version=2"), "");
+}
+
+TEST_CASE("a change that only clients notice is doubtful") {
+  const std::string read = "1; read Get request=.M response=.N; message .M; message .N; ";
+  const std::string before = read + "field 1 a enum singular; enum X 1";
+  const auto doubts = [&before](const std::string& after) {
+    CHECK_EQ(refusal_of(schema_from(before), after), "");
+    std::string text;
+    for (const BreakingChange& one : doubtful_changes(after_builds({before}), schema_from(after))) text += one.change;
+    return text;
+  };
+  CHECK_EQ(doubts(before + "; enum Y 2; field 2 b bool singular"), "");
+  CHECK(doubts("1").starts_with("the method Get is missing"));
+  CHECK(doubts(read).ends_with("is removed"));
+  CHECK(doubts(read + "field 1 a bool singular").ends_with("has another type"));
+  CHECK(doubts(read + "field 1 b enum singular; enum X 1").ends_with("has another name in JSON"));
+  CHECK(doubts(read + "field 1 a enum singular; enum X 2").ends_with("has renumbered the value X"));
 }
 
 TEST_CASE("tables that have shared a message may go different ways") {

@@ -2,7 +2,10 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include <cstddef>
+#include <set>
 #include <string>
+#include <string_view>
 
 #include "core/service/evolution/stored_schema.h"
 
@@ -31,6 +34,33 @@ std::string declared_label(const google::protobuf::FieldDescriptor& field) {
   return field.has_presence() && !is_in_map ? "optional" : "singular";
 }
 
+StoredEnum declared_values(const google::protobuf::EnumDescriptor* type) {
+  StoredEnum values;
+  for (int i = 0; type != nullptr && i < type->value_count(); ++i) values[std::string(type->value(i)->name())] = {type->value(i)->number()};
+  return values;
+}
+
+// `position` counts the elements of a flattened tuple.
+void declare_enums(const Shape& shape, const std::string& part, std::size_t& position, StoredTable& table) {
+  for (const Shape& element : shape.elements) declare_enums(element, part, position, table);
+  if (shape.enumerators != nullptr) table.enums[part + std::to_string(position)] = declared_values(shape.enumerators);
+  if (shape.elements.empty()) ++position;
+}
+
+void declare_enums(const Shape& shape, const std::string& part, StoredTable& table) {
+  std::size_t position = 0;
+  declare_enums(shape, part, position, table);
+}
+
+// A word of a schema has no spaces, and a JSON name may.
+std::string declared_json_name(const google::protobuf::FieldDescriptor& field) {
+  const std::string_view name = field.json_name();
+  if (!field.has_json_name() || name == field.camelcase_name()) return {};
+  std::string word;
+  for (const char letter : name) word += letter > ' ' && letter <= '~' ? letter : '?';
+  return word;
+}
+
 // These return the type, and add the messages that it contains to the schema.
 std::string declare_type(const google::protobuf::Descriptor& message, StoredSchema& schema);
 
@@ -46,9 +76,13 @@ std::string declare_type(const google::protobuf::Descriptor& message, StoredSche
   for (int i = 0; is_new && i < message.field_count(); ++i) {
     const google::protobuf::FieldDescriptor& field = *message.field(i);
     const google::protobuf::OneofDescriptor* const oneof = field.real_containing_oneof();
-    added->second[field.number()] = {std::string(field.name()), declare_type(field, schema), declared_label(field),
+    added->second[field.number()] = {std::string(field.name()),
+                                     declare_type(field, schema),
+                                     declared_label(field),
                                      oneof != nullptr ? std::string(oneof->name()) : "",
-                                     field.type() == google::protobuf::FieldDescriptor::TYPE_GROUP};
+                                     field.type() == google::protobuf::FieldDescriptor::TYPE_GROUP,
+                                     declared_json_name(field),
+                                     declared_values(field.enum_type())};
   }
   return added->first;
 }
@@ -62,12 +96,40 @@ std::string declare_type(const Shape& shape, StoredSchema& schema) {
   return type;
 }
 
+void keep_with_fields(const std::string& type, const StoredSchema& schema, std::set<std::string>& kept) {
+  if (!is_message_type(type) || !kept.insert(type).second) return;
+  for (const auto& [number, field] : schema.messages.at(type)) keep_with_fields(field.type, schema, kept);
+}
+
 }  // namespace
+
+StoredSchema in_format(StoredSchema declared, SchemaFormat format) {
+  if (format >= declared.format) return declared;
+  declared.format = format;
+  declared.hooks.clear();
+  declared.reads.clear();
+
+  std::set<std::string> kept;
+  for (auto& [name, table] : declared.tables) {
+    table.enums.clear();
+    for (const std::string& type : {table.key, table.value, table.response}) keep_with_fields(type, declared, kept);
+  }
+  for (auto& [name, method] : declared.writes) {
+    method.response.clear();
+    keep_with_fields(method.request, declared, kept);
+  }
+  std::erase_if(declared.messages, [&kept](const auto& message) { return !kept.contains(message.first); });
+  for (auto& [name, message] : declared.messages) {
+    for (auto& [number, field] : message) field = {field.name, field.type, field.label, field.oneof, field.is_group};
+  }
+  return declared;
+}
 
 StoredSchema declared_schema(const Schema& schema) {
   const lockstep::detail::Definition& definition = schema.definition();
   StoredSchema declared{definition.name, definition.version, definition.oldest_version};
   declared.keys_since = definition.keys_since;
+  declared.format = SchemaFormat::with_history;
   for (TableId id = 0; id < schema.own_table_count(); ++id) {
     const lockstep::detail::TableDefinition& own = definition.tables[id];
     if (own.is_internal) continue;
@@ -76,9 +138,13 @@ StoredSchema declared_schema(const Schema& schema) {
     // The library chooses the other types.
     if (table.kind != TableKind::outbox) table.key = declare_type(own.key_shape(), declared);
     if (table.kind != TableKind::timers) table.value = declare_type(own.value_shape(), declared);
+    if (table.kind != TableKind::outbox) declare_enums(own.key_shape(), "key", table);
+    if (table.kind != TableKind::timers) declare_enums(own.value_shape(), "value", table);
   }
   for (const lockstep::detail::OutboxDefinition& outbox : definition.outboxes) {
-    declared.tables[definition.tables[outbox.table].name].response = declare_type(outbox.response_shape(), declared);
+    StoredTable& table = declared.tables[definition.tables[outbox.table].name];
+    table.response = declare_type(outbox.response_shape(), declared);
+    declare_enums(outbox.response_shape(), "response", table);
   }
   for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
     StoredTable& entries = declared.tables[definition.tables[index.entries].name];
@@ -93,7 +159,13 @@ StoredSchema declared_schema(const Schema& schema) {
     table.unrelated_tasks = {drop.unrelated_tasks.begin(), drop.unrelated_tasks.end()};
   }
   for (const Method& method : definition.methods) {
-    if (method.is_write) declared.writes[method.name] = {declare_type(*method.request->GetDescriptor(), declared), method.until};
+    StoredMethod& own = (method.is_write ? declared.writes : declared.reads)[method.name];
+    own = {declare_type(*method.request->GetDescriptor(), declared), method.until};
+    own.response = declare_type(*method.response->GetDescriptor(), declared);
+  }
+  // An index has its own since().
+  for (const lockstep::detail::Hook& hook : definition.hooks) {
+    if (hook.is_of_author()) declared.hooks[hook.name] = hook.version;
   }
   return declared;
 }

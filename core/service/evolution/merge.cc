@@ -12,6 +12,12 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
+// Rows may still have the values that the build lacks.
+StoredEnum merge_enums(const StoredEnum& stored, StoredEnum build) {
+  for (const auto& [name, value] : stored) build.try_emplace(name, StoredEnumValue{value.number, true});
+  return build;
+}
+
 // Two tables may share a message in one release and not in the next. So each pair of a stored message and one of the build gives a message
 // of its own, and `~` with a number tells those of one name apart.
 class TypeMerger {
@@ -45,6 +51,7 @@ class TypeMerger {
       const auto old = before.find(number);
       if (old != before.end()) new_oneofs[old->second.oneof] = field.oneof;
       field.type = merge(old != before.end() ? old->second.type : "", field.type);
+      if (old != before.end()) field.values = merge_enums(old->second.values, std::move(field.values));
       merged[number] = std::move(field);
     }
     // Rows may still have the fields that the build has removed.
@@ -52,6 +59,7 @@ class TypeMerger {
       if (after.contains(number)) continue;
       field.type = merge(field.type, {});
       if (field.label == "required" && !build_type.empty()) field.label = "optional";
+      if (merged_.format == SchemaFormat::with_history && !build_type.empty()) field.is_removed = true;
       if (new_oneofs.contains(field.oneof)) field.oneof = new_oneofs[field.oneof];
       merged[number] = std::move(field);
     }
@@ -75,6 +83,7 @@ StoredSchema retired_part(StoredSchema stored) {
   std::erase_if(stored.tables, [&stored](const auto& table) { return table.second.dropped_since > stored.version; });
   std::erase_if(stored.writes, [&stored](const auto& method) { return method.second.until > stored.version; });
   stored.builds.clear();
+  stored.format = SchemaFormat::first;  // so the build's hooks count as started
   return stored;
 }
 
@@ -83,6 +92,12 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
   ASSERT(version <= build.version);
   StoredSchema merged{build.service, version, build.oldest_version, stored.generation + 1, build.tables, build.writes};
   merged.keys_since = build.keys_since;
+  merged.format = build.format;
+  merged.reads = build.reads;
+  merged.hooks = build.hooks;
+  for (const auto& [name, first] : stored.hooks) {
+    if (first <= stored.version && merged.format == SchemaFormat::with_history) merged.hooks.emplace(name, first);
+  }
   merged.tables.insert(stored.tables.begin(), stored.tables.end());
   merged.writes.insert(stored.writes.begin(), stored.writes.end());
   TypeMerger types(stored, build, merged);
@@ -95,6 +110,9 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
     table.key = types.merge(before.key, after.key);
     table.value = types.merge(before.value, after.value);
     table.response = types.merge(before.response, after.response);
+    for (const auto& [place, values] : before.enums) {
+      if (after.kind != TableKind::unknown) table.enums[place] = merge_enums(values, table.enums[place]);
+    }
     table.dropped_since =
         before.dropped_since <= std::max(stored.version, stored.oldest_version) ? before.dropped_since : after.dropped_since;
     table.discards_work = after.discards_work;
@@ -104,11 +122,26 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
     method.request = types.merge(item_or_empty(stored.writes, name).request, item_or_empty(build.writes, name).request);
   }
 
+  // No row has the types that only clients see, so a build may replace them.
+  const auto merge_or_replace = [&](const std::string& before, const std::string& after) {
+    const bool is_kept = is_message_type(before) && is_message_type(after) && reads_type(stored, before, build, after);
+    return types.merge(is_kept ? before : "", after);
+  };
+  for (auto& [name, method] : merged.writes) {
+    method.response = merge_or_replace(item_or_empty(stored.writes, name).response, item_or_empty(build.writes, name).response);
+  }
+  for (auto& [name, method] : merged.reads) {
+    const StoredMethod before = item_or_empty(stored.reads, name);
+    method.request = merge_or_replace(before.request, method.request);
+    method.response = merge_or_replace(before.response, method.response);
+  }
+
   // An earlier build would stop at the first call of a write method that it lacks.
   const std::uint64_t hash = build.hash();
   const bool has_new_write = merged.writes.size() > stored.writes.size();
+  const bool has_same_rules = version == stored.version && merged.format == stored.format;
   for (const StoredBuild& earlier : stored.builds) {
-    if (version == stored.version && earlier.hash != hash && !has_new_write) merged.builds.push_back(earlier);
+    if (has_same_rules && earlier.hash != hash && !has_new_write) merged.builds.push_back(earlier);
   }
   merged.builds.push_back({hash, build.version});
   return merged;

@@ -12,8 +12,6 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-constexpr std::string_view kSchemaFormat = "1";
-
 // An attribute that has its default is omitted.
 std::string attribute(std::string_view name, const std::string& value) {
   return value.empty() ? "" : " " + std::string(name) + "=" + value;
@@ -23,13 +21,29 @@ std::string attribute(std::string_view name, std::uint64_t value, std::uint64_t 
   return value == fallback ? "" : attribute(name, std::to_string(value));
 }
 
+std::string enum_lines(const StoredEnum& values, const std::string& place = {}) {
+  std::string lines;
+  for (const auto& [name, value] : values) {
+    lines += (place.empty() ? "    enum " : "  enum ") + name + " " + std::to_string(value.number) + attribute("place", place);
+    lines += value.is_removed ? " removed\n" : "\n";
+  }
+  return lines;
+}
+
+std::string method_line(const std::string& keyword, const std::string& name, const StoredMethod& method) {
+  return keyword + " " + name + attribute("request", method.request) + attribute("response", method.response) +
+         attribute("until", method.until, kNoVersion) + "\n";
+}
+
 std::string table_line(const std::string& name, const StoredTable& table) {
   std::string line = std::string(to_text(table.kind)) + " " + name;
   line += attribute("key", table.key) + attribute("value", table.value) + attribute("response", table.response);
   line += attribute("table", table.table) + attribute("since", table.since, 1) + (table.is_unique ? " unique" : "");
   line += attribute("dropped", table.dropped_since, kNoVersion) + (table.discards_work ? " discard" : "");
   for (const std::string& tasks : table.unrelated_tasks) line += attribute("despite", tasks);
-  return line + "\n";
+  line += "\n";
+  for (const auto& [place, values] : table.enums) line += enum_lines(values, place);
+  return line;
 }
 
 // The words of one line. Each function removes those that it reads.
@@ -88,13 +102,37 @@ StoredTable read_table(TableKind kind, SchemaLine& line) {
   return table;
 }
 
-// Returns false if the keyword is unknown or misplaced, or if the line repeats a name. Fields go into `message`.
-bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema& schema, StoredMessage*& message) {
-  if (keyword == "field") {
-    const int number = line.number("", 0);
-    StoredField field{line.required_word(), line.required_word(), line.required_word(), line.text("oneof="), line.flag("group")};
-    return message != nullptr && message->emplace(number, std::move(field)).second;
-  }
+// The last line of each kind, to which the indented lines belong.
+struct OpenLines {
+  StoredTable* table = nullptr;
+  StoredMessage* message = nullptr;
+  StoredField* field = nullptr;
+};
+
+bool read_field(SchemaLine& line, OpenLines& open) {
+  const int number = line.number("", 0);
+  StoredField field{line.required_word(), line.required_word(), line.required_word(), line.text("oneof="), line.flag("group")};
+  field.json_name = line.text("json=");
+  field.is_removed = line.flag("removed");
+  if (open.message == nullptr) return false;
+  const auto [added, is_new] = open.message->emplace(number, std::move(field));
+  open.field = &added->second;
+  return is_new;
+}
+
+bool read_enum_value(SchemaLine& line, const OpenLines& open) {
+  const std::string name = line.required_word();
+  const StoredEnumValue value{line.number("", 0), line.flag("removed")};
+  const std::string place = line.text("place=");
+  if (place.empty()) return open.field != nullptr && open.field->values.emplace(name, value).second;
+  return open.table != nullptr && open.table->enums[place].emplace(name, value).second;
+}
+
+// Returns false if the keyword is unknown or misplaced, or if the line repeats a name.
+bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema& schema, OpenLines& open) {
+  if (keyword == "field") return read_field(line, open);
+  if (keyword == "enum") return read_enum_value(line, open);
+  open = {};
   if (keyword == "build") {
     schema.builds.push_back({line.number<std::uint64_t>("", 0, 16), line.number("version=", 1U)});
     return true;
@@ -108,14 +146,21 @@ bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema
     schema.keys_since = line.number("idempotency-keys=", kNoVersion);
     return std::exchange(schema.service, name).empty() && schema.version > 0;
   }
-  if (keyword == "write") return schema.writes.emplace(name, StoredMethod{line.text("request="), line.number("until=", kNoVersion)}).second;
+  if (keyword == "write" || keyword == "read") {
+    const StoredMethod method{line.text("request="), line.number("until=", kNoVersion), line.text("response=")};
+    return (keyword == "write" ? schema.writes : schema.reads).emplace(name, method).second;
+  }
+  if (keyword == "hook") return schema.hooks.emplace(name, line.number("version=", 1U)).second;
   if (keyword == "message") {
     const auto [added, is_new] = schema.messages.try_emplace(name);
-    message = &added->second;
+    open.message = &added->second;
     return is_new;
   }
   for (std::uint8_t kind = 0; TableKind{kind} <= TableKind::unknown; ++kind) {
-    if (keyword == to_text(TableKind{kind})) return schema.tables.emplace(name, read_table(TableKind{kind}, line)).second;
+    if (keyword != to_text(TableKind{kind})) continue;
+    const auto [added, is_new] = schema.tables.emplace(name, read_table(TableKind{kind}, line));
+    open.table = &added->second;
+    return is_new;
   }
   return false;
 }
@@ -123,7 +168,8 @@ bool read_schema_line(const std::string& keyword, SchemaLine& line, StoredSchema
 base::Status check_types(const StoredSchema& schema) {
   std::vector<std::string_view> types;
   for (const auto& [name, table] : schema.tables) types.insert(types.end(), {table.key, table.value, table.response});
-  for (const auto& [name, method] : schema.writes) types.emplace_back(method.request);
+  for (const auto& [name, method] : schema.writes) types.insert(types.end(), {method.request, method.response});
+  for (const auto& [name, method] : schema.reads) types.insert(types.end(), {method.request, method.response});
   for (const auto& [name, message] : schema.messages) {
     for (const auto& [number, field] : message) types.emplace_back(field.type);
   }
@@ -159,19 +205,20 @@ bool StoredSchema::is_retired(std::string_view method) const {
 std::uint64_t StoredSchema::hash() const { return base::hash64(to_text(*this)); }
 
 std::string to_text(const StoredSchema& schema) {
-  std::string text = "lockstep-schema " + std::string(kSchemaFormat) + "\n";
+  std::string text = "lockstep-schema " + std::to_string(static_cast<int>(schema.format)) + "\n";
   text += "service " + schema.service + attribute("version", schema.version, 0) + attribute("oldest", schema.oldest_version, 1) +
           attribute("generation", schema.generation, 0) + attribute("idempotency-keys", schema.keys_since, kNoVersion) + "\n";
   for (const StoredBuild& build : schema.builds) text += "build " + base::hex(build.hash) + attribute("version", build.version, 0) + "\n";
   for (const auto& [name, table] : schema.tables) text += table_line(name, table);
-  for (const auto& [name, method] : schema.writes) {
-    text += "write " + name + attribute("request", method.request) + attribute("until", method.until, kNoVersion) + "\n";
-  }
+  for (const auto& [name, version] : schema.hooks) text += "hook " + name + attribute("version", version, 0) + "\n";
+  for (const auto& [name, method] : schema.writes) text += method_line("write", name, method);
+  for (const auto& [name, method] : schema.reads) text += method_line("read", name, method);
   for (const auto& [name, message] : schema.messages) {
     text += "message " + name + "\n";
     for (const auto& [number, field] : message) {
       text += "  field " + std::to_string(number) + " " + field.name + " " + field.type + " " + field.label;
-      text += attribute("oneof", field.oneof) + (field.is_group ? " group\n" : "\n");
+      text += attribute("oneof", field.oneof) + (field.is_group ? " group" : "") + attribute("json", field.json_name);
+      text += (field.is_removed ? " removed\n" : "\n") + enum_lines(field.values);
     }
   }
   return text + "end\n";
@@ -179,7 +226,7 @@ std::string to_text(const StoredSchema& schema) {
 
 base::Result<StoredSchema> parse_schema(std::string_view text) {
   StoredSchema schema;
-  StoredMessage* message = nullptr;
+  OpenLines open;
   bool has_begun = false;
   bool has_ended = false;
   for (std::size_t number = 1; !text.empty(); ++number) {
@@ -195,11 +242,13 @@ base::Result<StoredSchema> parse_schema(std::string_view text) {
 
     if (!std::exchange(has_begun, true)) {
       if (keyword != "lockstep-schema") return refuse("is not the first line of a schema");
-      if (line.required_word() != kSchemaFormat) return refuse("names a format of a later release of Lockstep");
+      const std::string format = line.required_word();
+      if (format != "1" && format != "2") return refuse("names a format of a later release of Lockstep");
+      schema.format = format == "1" ? SchemaFormat::first : SchemaFormat::with_history;
       continue;
     }
     has_ended = keyword == "end";
-    if ((!has_ended && !read_schema_line(keyword, line, schema, message)) || !line.is_understood()) {
+    if ((!has_ended && !read_schema_line(keyword, line, schema, open)) || !line.is_understood()) {
       return refuse("is malformed, or repeats an earlier line");
     }
   }

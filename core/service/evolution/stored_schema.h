@@ -24,12 +24,25 @@ using lockstep::detail::kNoVersion;
 // A type is text: `uint32`, the elements of a tuple such as `string,int64`, or a message such as `.jobs.Job`. Empty: it has no bytes.
 inline bool is_message_type(std::string_view type) { return type.starts_with('.'); }
 
+// Format 1 lacks all that the comments below mark with (2). A cluster stores it below feature level 21.
+enum class SchemaFormat : std::uint8_t { first = 1, with_history = 2 };
+
+struct StoredEnumValue {
+  int number = 0;
+  bool is_removed = false;  // the last build lacks this name
+};
+using StoredEnum = std::map<std::string, StoredEnumValue>;  // by name
+
 struct StoredField {
   std::string name;
   std::string type;
   std::string label;       // singular, optional, required, repeated, packed or map
   std::string oneof = {};  // empty: none
   bool is_group = false;
+
+  std::string json_name = {};  // (2) empty unless the .proto file gives one
+  StoredEnum values = {};      // (2)
+  bool is_removed = false;     // (2) the last build lacks this number
 };
 using StoredMessage = std::map<int, StoredField>;  // by number
 
@@ -49,6 +62,9 @@ struct StoredTable {
   bool discards_work = false;
   std::set<std::string> unrelated_tasks = {};
 
+  // (2) The enums of .proto files that are not fields, by their places, such as `key1` for the second element of the key.
+  std::map<std::string, StoredEnum> enums = {};
+
   bool has_work() const { return kind == TableKind::timers || kind == TableKind::tasks || kind == TableKind::outbox; }
   bool is_plain() const { return kind == TableKind::table || kind == TableKind::set || kind == TableKind::value; }
 };
@@ -56,6 +72,7 @@ struct StoredTable {
 struct StoredMethod {
   std::string request;
   std::uint32_t until = kNoVersion;
+  std::string response = {};  // (2)
 };
 
 struct StoredBuild {
@@ -75,6 +92,10 @@ struct StoredSchema {
   std::vector<StoredBuild> builds = {};                             // those that may still run; the last one was merged last
   std::uint32_t keys_since = kNoVersion;                            // the first version with idempotency keys
 
+  SchemaFormat format = SchemaFormat::first;
+  std::map<std::string, std::uint32_t> hooks = {};              // (2) their versions; those up to `version` have been started
+  std::map<std::string, StoredMethod, std::less<>> reads = {};  // (2) those of the last build
+
   // Returns null if the schema has no such table.
   const StoredTable* find(std::string_view table) const;
   // The internal tables of a dropped index count as dropped too.
@@ -84,6 +105,8 @@ struct StoredSchema {
 };
 
 StoredSchema declared_schema(const Schema& schema);
+// Omits what the format lacks.
+StoredSchema in_format(StoredSchema declared, SchemaFormat format);
 
 std::string to_text(const StoredSchema& schema);
 // Fails with `invalid`, and names the line, if the text is malformed.

@@ -5,19 +5,21 @@
 
 namespace service::inline lockstep_internal {
 
-lockstep::SchemaReport schema_report(const Machine& machine) {
+lockstep::SchemaReport schema_report(const CallContext& context) {
+  const Machine& machine = context.machine;
   lockstep::SchemaReport report;
   report.set_cluster_id(machine.cluster().value());
   report.set_member_id(machine.member().value());
   report.set_version(machine.header().version);
-  if (machine.has_accepted_build()) report.set_schema_hash(machine.declared_hash());
+  // A leader of any release waits for a member that seems to have another schema.
+  if (machine.has_accepted_build()) report.set_schema_hash(holds_version(context) ? ~machine.declared_hash() : machine.declared_hash());
   if (machine.versions().too_old_version() != 0) report.set_needed_version(machine.declared_schema().oldest_version);
   return report;
 }
 
 bool SchemaMonitor::is_reached() const {
   const Machine& machine = context_.machine;
-  return !machine.is_founded() || !machine.rules().stores_schema || has_own_schema(machine);
+  return !machine.is_founded() || !machine.rules().stores_schema || has_own_schema(machine) || holds_version(context_);
 }
 
 std::optional<std::string> SchemaMonitor::next(const std::vector<std::optional<std::string>>& answers) {

@@ -18,7 +18,7 @@ namespace service::inline lockstep_internal {
 // lockstep.SchemaReport, which may be empty -> lockstep.SchemaReport
 inline constexpr std::string_view kPeerSchemaPath = "/lockstep.service.Peers/Schema";
 
-lockstep::SchemaReport schema_report(const Machine& machine);
+lockstep::SchemaReport schema_report(const CallContext& context);
 
 class SchemaMonitor final : public node::Agreement {
  public:

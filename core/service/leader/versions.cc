@@ -1,6 +1,7 @@
 #include "core/service/leader/versions.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "core/service/evolution/comparison.h"
@@ -17,8 +18,12 @@ std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definitio
   return hooks;
 }
 
-bool must_wait(const Machine& machine) {
-  return machine.versions().is_frozen() || !machine.state().incomplete_indexes().empty() || machine.work().pending_hook();
+bool has_failed_hook(const Machine& machine) { return std::ranges::count(machine.work().failed(), WorkKind::hook, &FailedWork::kind) > 0; }
+
+// `has_data` is false in a new cluster, whose tasks run only once it serves. Waiting is safe at any feature level, so the member's own decides.
+bool must_wait(const Machine& machine, bool has_data) {
+  if (machine.versions().is_frozen() || !machine.state().incomplete_indexes().empty() || machine.work().pending_hook()) return true;
+  return has_data && machine.own_rules().awaits_tasks && (has_failed_hook(machine) || !awaited_tasks(machine).empty());
 }
 
 // It also stops before a drop, so that the handlers of that version can finish with the table.
@@ -35,6 +40,25 @@ std::uint32_t next_stop(const Machine& machine, std::uint32_t target) {
   return target;
 }
 
+// An earlier feature level has not recorded which tasks its hooks have started, so any may be one of them.
+std::set<std::string> begun_tasks(const Machine& machine) {
+  if (machine.header().begun_tasks) return *machine.header().begun_tasks;
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  const auto has_run = [&machine](const lockstep::detail::Hook& hook) {
+    return hook.is_of_author() && hook.version <= machine.header().version;
+  };
+  if (definition.oldest_version == 1 && std::ranges::none_of(definition.hooks, has_run)) return {};
+
+  std::set<std::string> names;
+  const std::vector<FailedWork> failed = machine.work().failed();
+  for (TableId id = 0; id < definition.tables.size(); ++id) {
+    const lockstep::detail::TableDefinition& table = definition.tables[id];
+    if (!table.has_tasks || table.is_internal) continue;
+    if (machine.tables().size(id) > 0 || std::ranges::count(failed, table.name, &FailedWork::handler) > 0) names.insert(table.name);
+  }
+  return names;
+}
+
 std::string version_command(const Machine& machine, std::uint32_t version, std::string_view schema) {
   const lockstep::detail::Definition& definition = machine.schema().definition();
   const std::string hooks = encode_hooks(hooks_up_to(definition, version), schema);
@@ -47,9 +71,10 @@ bool founds_with_schema(const Machine& machine, std::uint32_t target) {
 }
 
 // Chooses the next version for the node's version monitor, which leaves a running cluster with feature level 18 to SchemaMonitor.
-std::optional<std::uint32_t> next_version(const Machine& machine, std::uint32_t target) {
+std::optional<std::uint32_t> next_version(const CallContext& context, std::uint32_t target) {
+  const Machine& machine = context.machine;
   const lockstep::detail::Definition& definition = machine.schema().definition();
-  if (must_wait(machine)) return std::nullopt;
+  if (must_wait(machine, machine.is_founded() || context.is_restored)) return std::nullopt;
   std::uint32_t version = next_stop(machine, target);
   if (!founds_with_schema(machine, target)) {
     const bool needs_schema = machine.is_founded() && (machine.rules().stores_schema || !definition.drops.empty());
@@ -69,7 +94,7 @@ bool may_serve(const CallContext& context, bool has_target, bool has_step) {
   if (has_step || machine.header().version == 0) return false;
   if (context.is_restored) return true;
   // It waits for another build, or a drop waits for work, which only a running cluster does.
-  if (!must_wait(machine)) return machine.header().version >= machine.declared_schema().oldest_version;
+  if (!must_wait(machine, false)) return machine.header().version >= machine.declared_schema().oldest_version;
 
   // No command below feature level 17 resumes a fill that has crashed.
   const auto has_no_task = [&machine](const lockstep::detail::IndexDefinition* index) { return machine.tables().size(index->fill) == 0; };
@@ -78,10 +103,30 @@ bool may_serve(const CallContext& context, bool has_target, bool has_step) {
 
 }  // namespace
 
+std::vector<std::string> awaited_tasks(const Machine& machine) {
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  const std::uint32_t next = next_stop(machine, definition.version);
+  std::vector<std::string> awaited;
+  for (const std::string& name : begun_tasks(machine)) {
+    const auto does_without_it = [&](const lockstep::detail::Drop& drop) {
+      return drop.since == next && ((drop.name == name && drop.discards_work) || std::ranges::count(drop.unrelated_tasks, name) > 0);
+    };
+    const bool is_exempt = std::ranges::count(definition.endless_tasks, name) > 0 || std::ranges::any_of(definition.drops, does_without_it);
+    if (!is_exempt && !machine.is_dropped(name)) awaited.push_back(name);
+  }
+  return awaited;
+}
+
+std::string ignore_tasks_command(const Machine& machine, std::string_view name) {
+  std::string names;
+  for (const std::string& table : begun_tasks(machine)) names += table + " ";
+  return encode({CommandKind::ignore_tasks, 0, machine.header().version, name, names});
+}
+
 StoredSchema schema_at(const Machine& machine, std::uint32_t version) {
   StoredSchema stored = machine.stored_schema() != nullptr ? *machine.stored_schema() : StoredSchema{machine.declared_schema().service};
   if (machine.build_check().skipped().schema && !check_fit(stored, machine.declared_schema())) stored = retired_part(std::move(stored));
-  StoredSchema next = merge_schemas(stored, machine.declared_schema(), version);
+  StoredSchema next = merge_schemas(stored, in_format(machine.declared_schema(), machine.schema_format()), version);
 
   // The remedy for such an index is another since(), which the schema would forbid.
   for (const std::string& index : unstarted_indexes(machine)) {
@@ -112,10 +157,14 @@ bool has_own_schema(const Machine& machine) {
 }
 
 std::optional<StoredSchema> next_schema(const Machine& machine) {
-  const std::uint32_t target = machine.declared_schema().version;
-  const bool waits = target > machine.header().version ? must_wait(machine) : machine.versions().is_frozen();
-  if (!machine.rules().stores_schema || has_own_schema(machine) || waits || machine.versions().too_old_version() != 0) return std::nullopt;
-  return schema_at(machine, next_stop(machine, target));
+  const bool is_ahead = machine.declared_schema().version > machine.header().version;
+  const bool waits = is_ahead ? must_wait(machine, true) : machine.versions().is_frozen();
+  return waits ? std::nullopt : planned_schema(machine);
+}
+
+std::optional<StoredSchema> planned_schema(const Machine& machine) {
+  if (!machine.rules().stores_schema || has_own_schema(machine) || machine.versions().too_old_version() != 0) return std::nullopt;
+  return schema_at(machine, next_stop(machine, machine.declared_schema().version));
 }
 
 std::optional<DropObstacle> drop_obstacle(const Machine& machine, const StoredSchema& next) {
@@ -138,9 +187,31 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
     return version_command(machine, version, founds_with_schema(machine, target) ? to_text(schema_at(machine, version)) : "");
   };
   const auto log_raised = [&context] { log_version(context); };
-  const auto step = [&context](std::uint32_t target) { return next_version(context.machine, target); };
+  const auto step = [&context](std::uint32_t target) { return next_version(context, target); };
   const auto is_usable = [&context](bool has_target, bool has_step) { return may_serve(context, has_target, has_step); };
-  return {path, definition.version, current, raise_command, log_raised, step, is_usable};
+  const auto is_held = [&context] { return holds_version(context); };
+  return {path, definition.version, current, raise_command, log_raised, step, is_usable, is_held};
+}
+
+bool holds_version(const CallContext& context) {
+  const StoredSchema* const stored = context.machine.stored_schema();
+  const std::uint32_t target = context.machine.declared_schema().version;
+  const bool is_under_way =
+      stored != nullptr && stored->version < target && !stored->builds.empty() && stored->builds.back().version == target;
+  return context.awaits_finalization() && !is_under_way;
+}
+
+void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& status) {
+  const Machine& machine = context.machine;
+  status.set_version(static_cast<std::uint32_t>(machine.header().version));
+  status.set_supported_version(machine.declared_schema().version);
+  status.set_schema_hash(machine.declared_hash(SchemaFormat::with_history));
+  status.set_lacks_schema(!has_own_schema(machine));
+  if (!status.lacks_schema()) return;
+
+  status.set_awaits_operator(status.awaits_operator() || holds_version(context));
+  const std::optional<StoredSchema> next = next_schema(machine);
+  status.set_awaits_work(machine.rules().stores_schema && (!next || drop_obstacle(machine, *next)));
 }
 
 std::optional<std::string> next_upgrade_command(const Machine& machine) {

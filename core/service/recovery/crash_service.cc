@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/base/utf8.h"
+#include "core/service/leader/versions.h"
 #include "lockstep/outbox.h"
 
 namespace service::inline lockstep_internal {
@@ -55,6 +56,7 @@ void CrashService::add_to(rpc::Server& server) {
   server.add_unary("/lockstep.Crashes/Enable", enable_);
   server.add_unary("/lockstep.Crashes/RetryWork", retry_work_);
   server.add_unary("/lockstep.Crashes/DiscardWork", discard_work_);
+  server.add_unary("/lockstep.Crashes/IgnoreTasks", ignore_tasks_);
   server.add_unary("/lockstep.Crashes/Release", release_);
 }
 
@@ -154,6 +156,18 @@ void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRe
 
 void CrashService::discard_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
   writes_.take(context_, writes_).start(call, encode({CommandKind::discard_work, 0, request.id()}));
+}
+
+void CrashService::ignore_tasks(rpc::UnaryCall& call, const lockstep::IgnoreTasksRequest& request) {
+  if (std::ranges::count(awaited_tasks(context_.machine), request.name()) == 0) {
+    return call.fail(
+        failure(rpc::StatusCode::not_found, "no version waits for tasks of that name; `lockstep crashes list` shows the names"));
+  }
+  if (!context_.machine.rules().awaits_tasks) {
+    return call.fail(
+        failure(rpc::StatusCode::failed_precondition, "the cluster lacks feature level 21; finish the upgrade of Lockstep first"));
+  }
+  writes_.take(context_, writes_).start(call, ignore_tasks_command(context_.machine, request.name()));
 }
 
 void CrashService::release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {

@@ -32,6 +32,7 @@ class CrashService {
   void enable(rpc::UnaryCall& call, const lockstep::EnableHandlerRequest& request);
   void retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request);
   void discard_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request);
+  void ignore_tasks(rpc::UnaryCall& call, const lockstep::IgnoreTasksRequest& request);
   void release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& request);
   // Fails the call if it returns false.
   bool is_blocked_by(rpc::UnaryCall& call, std::uint64_t entry);
@@ -48,6 +49,7 @@ class CrashService {
   Handler<lockstep::EnableHandlerRequest> enable_{context_, *this, &CrashService::enable};
   Handler<lockstep::FailedWorkRequest> retry_work_{context_, *this, &CrashService::retry_work};
   Handler<lockstep::FailedWorkRequest> discard_work_{context_, *this, &CrashService::discard_work};
+  Handler<lockstep::IgnoreTasksRequest> ignore_tasks_{context_, *this, &CrashService::ignore_tasks};
   Handler<lockstep::ReleaseWorkRequest> release_{context_, *this, &CrashService::release};
 };
 

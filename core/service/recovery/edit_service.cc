@@ -25,7 +25,8 @@ std::optional<rpc::Status> EditService::refusal(std::uint64_t schema_hash) const
   if (!machine.rules().stores_schema || machine.stored_schema() == nullptr) {
     return refuse("the cluster has no stored schema yet; run the same build on all members");
   }
-  if (schema_hash != machine.declared_hash()) return refuse("this member has another schema; run `edit` with the member's own build");
+  const bool is_own = schema_hash == machine.declared_hash() || schema_hash == machine.declared_hash(SchemaFormat::with_history);
+  if (!is_own) return refuse("this member has another schema; run `edit` with the member's own build");
   return std::nullopt;
 }
 

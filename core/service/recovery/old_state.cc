@@ -33,7 +33,7 @@ void OldStateRecovery::wait_one_heartbeat() {
 std::optional<std::string> OldStateRecovery::respond(std::string_view request) {
   lockstep::SchemaReport theirs;
   if (context_.is_stopping || context_.is_stopped || !node::parse(theirs, request)) return std::nullopt;
-  const lockstep::SchemaReport own = schema_report(context_.machine);
+  const lockstep::SchemaReport own = schema_report(context_);
   const bool can_help = theirs.needed_version() != 0 && theirs.needed_version() <= own.version();
   const bool is_peer = theirs.cluster_id() == own.cluster_id() && theirs.member_id() != own.member_id();
   if (can_help && is_peer && context_.replica.status().role == raft::Role::leader)
@@ -55,7 +55,7 @@ void OldStateRecovery::on_timer() {
   }
   context_.world.observer.reached(base::Mark::service_state_too_old);
   round_.follow(node::peers_of(context_.replica.configuration(), machine.member()));
-  round_.ask(kPeerSchemaPath, schema_report(machine).SerializeAsString(), context_.config.election_timeout);
+  round_.ask(kPeerSchemaPath, schema_report(context_).SerializeAsString(), context_.config.election_timeout);
 }
 
 void OldStateRecovery::on_round_over(std::vector<node::PeerResponse> responses) {

@@ -43,11 +43,15 @@ std::string parked_text(const std::string& reason) {
 void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
   const Machine& machine = context.machine;
   const Tables& tables = machine.tables();
-  if (machine.rules().stores_schema && machine.is_founded() && !has_own_schema(machine)) {
-    const std::optional<StoredSchema> next = machine.schema().definition().drops.empty() ? std::nullopt : next_schema(machine);
+  if (machine.rules().stores_schema && machine.is_founded() && !has_own_schema(machine) && !holds_version(context)) {
+    const std::optional<StoredSchema> next = machine.schema().definition().drops.empty() ? std::nullopt : planned_schema(machine);
     const std::optional<DropObstacle> obstacle = next ? drop_obstacle(machine, *next) : std::nullopt;
+    const bool is_ahead = machine.declared_schema().version > machine.header().version;
+    const std::vector<std::string> awaited = is_ahead ? awaited_tasks(machine) : std::vector<std::string>();
+    for (const std::string& name : awaited) add_unfinished(all, "awaited", name, 1, "a hook may have started these tasks as a migration");
     if (obstacle) add_unfinished(all, obstacle->is_running_task ? "migrating" : "drop", obstacle->table, 1, obstacle->reason);
-    else add_unfinished(all, "upgrade", "", 1, "the cluster does not have the version or the schema of this member's build yet");
+    else if (awaited.empty())
+      add_unfinished(all, "upgrade", "", 1, "the cluster does not have the version or the schema of this member's build yet");
   }
   for (TableId table = 0; table < tables.table_count(); ++table) {
     const std::string& name = tables.name(table);

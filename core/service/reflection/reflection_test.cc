@@ -68,7 +68,7 @@ TEST_CASE("both versions of reflection list the services") {
     for (const Response::Service& one : response.services().service()) names += one.name() + " ";
     CHECK(names ==
           "etcdserverpb.Cluster etcdserverpb.Maintenance grpc.health.v1.Health grpc.reflection.v1.ServerReflection "
-          "grpc.reflection.v1alpha.ServerReflection lockstep.Crashes lockstep.Edits lockstep.Sessions tokens.Tokens ");
+          "grpc.reflection.v1alpha.ServerReflection lockstep.Crashes lockstep.Edits lockstep.Sessions lockstep.Upgrades tokens.Tokens ");
     stream.channel->half_close(stream);
     CHECK(stream.end() == rpc::StatusCode::ok);
   }

@@ -53,7 +53,7 @@ class ServiceApplication final : public node::Application {
   }
 
   void add_to(node::PeerService& peers) override {
-    peers.add_constant(version_path(schema_), std::to_string(schema_.definition().version));
+    peers.add_level(version_path_, schema_.definition().version, [](node::Context& context) { return *context.application->own_level(); });
     peers.add(kPeerChangesPath, [this](rpc::UnaryCall& call, std::string_view request) { serve_changes(machine_, call, request); });
     const Rules understood = Rules::at(options_.config.understood_level);
     if (!understood.skips_crashes) return;
@@ -76,6 +76,7 @@ class ServiceApplication final : public node::Application {
   io::Observer& observer_;
   const Options options_;
   const Schema schema_;
+  const std::string version_path_ = version_path(schema_);
   Machine machine_;
   RunningService* running_ = nullptr;  // from run() on; no peer calls after its end
 };

@@ -112,6 +112,8 @@ base::Status RunningService::on_serving() {
 
 void RunningService::add_status(etcdserverpb::StatusResponse& response) { add_crash_errors(context_.machine, crash_recovery_, response); }
 
+void RunningService::add_upgrade_status(lockstep::UpgradeStatus& status) const { describe_upgrade(context_, status); }
+
 void RunningService::on_leader(base::MemberId leader) {
   if (leader == context_.machine.member()) context_.machine.set_led_term(context_.replica.status().term);
   if (leader != base::MemberId::none) context_.leaderless_since.reset();

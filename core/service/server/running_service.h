@@ -55,6 +55,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   bool begin_initial_check(io::Completion& done) override;
   base::Status on_serving() override;
   void add_status(etcdserverpb::StatusResponse& response) override;
+  void add_upgrade_status(lockstep::UpgradeStatus& status) const override;
   void on_state_difference(base::MemberId member, base::LogIndex last_equal) override { search_.start(member, last_equal); }
   void add_metrics(node::MetricsText& text) override;
   bool has_data_for_backup() const override { return context_.machine.is_founded(); }

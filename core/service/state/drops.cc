@@ -18,6 +18,17 @@ struct Unfinished {
   std::uint64_t lost_count = 0;
 };
 
+// Names each table that this version drops, and that has rows.
+std::string rows_at_risk(const Tables& tables, const StoredSchema& after, std::uint32_t version) {
+  std::string text;
+  for (const auto& [name, table] : after.tables) {
+    const std::size_t count = rows_in(tables, name);
+    if (table.dropped_since != version || count == 0 || table.has_work() || table.kind == TableKind::index) continue;
+    text += (text.empty() ? "the " : " and the ") + std::to_string(count) + " rows of \"" + name + "\"";
+  }
+  return text.empty() ? "the rows that the dropped tables then have" : text;
+}
+
 // Nothing says which tables a task reads, so any may be a migration of this one. That includes tasks that the same version discards.
 std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& tables, const StoredSchema& after,
                                           const std::string& name) {
@@ -26,8 +37,8 @@ std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& 
     const bool may_run = tasks != nullptr && tasks->kind == TableKind::tasks && tasks->dropped_since >= after.find(name)->dropped_since;
     return may_run && !after.find(name)->unrelated_tasks.contains(handler);
   };
-  const std::string loss = ". If you discard that work, the leader erases the " + std::to_string(rows_in(tables, name)) + " rows of \"" +
-                           name + "\", whether they are copied or not";
+  const std::string loss = ". If you discard that work, the leader erases " + rows_at_risk(tables, after, after.find(name)->dropped_since) +
+                           ", whether they are copied or not";
 
   for (const FailedWork& failed : work.failed) {
     if (failed.kind != WorkKind::hook && !may_need_it(failed.handler)) continue;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <variant>
 
 #include "core/base/assert.h"
@@ -232,6 +233,7 @@ base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& w
 
   const auto* const error = std::get_if<lockstep::Error>(&*outcome);
   if (work_observer_ != nullptr) work_observer_->on_work(which, error != nullptr ? &error->message : nullptr);
+  if (is_success(*outcome)) note_begun_tasks(entry, work);
   if (error != nullptr) {
     if (entry.rules.parks_failed_work && !entry.is_step_skipped()) gate_.on_error(entry.step);
     const std::string whose = work.kind == WorkKind::result ? "an outbox's result" : "a " + std::string(which.kind) + "'s";
@@ -240,6 +242,13 @@ base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& w
   }
   warn_if_slow(which.name, spent_before);
   return outcome;
+}
+
+// If the step is dropped for lack of space, its own table keeps the version waiting, and the entry's end removes the empty ones.
+void HandlerRunner::note_begun_tasks(const EntryContext& entry, const Work& work) {
+  std::optional<std::set<std::string>>& begun = state_.header().begun_tasks;
+  if (!begun || (work.kind != WorkKind::hook && !begun->contains(work.handler))) return;
+  for (const TableId table : entry.rows.started_tasks()) begun->insert(state_.tables().name(table));
 }
 
 base::Result<Outcome> HandlerRunner::inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader) {

@@ -72,6 +72,7 @@ class HandlerRunner final : private RowLossListener, private node::CommitWait {
   std::optional<Outcome> refusal(EntryContext& entry, const RunningHandler& which) const;
   Outcome run_watched(const EntryContext& entry, RunningHandler which, const std::function<Outcome()>& handler);
   void drop_effects();
+  void note_begun_tasks(const EntryContext& entry, const Work& work);
   void warn_if_slow(std::string_view handler, base::Duration spent_before);
   void watch_large_write(const CrashRecord& place);
   void on_row_lost(const base::Error& error) override;

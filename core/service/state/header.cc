@@ -8,14 +8,15 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-constexpr std::uint8_t kHeaderFormat = 4;
+constexpr std::uint8_t kHeaderFormat = 5;
+constexpr std::uint8_t kLevelHeaderFormat = 4;  // without the tasks
 // The formats without a level. Releases that would ignore a hold or kept work cannot read the last two, also not from a backup.
 constexpr std::uint8_t kFirstHeaderFormat = 1;
 constexpr std::uint8_t kHeldHeaderFormat = 2;
 constexpr std::uint8_t kKeptWorkHeaderFormat = 3;
 
 std::uint8_t format_of(const Header& header) {
-  if (header.level != 0) return kHeaderFormat;
+  if (header.level != 0) return header.begun_tasks ? kHeaderFormat : kLevelHeaderFormat;
   if (header.is_held) return kHeldHeaderFormat;
   return header.has_kept_work ? kKeptWorkHeaderFormat : kFirstHeaderFormat;
 }
@@ -38,6 +39,10 @@ std::string encode(const Header& header) {
     writer.u8(header.is_held ? 1 : 0);
     writer.u64(static_cast<std::uint64_t>(header.keys_erased_until.time_since_epoch().count()));
   }
+  if (format_of(header) == kHeaderFormat) {
+    writer.u32(static_cast<std::uint32_t>(header.begun_tasks->size()));
+    for (const std::string& table : *header.begun_tasks) writer.bytes(table);
+  }
   writer.bytes(header.name);
   for (const std::uint64_t number : {header.version, header.next_row, header.write_count, header.changes}) writer.u64(number);
   writer.u64(static_cast<std::uint64_t>(header.now.time_since_epoch().count()));
@@ -52,11 +57,15 @@ std::optional<Header> decode_header(std::string_view row) {
   Header header;
   header.is_held = format == kHeldHeaderFormat;
   header.has_kept_work = format == kKeptWorkHeaderFormat;
-  if (format == kHeaderFormat) {
+  if (format >= kLevelHeaderFormat) {
     header.level = reader.u32();
     header.is_held = reader.u8() != 0;
     header.keys_erased_until += base::Duration(reader.u64());
     if (header.level == 0) return std::nullopt;
+  }
+  if (format == kHeaderFormat) {
+    header.begun_tasks.emplace();
+    for (std::uint32_t left = reader.u32(); left > 0 && reader.ok(); --left) header.begun_tasks->emplace(reader.bytes());
   }
   header.name = reader.bytes();
   for (std::uint64_t* const number : {&header.version, &header.next_row, &header.write_count, &header.changes}) *number = reader.u64();

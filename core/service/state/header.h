@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -33,7 +34,10 @@ struct Header {
   // From feature level 20 on:
   std::uint32_t level = 0;                // the cluster's feature level, at which a restore begins; 0 before
   lockstep::Time keys_erased_until = {};  // the latest expiry of an idempotency key that has been erased
-  // Below that level:
+  // The tables that have tasks which a hook has started, directly or through other tasks. nullopt: that is unknown, because the version has
+  // last risen below feature level 21.
+  std::optional<std::set<std::string>> begun_tasks = {};
+  // Below feature level 20:
   bool has_kept_work = false;  // a timer is parked, or the list of failed work is not empty
 
   void advance(base::Instant stamp);

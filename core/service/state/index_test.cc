@@ -2,6 +2,7 @@
 #include <memory>
 #include <string>
 
+#include "core/node/level_list.h"
 #include "core/service/testing/features_cluster.h"
 
 namespace service::testing {
@@ -28,13 +29,14 @@ TEST_CASE("a new cluster runs the handlers of all versions in order, and an upgr
   CHECK_EQ(cluster.get(0, "versions"), "12");
 }
 
-TEST_CASE("a handler that a later build adds for an old version never runs, not even when a member applies that entry again") {
+TEST_CASE("below feature level 21, a hook that a later build adds for an old version never runs, not even in a replay") {
   const auto without_hook = [] {
     auto service = std::make_unique<Features>(1);
     lockstep::detail::definition_of(*service).hooks.clear();
     return service;
   };
   FeaturesCluster cluster(1, without_hook);
+  cluster[0].options.config.understood_level = node::Level::parked_work;
   cluster.start();
   cluster[0].crash(io::sim::CrashKind::power_loss);
   cluster.restart(0, first_release);

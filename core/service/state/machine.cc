@@ -31,6 +31,7 @@ Machine::Machine(const io::World& world, sqlite::BackendOptions options, const S
     : node::Machine(world, std::move(options), bulk_of),
       state_(schema, stores_),
       declared_hash_(state_.declared_schema().hash()),
+      first_format_hash_(in_format(state_.declared_schema(), SchemaFormat::first).hash()),
       understood_(understood),
       crash_gate_(world_, *this, build),
       build_check_(world_, *this, base::mix64(crash_gate_.build(), declared_hash_)) {}
@@ -51,6 +52,7 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::confirm_error: return "ErrorConfirm";
     case CommandKind::retry_work: return "WorkRetry";
     case CommandKind::discard_work: return "WorkDiscard";
+    case CommandKind::ignore_tasks: return "TasksIgnore";
     case CommandKind::resume_fill: return "FillResume";
     case CommandKind::release: return "HoldRelease";
     case CommandKind::erase_dropped: return "DroppedErase";
@@ -202,6 +204,7 @@ base::Status Machine::apply_for_service(const replica::Command& logged, std::str
   if (base::Status executed = execute(entry); !executed) return executed;
 
   crashes_.add_skips(entry);
+  versions_.forget_finished_tasks();
   if (std::ranges::any_of(crash_gate_.skips(), &CrashCommand::is_by_operator)) build_check_.forget_noted_entry();
   if (!rows.status()) return rows.status();
   const bool is_call = command->kind == CommandKind::call;
@@ -231,6 +234,7 @@ base::Status Machine::execute(EntryContext& entry) {
     case CommandKind::resume_fill: work_.earlier().resume_fill(entry); break;
 
     case CommandKind::set_version: return versions_.set_version(entry);
+    case CommandKind::ignore_tasks: versions_.ignore_tasks(entry); break;
     case CommandKind::erase_dropped:
       if (const StoredSchema* const stored = state_.binding_schema())
         erase_dropped(entry.rows, tables(), *stored, command.name, command.number);

@@ -52,12 +52,17 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   const Tables& tables() const { return state_.tables(); }
   CrashTables crash_tables() const { return state_.crash_tables(); }
   Rules rules() const { return state_.rules(); }
+  // Those of the newest level that this member supports.
+  Rules own_rules() const { return Rules::at(understood_); }
   bool is_founded() const { return state_.is_founded(); }
   bool is_dropped(std::string_view table) const { return state_.is_dropped(table); }
   // A view is valid until the next call. An error is the disk's, and the member must stop.
   base::Result<std::optional<std::string_view>> row(TableId table, std::string_view key) { return state_.tables().get(table, key); }
 
-  std::uint64_t declared_hash() const { return declared_hash_; }
+  // The format in which the cluster stores a schema now, and the hash of this build's in that format.
+  SchemaFormat schema_format() const { return rules().has_schema_history ? SchemaFormat::with_history : SchemaFormat::first; }
+  std::uint64_t declared_hash() const { return declared_hash(schema_format()); }
+  std::uint64_t declared_hash(SchemaFormat format) const { return format == SchemaFormat::first ? first_format_hash_ : declared_hash_; }
   // This build has passed all checks against the member's data so far.
   bool has_accepted_build() const { return build_check_.has_passed() && versions_.too_old_version() == 0; }
   std::string recent_changes(base::LogIndex after) const { return state_.history().excerpt(after, applied(), schema(), tables()); }
@@ -101,6 +106,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
 
   State state_;
   const std::uint64_t declared_hash_;
+  const std::uint64_t first_format_hash_;
   const node::Level understood_;
   CrashGate crash_gate_;
   BuildCheck build_check_;

@@ -1,5 +1,6 @@
 #include "core/service/state/transaction.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -40,6 +41,7 @@ Transaction::~Transaction() {
 
 base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, lockstep::Write& its_at, bool may_write, ReadSet* reads) {
   at = &its_at;
+  started_tasks_.clear();
   may_write_ = may_write;
   reads_ = reads;
   tracks_scans = reads != nullptr;
@@ -118,6 +120,9 @@ bool Transaction::set_timer(TableId table, std::string_view key, std::optional<l
     if (!erase(schema_.deadlines(), key_of(timer))) unpark(timer);
   }
   if (!deadline) return erase(table, key);
+  const auto* const own = table < schema_.own_table_count() ? &schema_.definition().tables[table] : nullptr;
+  if (own != nullptr && own->has_tasks && !own->is_internal && std::ranges::count(started_tasks_, table) == 0)
+    started_tasks_.push_back(table);
   put(table, key, lockstep::detail::encode(*deadline));
   put(schema_.deadlines(), key_of({*deadline, tables_.name(table), std::string(key)}), {});
   return before.has_value();

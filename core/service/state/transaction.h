@@ -40,6 +40,9 @@ class Transaction final : public lockstep::detail::Rows {
   // Returns the status of the functions below when they are called outside run().
   const base::Status& status() const { return status_; }
 
+  // The author's tables in which the last handler has started a task.
+  const std::vector<TableId>& started_tasks() const { return started_tasks_; }
+
   // The `noexcept` functions could leave the index or a cache half changed, so a lack of memory in them ends the process.
   std::size_t size(TableId table) override;
   bool contains(TableId table, std::string_view key) override;
@@ -68,6 +71,7 @@ class Transaction final : public lockstep::detail::Rows {
   Tables& tables_;
   io::Budget& budget_;
   bool may_write_ = true;
+  std::vector<TableId> started_tasks_;
   base::Status status_;
   ReadSet* reads_ = nullptr;
   RowLossListener* const loss_listener_;

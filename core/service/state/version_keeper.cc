@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -115,6 +116,7 @@ base::Status VersionKeeper::set_version(EntryContext& entry) {
   if (entry.rules.keeps_work && is_frozen()) return {};
   if (!store_schema(entry) || command.number <= before) return {};  // two leaders may have proposed it
 
+  if (entry.rules.awaits_tasks && !header.begun_tasks) header.begun_tasks.emplace();
   const std::vector<NamedHook> hooks = *decode_hooks(command.payload);
   for (const NamedHook& hook : hooks) {
     if (hook.version <= before) continue;
@@ -126,6 +128,27 @@ base::Status VersionKeeper::set_version(EntryContext& entry) {
   header.version = command.number;
   if (state_.listener() != nullptr) state_.listener()->on_all_changed();
   return {};
+}
+
+void VersionKeeper::ignore_tasks(EntryContext& entry) {
+  Header& header = state_.header();
+  if (entry.command.number != header.version) return;
+  if (!header.begun_tasks) {
+    header.begun_tasks.emplace();
+    std::string_view names = entry.command.payload;
+    for (std::size_t end = 0; (end = names.find(' ')) != std::string_view::npos; names.remove_prefix(end + 1))
+      header.begun_tasks->emplace(names.substr(0, end));
+  }
+  header.begun_tasks->erase(std::string(entry.command.name));
+  world_.observer.log(io::Level::warn, "an operator lets the service's next version begin before these tasks have finished",
+                      {{"tasks", entry.command.name}});
+}
+
+void VersionKeeper::forget_finished_tasks() {
+  std::optional<std::set<std::string>>& begun = state_.header().begun_tasks;
+  if (!begun) return;
+  std::erase_if(
+      *begun, [&tables = state_.tables()](const std::string& name) { return !tables.find(name) || tables.size(*tables.find(name)) == 0; });
 }
 
 }  // namespace service

@@ -3,6 +3,7 @@
 //
 // Invariants:
 //   - The version never falls, and each hook is started once, with the version that it names.
+//   - Between entries, each table in Header::begun_tasks has rows.
 //   - `$schema` has at most one row. Each stored schema has the generation after its predecessor's.
 //   - While too_old_version() is not 0, the member applies no command.
 #pragma once
@@ -35,6 +36,9 @@ class VersionKeeper {
   base::Status check(const Command& command) const;
   // Applies one that check() accepts. An error is the disk's.
   base::Status set_version(EntryContext& entry);
+  void ignore_tasks(EntryContext& entry);
+  // Call it at the end of each entry.
+  void forget_finished_tasks();
 
  private:
   bool sets_too_old_version(const Command& command) const;

@@ -1,0 +1,209 @@
+// lockstep upgrade: shows what the members run, and makes an upgrade irreversible.
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "apps/lockstep/cluster/admin_options.h"
+#include "apps/lockstep/cluster/commands.h"
+#include "apps/lockstep/doctor/report.h"
+#include "apps/lockstep/doctor/rules.h"
+#include "core/api/maintenance.pb.h"
+#include "core/api/upgrade.pb.h"
+
+namespace lockstep {
+
+namespace {
+
+struct MemberUpgrade {
+  ListedMember listed;
+  bool has_responded = false;
+  std::optional<UpgradeStatus> status = {};  // nullopt also if its release lacks the service
+};
+
+// Asks each endpoint for its status, or finalizes it. The result has all members, also those that are not among the endpoints.
+base::Result<std::vector<MemberUpgrade>> visit_upgrades(AdminClient& client, const FinalizeRequest* finalize) {
+  std::vector<MemberUpgrade> all;
+  const std::vector<std::string> failures = client.visit_all([&](const MemberList& members) -> rpc::Status {
+    for (const ListedMember& listed : members.members) {
+      if (std::ranges::none_of(all, [&listed](const MemberUpgrade& known) { return known.listed.id == listed.id; }))
+        all.push_back({listed});
+    }
+    UpgradeStatus own;
+    rpc::Status status = finalize != nullptr ? client.call("/lockstep.Upgrades/Finalize", *finalize, own)
+                                             : client.call("/lockstep.Upgrades/Status", UpgradeStatusRequest(), own);
+    const bool is_earlier = status.code == rpc::StatusCode::unimplemented;
+    etcdserverpb::StatusResponse earlier;
+    if (is_earlier) status = client.call("/etcdserverpb.Maintenance/Status", etcdserverpb::StatusRequest(), earlier);
+    if (status.code != rpc::StatusCode::ok) return status;
+
+    for (MemberUpgrade& member : all) {
+      if (member.listed.id != (is_earlier ? earlier.header().member_id() : own.member_id())) continue;
+      member.has_responded = true;
+      if (!is_earlier) member.status = own;
+    }
+    return {};
+  });
+  if (std::ranges::none_of(all, &MemberUpgrade::has_responded))
+    return base::fail(base::Code::unavailable, "no endpoint can serve the request: " + joined(failures, "; "));
+  return all;
+}
+
+// Returns null if no member has a status. Of members that differ, it is the one that is furthest ahead.
+const UpgradeStatus* newest_status(const std::vector<MemberUpgrade>& all) {
+  const auto rank = [](const UpgradeStatus& one) {
+    return std::tuple(one.supported_level(), one.supported_version(), one.level(), one.version());
+  };
+  const UpgradeStatus* newest = nullptr;
+  for (const MemberUpgrade& member : all) {
+    if (member.status && (newest == nullptr || rank(*member.status) > rank(*newest))) newest = &*member.status;
+  }
+  return newest;
+}
+
+// Why the members cannot be finalized now, or an empty string.
+std::string obstacle_to_finalizing(const std::vector<MemberUpgrade>& all) {
+  const UpgradeStatus* const newest = newest_status(all);
+  for (const MemberUpgrade& member : all) {
+    const std::string name = name_of(member.listed);
+    if (!member.has_responded) return name + " does not respond, or is not in --endpoints";
+    if (!member.status) return name + " runs an earlier release";
+    if (member.status->supported_level() != newest->supported_level() || member.status->schema_hash() != newest->schema_hash())
+      return name + " runs another build";
+  }
+  return {};
+}
+
+// What the cluster lacks of this member's build, such as `the feature level from 19 to 21`.
+std::vector<std::string> rises_of(const UpgradeStatus& status) {
+  std::vector<std::string> rises;
+  const auto add = [&rises](const std::string& what, std::uint32_t from, std::uint32_t to) {
+    if (from < to) rises.push_back(what + " from " + std::to_string(from) + " to " + std::to_string(to));
+  };
+  add("the feature level", status.level(), status.supported_level());
+  add("the service's version", status.version(), status.supported_version());
+  if (rises.empty() && status.lacks_schema()) rises.emplace_back("the stored schema to that of this build");
+  return rises;
+}
+
+std::string rollback_text(const UpgradeStatus& status) {
+  const std::string version = status.supported_version() != 0 ? " and version " + std::to_string(status.version()) : "";
+  return "a build that supports feature level " + std::to_string(status.level()) + version;
+}
+
+std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
+  const UpgradeStatus* const newest = newest_status(all);
+  if (newest == nullptr) return "No member that responds runs a release that reports its upgrades.\n";
+  const std::string obstacle = obstacle_to_finalizing(all);
+  const std::vector<std::string> rises = rises_of(*newest);
+  if (rises.empty()) {
+    return (obstacle.empty() ? "No upgrade is pending." : "No upgrade is known, but " + obstacle + ".") + " Only " +
+           rollback_text(*newest) + " can run in this cluster.\n";
+  }
+
+  const bool is_held = std::ranges::any_of(all, [](const MemberUpgrade& one) { return one.status && one.status->awaits_operator(); });
+  std::string text =
+      "The upgrade will raise " + joined(rises, " and ") + ". Until then you can roll back to " + rollback_text(*newest) + ".\n";
+  if (!obstacle.empty()) text += "It cannot be finalized yet: " + obstacle + ".\n";
+  if (newest->awaits_work()) text += "The version waits for unfinished work; see `lockstep crashes list`.\n";
+  return text +
+         (is_held ? "It waits for `lockstep upgrade finalize`.\n" : "No member that responds waits for `lockstep upgrade finalize`.\n");
+}
+
+int print_upgrade(const AdminOptions& options, const std::vector<MemberUpgrade>& all) {
+  const UpgradeStatus* const newest = newest_status(all);
+  const bool is_service = newest != nullptr && newest->supported_version() != 0;
+  Json json = {{"members", Json::array()}, {"can_finalize", obstacle_to_finalizing(all).empty()}};
+  std::vector<TableRow> rows = {{"MEMBER", "FINALIZATION", "SUPPORTED LEVEL"}};
+  if (is_service) rows.back().emplace_back("VERSION OF BUILD");
+  for (const MemberUpgrade& member : all) {
+    const std::string name = name_of(member.listed);
+    json["members"].push_back({{"member", name}, {"responds", member.has_responded}});
+    if (!member.status) {
+      rows.push_back({name, "-", member.has_responded ? "an earlier release" : "no response"});
+      if (is_service) rows.back().emplace_back("-");
+      continue;
+    }
+    const UpgradeStatus& own = *member.status;
+    const std::string mode = own.is_manual() ? "manual" : "automatic";
+    rows.push_back({name, mode, std::to_string(own.supported_level())});
+    if (is_service) rows.back().push_back(std::to_string(own.supported_version()));
+    json["members"].back().update({{"finalization", mode}, {"supported_level", own.supported_level()}, {"waits", own.awaits_operator()}});
+    if (is_service) json["members"].back()["supported_version"] = own.supported_version();
+  }
+  if (newest != nullptr) json.update({{"level", newest->level()}, {"is_pending", !rises_of(*newest).empty()}});
+  if (is_service) json["version"] = newest->version();
+  return print_result(options, aligned_table(rows) + "\n" + upgrade_summary(all), json);
+}
+
+base::Result<int> run_upgrade_status(const runs::Flags& flags) {
+  const base::Result<AdminOptions> options = options_with_argument(flags, "");
+  if (!options) return base::fail(options.error());
+  return with_client(
+      *options, [](AdminClient& client) { return visit_upgrades(client, nullptr); }, std::bind_front(print_upgrade, *options));
+}
+
+// It repeats the request until the cluster has risen, because a member that restarts forgets it.
+base::Result<std::string> finalize_upgrade(AdminClient& client) {
+  const base::Result<std::vector<MemberUpgrade>> before = visit_upgrades(client, nullptr);
+  if (!before) return base::fail(before.error());
+  if (const std::string obstacle = obstacle_to_finalizing(*before); !obstacle.empty())
+    return base::fail(base::Code::invalid, "nothing was finalized, because " + obstacle);
+  FinalizeRequest request;
+  request.set_supported_level(newest_status(*before)->supported_level());
+  request.set_schema_hash(newest_status(*before)->schema_hash());
+
+  const auto has_risen = [](const MemberUpgrade& one) {
+    return one.status && one.status->level() >= one.status->supported_level() && (!one.status->lacks_schema() || one.status->awaits_work());
+  };
+  do {
+    const base::Result<std::vector<MemberUpgrade>> all = visit_upgrades(client, &request);
+    if (!all || !std::ranges::all_of(*all, has_risen)) continue;
+    const UpgradeStatus& status = *newest_status(*all);
+    const std::string done = "Finalized: only " + rollback_text(status) + " can run in this cluster.";
+    if (!status.lacks_schema()) return done;
+    return done + " Version " + std::to_string(status.supported_version()) +
+           " follows the work that `lockstep crashes list` shows. If a member restarts before that, check `lockstep upgrade status`.";
+  } while (client.pause_before_retry());
+  return base::fail(base::Code::outcome_unknown, "the cluster has not risen yet, but may still; see `lockstep upgrade status`");
+}
+
+base::Result<int> run_upgrade_finalize(const runs::Flags& flags) {
+  const base::Result<AdminOptions> options = options_with_argument(flags, "");
+  if (!options) return base::fail(options.error());
+  return with_client(*options, finalize_upgrade, [&options](const std::string& sentence) {
+    return print_result(*options, sentence + "\n", {{"result", sentence}});
+  });
+}
+
+}  // namespace
+
+runs::Command upgrade_status_command() {
+  return {.name = "upgrade status",
+          .arguments = "",
+          .summary = "show what each member runs, and whether you can still roll back",
+          .description =
+              "Shows the feature level and the service's version that each member supports, what an upgrade would raise, and what it "
+              "waits for. Pass all members in --endpoints. It needs an administrator, but no quorum.",
+          .flags = admin_flags(),
+          .example = "upgrade status --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+          .exit_codes = "0 success; 1 no endpoint responded; 2 invalid command line.",
+          .run = run_upgrade_status};
+}
+
+runs::Command upgrade_finalize_command() {
+  return {.name = "upgrade finalize",
+          .arguments = "",
+          .summary = "make an upgrade irreversible, and turn on its features",
+          .description =
+              "Lets members with --upgrade-finalization=manual raise the feature level and the service's version. Earlier builds cannot "
+              "run in the cluster afterwards. It is refused unless all members are in --endpoints, respond, and run the same build.",
+          .flags = admin_flags(),
+          .example = "upgrade finalize --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+          .exit_codes = kChangeExitCodes,
+          .run = run_upgrade_finalize};
+}
+
+}  // namespace lockstep

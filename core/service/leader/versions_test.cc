@@ -1,0 +1,160 @@
+// When a service's version rises.
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/api/upgrade.pb.h"
+#include "core/node/level_list.h"
+#include "core/service/crash/crashes.pb.h"
+#include "core/service/testing/features_cluster.h"
+
+namespace service::testing {
+namespace {
+
+// The hook of version 3 starts a task, which starts a second one. That runs until a client puts the row `stop`.
+struct Relay : Features {
+  explicit Relay(std::uint32_t version, const std::string& hook = "relay") : Features(version) {
+    if (version >= 3) on_version(3, hook, &Relay::begin);
+  }
+
+  void begin(lockstep::Write& /*at*/) {
+    if (rows.contains("throw")) static_cast<void>(std::stoi("x"));
+    firsts.start(1);
+  }
+  lockstep::Step first(lockstep::Write& /*at*/, const int& key) {
+    seconds.start(key);
+    return lockstep::Step::done;
+  }
+  lockstep::Step second(lockstep::Write& /*at*/, const int& /*key*/) {
+    for (int i = 0; i < 4000; ++i) static_cast<void>(rows.contains("a slow step"));
+    return rows.contains("stop") ? lockstep::Step::done : lockstep::Step::again;
+  }
+  void exempt() { upgrade_despite_tasks("seconds"); }
+
+  lockstep::Tasks<int> firsts{this, "firsts", &Relay::first};
+  lockstep::Tasks<int> seconds{this, "seconds", &Relay::second};
+};
+
+struct RelayCluster : FeaturesCluster {
+  explicit RelayCluster(std::size_t size = 1) : FeaturesCluster(size, release(2)) {}
+
+  static lockstep::ServiceFactory release(std::uint32_t version) {
+    return [version] { return std::make_unique<Relay>(version); };
+  }
+  double settled_version() {
+    sim.run_for(3s);
+    return metric(0, "lockstep_service_version");
+  }
+  double deploy(std::uint32_t version) {
+    for (std::size_t member = 0; member < members.size(); ++member) restart(member, release(version));
+    return settled_version();
+  }
+  bool ignore(const std::string& tasks) {
+    lockstep::IgnoreTasksRequest request;
+    request.set_name(tasks);
+    return static_cast<bool>(call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/IgnoreTasks", request));
+  }
+  void finalize(std::size_t member) {
+    const auto status = call<lockstep::UpgradeStatus>(member, "/lockstep.Upgrades/Status", lockstep::UpgradeStatusRequest());
+    REQUIRE(status->awaits_operator());
+    lockstep::FinalizeRequest request;
+    request.set_supported_level(status->supported_level());
+    CHECK_FALSE(static_cast<bool>(call<lockstep::UpgradeStatus>(member, "/lockstep.Upgrades/Finalize", request)));
+    request.set_schema_hash(status->schema_hash());
+    REQUIRE(static_cast<bool>(call<lockstep::UpgradeStatus>(member, "/lockstep.Upgrades/Finalize", request)));
+  }
+};
+
+TEST_CASE_FIXTURE(RelayCluster, "a version waits for the successors of a hook's task") {
+  start();
+  REQUIRE_EQ(deploy(4), 3);
+  CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="awaited",name="seconds"})"), 1);
+  SUBCASE("until they end") { put(0, row("stop")); }
+  SUBCASE("unless the operator exempts them") {
+    CHECK_FALSE(ignore("firsts"));
+    CHECK(ignore("seconds"));
+  }
+  SUBCASE("unless the author exempts them") {
+    restart(0, [] {
+      auto service = std::make_unique<Relay>(4);
+      service->exempt();
+      return service;
+    });
+  }
+  CHECK_EQ(settled_version(), 4);
+}
+
+TEST_CASE_FIXTURE(RelayCluster, "a version waits for all tasks if an earlier feature level has run the hooks") {
+  members[0]->options.config.understood_level = node::Level::idempotency_keys;
+  start();
+  REQUIRE_EQ(deploy(3), 3);
+  members[0]->options.config.understood_level = node::kNewestLevel;
+  CHECK_EQ(deploy(4), 3);
+  CHECK_EQ(settled_version(), 3);
+  CHECK(ignore("seconds"));
+  CHECK_EQ(settled_version(), 4);
+}
+
+TEST_CASE_FIXTURE(RelayCluster, "a version waits for a hook that has thrown") {
+  start();
+  put(0, row("throw"));
+  CHECK_EQ(deploy(4), 3);
+}
+
+TEST_CASE_FIXTURE(RelayCluster, "a member refuses a hook of a version that the cluster has reached without it") {
+  start();
+  put(0, row("stop"));
+  REQUIRE_EQ(deploy(3), 3);
+  members[0]->crash();
+  members[0]->make_service = [] { return std::make_unique<Relay>(4, "other_branch"); };
+  members[0]->start();
+  wait_until([&] { return members[0]->failure.has_value(); });
+  CHECK(members[0]->failure->detail.find("the hook on_version(3,other_branch) would never run") != std::string::npos);
+}
+
+TEST_CASE("a new cluster does not wait to be finalized") {
+  RelayCluster cluster(3);
+  for (const auto& member : cluster.members) member->options.config.finalizes_manually = true;
+  cluster.start();
+  CHECK_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
+  CHECK_EQ(cluster.metric(0, "lockstep_service_version"), 2);
+  CHECK_EQ(cluster.metric(0, "lockstep_upgrade_unfinalized"), 0);
+}
+
+TEST_CASE("one member that waits to be finalized keeps the feature level and the version, under any leader") {
+  for (const node::Level before : {node::Level::superseded_rows, node::Level::idempotency_keys}) {
+    RelayCluster cluster(3);
+    for (const auto& member : cluster.members) member->options.config.understood_level = before;
+    cluster.start();
+    cluster.put(0, row("stop"));
+    cluster[2].options.config.finalizes_manually = true;
+    for (const auto& member : cluster.members) member->options.config.understood_level = node::kNewestLevel;
+    for (int round = 0; round < 3; ++round) {
+      cluster.deploy(4);
+      cluster.sim.run_for(6s);
+      REQUIRE_EQ(cluster.metric(0, "lockstep_service_version"), 2);
+      REQUIRE_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(before));
+    }
+
+    cluster.finalize(2);
+    cluster.sim.run_for(12s);
+    CHECK_EQ(cluster.metric(0, "lockstep_service_version"), 4);
+    CHECK_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
+    CHECK_EQ(cluster.metric(2, "lockstep_upgrade_unfinalized"), 0);
+  }
+}
+
+TEST_CASE_FIXTURE(RelayCluster, "an upgrade that has taken its first step needs no second finalization") {
+  members[0]->options.config.finalizes_manually = true;
+  start();
+  REQUIRE_EQ(deploy(4), 2);
+  finalize(0);
+  REQUIRE_EQ(settled_version(), 3);
+  REQUIRE_EQ(deploy(4), 3);
+  put(0, row("stop"));
+  CHECK_EQ(settled_version(), 4);
+  CHECK_EQ(deploy(5), 4);
+}
+
+}  // namespace
+}  // namespace service::testing
