@@ -162,6 +162,8 @@ SWITCHED = {
     # An edit leaves the index entries of the rows that it erases.
     'last-profiles-edit-skips-index': ('core/service/state/edits.cc', 'follow_in_indexes(table, row.key(), std',
                                        'if (!BUG) follow_in_indexes(table, row.key(), std'),
+    # The next version begins while a hook's task is still running.
+    'totals-version-overtakes-task': ('core/service/leader/versions.cc', 'return has_data && ', 'return !BUG && has_data && '),
     # A timer or a task that throws is gone.
     'reminders-failed-timer-is-lost': (SCHEDULER, 'if (work.kind == WorkKind::timer) entry.rows.park(place);',
                                        'if (BUG && work.kind == WorkKind::timer && is_failure(place.reason)) return;\n'
@@ -298,6 +300,7 @@ MAIN = '''int main(int argc, char** argv) {
                                         : bug.starts_with("orders-")   ? shop::OrdersSimulation().workload()
                                         : bug.starts_with("last-profiles-") ? service::testing::LastProfilesSimulation().workload()
                                         : bug.starts_with("profiles-") ? service::testing::ProfilesSimulation().workload()
+                                        : bug.starts_with("totals-")   ? service::testing::TotalsSimulation().workload()
                                         : bug.starts_with("accounts-") ? service::testing::AccountsSimulation().workload()
                                         : bug.starts_with("reminders-") ? service::testing::RemindersSimulation().workload()
                                         : bug.starts_with("keys-") ? service::testing::KeysSimulation().workload()
@@ -338,7 +341,7 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
                                          'property_tests/service/accounts_simulation.h', 'property_tests/service/reminders_simulation.h',
-                                         'property_tests/evolution/profiles_simulation.h')]
+                                         'property_tests/evolution/profiles_simulation.h', 'property_tests/evolution/totals_simulation.h')]
     texts = {path: joinable_text(path) for path in sources}
     for file, variable in VARIABLES.items():
         texts[root / file] = planted(variable, root / file, texts[root / file], '\n};', f' {variable}\n}};')

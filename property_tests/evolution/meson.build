@@ -5,6 +5,7 @@ profiles_sim_exe = executable('profiles_sim', 'profiles_sim.cc', dependencies: [
 profiles_life = [profiles_sim_exe, '8', '--scenario', 'life']
 test('profiles_life', simulate, args: profiles_life, suite: 'sim', timeout: 300)
 test('last_profiles_life', simulate, args: profiles_life, env: ['PROFILES_LAST=1'], suite: ['sim', 'slow'], timeout: 300)
+test('totals_life', simulate, args: profiles_life, env: ['TOTALS=1'], suite: ['sim', 'slow'], timeout: 300)
 foreach name : [
   'seed-4437838492217-note-outlives-its-disk',
   'seed-4437838492017-skip-outlives-its-reason',
@@ -17,4 +18,5 @@ test('profiles_first_schema', profiles_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-2025674800974-erasure-waits-for-the-first-schema.trace.json')])
 
 test('five_releases', python, args: [files('five_releases_test.py'), profilesd_exe, lockstep_exe, profiles_sim_exe], suite: 'process', timeout: 300)
+test('finalize', python, args: [files('finalize_test.py'), profilesd_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('edit', python, args: [files('edit_test.py'), profilesd_exe, lockstep_exe, kindsd_exe], suite: 'process', timeout: 300)

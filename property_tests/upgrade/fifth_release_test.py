@@ -1,23 +1,33 @@
 #!/usr/bin/python3
-"""A cluster of the release 0.5.0 that has failed, parked and held work is upgraded, with a rollback half-way. It loses none of it.
+"""Clusters of the release 0.5.0 are upgraded and rolled back. They lose no failed, parked or held work, and no write.
 
-usage: fifth_release_test.py FAULTY LOCKSTEP SOURCE [TEST...]
+usage: fifth_release_test.py FAULTY LOCKSTEP SOURCE LOCKSTEPD [TEST...]
 
 The old programs are built from the history of the git repository SOURCE. Without it the test is skipped.
 """
 import shutil
 import sys
+import tempfile
+import threading
 import unittest
 from pathlib import Path
 
 SOURCE = Path(sys.argv[3]).resolve()
 sys.path[:0] = [str(SOURCE / 'property_tests/archive'), str(SOURCE / 'property_tests/crashes')]
 from archive_rig import Archiver, command, wait_until  # noqa: E402
-from releases import build_released  # noqa: E402
+from etcdctl import run_etcdctl  # noqa: E402
+from member import Member, metric  # noqa: E402
+from releases import Writer, build_released  # noqa: E402
 from supervised import FAULTY, LOCKSTEP, CrashTest, SupervisedCluster  # noqa: E402
 
 RELEASE = 'c1a1efbd'
 RELEASED_LEVEL = 19
+MANUAL = '--upgrade-finalization=manual'
+BUILDS = tempfile.TemporaryDirectory()
+
+
+def released(target: str) -> Path:
+    return Path(build_released(SOURCE, RELEASE, Path(BUILDS.name), target))
 
 
 class MixedCluster(SupervisedCluster):  # type: ignore[misc]
@@ -25,9 +35,11 @@ class MixedCluster(SupervisedCluster):  # type: ignore[misc]
         super().__init__(directory, 3, '--enable-log-api')
         self.programs = dict.fromkeys(self.names, str(program))
         self.bugs = dict.fromkeys(self.names, 'null trap refusal')
+        self.new_flags: list[str] = []
 
     def command(self, name: str) -> list[str]:
-        return [self.programs[name] if word == FAULTY else word for word in super().command(name)]
+        words = [self.programs[name] if word == FAULTY else word for word in super().command(name)]
+        return words + (self.new_flags if self.programs[name] == FAULTY else [])
 
     def deploy(self, name: str, program: object) -> None:
         self.take_down(name)
@@ -60,14 +72,17 @@ class FifthReleaseTest(CrashTest):  # type: ignore[misc]
         cluster.bring_up(*cluster.names)
         cluster.wait_until_all_serve()
 
-    def test_work_survives_the_upgrade(self) -> None:
-        old, old_tool = (build_released(SOURCE, RELEASE, Path(self.directory), target)
-                         for target in ('property_tests/crashes/faulty', 'apps/lockstep/lockstep'))
-        cluster = self.enterContext(MixedCluster(self.directory, old))
+    def old_cluster(self, old: Path) -> MixedCluster:
+        cluster: MixedCluster = self.enterContext(MixedCluster(self.directory, old))
         cluster.supervisor.start()
         self.addCleanup(cluster.supervisor.join)
         self.addCleanup(cluster.is_over.set)
         cluster.wait_until_all_serve()
+        return cluster
+
+    def test_work_survives_the_upgrade(self) -> None:
+        old, old_tool = released('property_tests/crashes/faulty'), released('apps/lockstep/lockstep')
+        cluster = self.old_cluster(old)
 
         # Two timers crash and fail. That disables their handler, so the third is parked.
         first_archiver = self.archive(old_tool, 'first', cluster)
@@ -109,6 +124,56 @@ class FifthReleaseTest(CrashTest):  # type: ignore[misc]
         for archiver in (first_archiver, second_archiver):
             self.assertIn('The state equals the members', command(FAULTY, 'archive', 'verify', archiver.directory))
 
+    def test_all_members_roll_back_under_load_until_the_upgrade_is_finalized(self) -> None:
+        old = released('property_tests/crashes/faulty')
+        cluster = self.old_cluster(old)
+        cluster.new_flags = [MANUAL]
+        written: list[str] = []
+        is_over = threading.Event()
+
+        def write() -> None:
+            while not is_over.is_set():
+                key = f'key{len(written)}'
+                if 'code' not in cluster.call_until_answered('Put', {'key': key, 'value': key}):
+                    written.append(key)
+        writer = threading.Thread(target=write)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(is_over.set)
+
+        for program in (FAULTY, old, FAULTY):
+            for name in cluster.names:
+                cluster.deploy(name, program)
+            # A new leader polls the members at once.
+            cluster.deploy(cluster.leader(), program)
+            wait_until(lambda count=len(written): len(written) > count + 50, 'more writes')
+            self.assertEqual(cluster.levels(), {RELEASED_LEVEL})
+
+        command(LOCKSTEP, 'upgrade', 'finalize', '--endpoints', cluster.endpoints)
+        self.assertGreater(min(cluster.levels()), RELEASED_LEVEL)
+        is_over.set()
+        writer.join()
+        self.assertEqual([cluster.value_of(key) for key in written], written)
+
+    def test_one_member_of_lockstepd_rolls_back_until_the_upgrade_is_finalized(self) -> None:
+        old, new = str(released('apps/lockstepd/lockstepd')), sys.argv[4]
+        member = Member(old, str(Path(self.directory, 'data')))
+        writer = Writer(member.client_url)
+        self.addCleanup(writer.stop)
+        for program, flags in (old, []), (new, [MANUAL]), (old, []), (new, [MANUAL]):
+            member.program, member.flags = program, flags
+            with member:
+                wait_until(lambda count=len(writer.acknowledged): len(writer.acknowledged) > count + 20, 'more writes')
+                self.assertEqual(metric(member.client_url, 'lockstep_feature_level'), RELEASED_LEVEL)
+
+        with member:
+            command(LOCKSTEP, 'upgrade', 'finalize', '--endpoints', member.client_url)
+            self.assertGreater(metric(member.client_url, 'lockstep_feature_level'), RELEASED_LEVEL)
+            writer.stop()
+            keys = set(run_etcdctl(member.client_url, 'get', 'n', '--prefix', '--keys-only').stdout.split())
+            self.assertLessEqual({f'n{number}' for number in writer.acknowledged}, keys)
+
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)
+    with BUILDS:
+        unittest.main(argv=sys.argv[:1] + sys.argv[5:], verbosity=2)

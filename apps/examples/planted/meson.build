@@ -91,6 +91,7 @@ foreach bug, oracle : {
   'reminders-restore-loses-level': 'backups',
   'reminders-old-command-runs': 'retries',
   'reminders-storing-is-skipped': 'crashed handlers',
+  'totals-version-overtakes-task': 'backups',
   'last-profiles-edit-skips-index': 'store',
 }
   test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
