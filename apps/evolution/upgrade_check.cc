@@ -188,10 +188,11 @@ class UpgradeCheck final : private service::WorkObserver {
            std::ranges::count(definition_.drops, decoded.number, &lockstep::detail::Drop::since) > 0;
   }
 
-  // A task that has failed before the backup waits for an operator.
+  // A task that has failed before the backup waits for an operator, and one that the author has exempted may never end.
   bool has_tasks() const {
     const std::vector<service::FailedWork> failed = machine_.work().failed();
     for (service::TableId id = 0; id < definition_.tables.size(); ++id) {
+      if (std::ranges::count(definition_.endless_tasks, definition_.tables[id].name) > 0) continue;
       const auto is_in_it = [&](const service::FailedWork& work) { return work.parked && work.handler == definition_.tables[id].name; };
       if (definition_.tables[id].has_tasks && std::cmp_greater(machine_.tables().size(id), std::ranges::count_if(failed, is_in_it)))
         return true;
@@ -211,7 +212,7 @@ class UpgradeCheck final : private service::WorkObserver {
     }
   }
 
-  // As a leader, it raises the version as soon as it may, also while tasks run. nullopt: the upgrade is over or stuck.
+  // As a leader does, it raises the version as soon as it may. nullopt: the upgrade is over or stuck.
   std::optional<std::string> next_command() {
     std::optional<service::StoredSchema> next = service::next_schema(machine_);
     if (next && !has_tasks()) discard_waiting_work(*next);

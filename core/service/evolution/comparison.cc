@@ -22,9 +22,20 @@ std::string shown_field(const StoredField& field) {
          field.name + "`" + (field.oneof.empty() ? "" : " in the oneof " + field.oneof);
 }
 
+// Whether the field with this number has the name that another field had. A later field may take the name of one that it has replaced.
+bool has_moved(const StoredMessage& before, const StoredMessage& after, int number) {
+  const auto find_name = [](const StoredMessage& fields, const std::string& name) {
+    return std::ranges::find_if(fields, [&name](const auto& field) { return field.second.name == name; });
+  };
+  const auto old = find_name(before, after.at(number).name);
+  if (old == before.end()) return false;
+  return old->first > number || after.contains(old->first) || find_name(after, before.at(number).name) != after.end();
+}
+
 class SchemaComparison {
  public:
-  SchemaComparison(const StoredSchema& stored, const StoredSchema& build) : stored_(stored), build_(build) {}
+  SchemaComparison(const StoredSchema& stored, const StoredSchema& build, SchemaAge age = SchemaAge::current)
+      : stored_(stored), build_(build), compares_names_(age == SchemaAge::current && stored.format == SchemaFormat::with_history) {}
 
   void compare_tables() {
     for (const auto& [name, before] : stored_.tables) {
@@ -70,8 +81,12 @@ class SchemaComparison {
     for (const auto& [name, version] : build_.hooks) {
       if (version > stored_.version || stored_.hooks.contains(name)) continue;
       subject_ = "the hook " + name;
+      const auto is_missing = [this, first = version](const auto& old) { return old.second == first && !build_.hooks.contains(old.first); };
+      const auto missing = std::ranges::find_if(stored_.hooks, is_missing);
+      const std::string if_renamed =
+          missing != stored_.hooks.end() ? "if it is the one that has run as " + missing->first + ", keep that name; otherwise " : "";
       add("would never run, because the data has reached version " + std::to_string(version) + " without it",
-          "give it the version " + next_version() + with_next_version());
+          if_renamed + "give it the version " + next_version() + with_next_version());
     }
   }
 
@@ -165,7 +180,7 @@ class SchemaComparison {
         add("has changed " + which_value + " from " + std::to_string(known->second.number) + " to " + std::to_string(number) +
                 ", but the stored values keep their numbers",
             "give it its old number, and give new values unused ones");
-      } else if (known == before.end() && removed.contains(number)) {
+      } else if (compares_names_ && known == before.end() && removed.contains(number)) {
         add("has given " + which_value + " the number " + std::to_string(number) + ", which rows may still have for " + removed.at(number),
             "give it a number that has never been used");
       }
@@ -176,17 +191,17 @@ class SchemaComparison {
   // The stored values stay at their numbers, so a field would read those of another.
   void compare_names(const std::string& stored_type, const std::string& build_type) {
     const StoredMessage& fields = stored_.messages.at(stored_type);
+    const StoredMessage& now = build_.messages.at(build_type);
     bool has_same_field = false;
     bool has_renamed_field = false;
-    for (const auto& [number, after] : build_.messages.at(build_type)) {
+    for (const auto& [number, after] : now) {
       const auto before = fields.find(number);
       if (before == fields.end()) continue;
       (before->second.name == after.name ? has_same_field : has_renamed_field) = true;
-      const auto has_its_name = [&name = after.name](const auto& field) { return field.second.name == name; };
-      if (before->second.name == after.name || !(before->second.is_removed || std::ranges::any_of(fields, has_its_name))) continue;
+      if (before->second.name == after.name || !(before->second.is_removed || has_moved(fields, now, number))) continue;
       add("has given the field " + after.name + " of " + shown_type(build_type) + " the number " + std::to_string(number) +
               ", at which the data has the values of " + before->second.name,
-          "keep the number of each field, and give a new field a number that has never been used");
+          "keep the number of each field, and give a new field a number that has never been used; if several releases have only renamed fields, run those in turn");
     }
 
     // If one of the two names is in both schemas, this is no renamed message.
@@ -221,7 +236,7 @@ class SchemaComparison {
     if (!compared_.emplace(stored_type, build_type).second) return;
     const StoredMessage& fields = stored_.messages.at(stored_type);
     compare_old_fields(fields, build_type);
-    if (stored_.format == SchemaFormat::with_history) compare_names(stored_type, build_type);
+    if (compares_names_) compare_names(stored_type, build_type);
     // A oneof may get another name, but the same fields must exclude each other.
     std::map<std::string, std::string> new_oneofs = {{"", ""}};
     std::map<std::string, std::string> old_oneofs = new_oneofs;
@@ -255,6 +270,7 @@ class SchemaComparison {
 
   const StoredSchema& stored_;
   const StoredSchema& build_;
+  const bool compares_names_;
   std::string subject_;  // the table or method that is being compared
   std::set<std::pair<std::string, std::string>> compared_;
 };
@@ -289,7 +305,7 @@ BreakingChange too_old(std::uint64_t version, std::uint32_t oldest_version) {
               "; if this is that release, lower its oldest_version()"};
 }
 
-std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build) {
+std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build, SchemaAge age) {
   if (stored.service != build.service) return {{"the service " + stored.service + " has become " + build.service, "keep its name"}};
   if (stored.version > build.version) {
     return {
@@ -297,7 +313,7 @@ std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const S
   }
   if (std::max(stored.version, stored.oldest_version) < build.oldest_version) return {too_old(stored.version, build.oldest_version)};
 
-  SchemaComparison comparison(stored, build);
+  SchemaComparison comparison(stored, build, age);
   comparison.compare_tables();
   comparison.compare_methods();
   comparison.compare_hooks();
@@ -323,10 +339,10 @@ bool reads_type(const StoredSchema& stored, const std::string& stored_type, cons
   return comparison.changes.empty();
 }
 
-base::Status check_fit(const StoredSchema& stored, const StoredSchema& build) {
+base::Status check_fit(const StoredSchema& stored, const StoredSchema& build, SchemaAge age) {
   if (std::ranges::count(stored.builds, in_format(build, stored.format).hash(), &StoredBuild::hash) > 0) return {};
   std::string text;
-  for (const BreakingChange& one : breaking_changes(stored, build))
+  for (const BreakingChange& one : breaking_changes(stored, build, age))
     text += (text.empty() ? "" : ". Also, ") + one.change + "; " + one.remedy;
   return text.empty() ? base::Status() : base::fail(base::Code::invalid, "this build does not fit the stored schema: " + text);
 }

@@ -20,8 +20,12 @@ struct BreakingChange {
   std::string remedy;
 };
 
+// Several renames in a row can look like one move. So the rules about names are only for a cluster's current schema, and not for the earlier
+// ones that a joining member meets in the log. A build that fits the current one fits those.
+enum class SchemaAge : std::uint8_t { current, any };
+
 // If there is none, the build reads all that the stored schema describes as it was written.
-std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build);
+std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build, SchemaAge age = SchemaAge::current);
 // Returns whether `build_type` reads every value of `stored_type` as it was written.
 bool reads_type(const StoredSchema& stored, const std::string& stored_type, const StoredSchema& build, const std::string& build_type);
 
@@ -34,7 +38,7 @@ std::vector<BreakingChange> changes_for_clients(const StoredSchema& stored, cons
 BreakingChange too_old(std::uint64_t version, std::uint32_t oldest_version);
 
 // The breaking changes as an error. A build that the schema lists has none, so that an operator can roll back to it.
-base::Status check_fit(const StoredSchema& stored, const StoredSchema& build);
+base::Status check_fit(const StoredSchema& stored, const StoredSchema& build, SchemaAge age = SchemaAge::current);
 
 // The schema to store when all members run this build at this version. Requires: check_fit() accepts the build.
 StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build, std::uint32_t version);

@@ -219,7 +219,7 @@ PROPERTY("a build that the comparison accepts reads the rows of all earlier buil
       stored = parse_schema(to_text(merge_schemas(stored, build.schema, build.schema.version))).value();
       // A member that joins meets all of them in the log.
       history.push_back(stored);
-      for (const StoredSchema& earlier : history) RC_ASSERT(breaking_changes(earlier, build.schema).empty());
+      for (const StoredSchema& earlier : history) RC_ASSERT(breaking_changes(earlier, build.schema, SchemaAge::any).empty());
       const std::unique_ptr<Message> read(build.prototype->New());
       for (const std::unique_ptr<Message>& row : rows) {
         RC_ASSERT(read->ParseFromString(row->SerializePartialAsString()));

@@ -1,5 +1,8 @@
 #include "core/service/leader/schema_monitor.h"
 
+#include <algorithm>
+#include <cstdint>
+
 #include "core/node/parse.h"
 #include "core/service/leader/versions.h"
 
@@ -13,6 +16,7 @@ lockstep::SchemaReport schema_report(const CallContext& context) {
   report.set_version(machine.header().version);
   // A leader of any release waits for a member that seems to have another schema.
   if (machine.has_accepted_build()) report.set_schema_hash(holds_version(context) ? ~machine.declared_hash() : machine.declared_hash());
+  if (!context.awaits_finalization()) report.set_allowed_level(node::to_number(context.config.understood_level));
   if (machine.versions().too_old_version() != 0) report.set_needed_version(machine.declared_schema().oldest_version);
   return report;
 }
@@ -24,10 +28,15 @@ bool SchemaMonitor::is_reached() const {
 
 std::optional<std::string> SchemaMonitor::next(const std::vector<std::optional<std::string>>& answers) {
   const Machine& machine = context_.machine;
+  std::uint32_t allowed_level = schema_report(context_).allowed_level();
   for (const std::optional<std::string>& answer : answers) {
     lockstep::SchemaReport report;
     if (!answer || !node::parse(report, *answer) || report.schema_hash() != machine.declared_hash()) return std::nullopt;
+    allowed_level = std::min(allowed_level, report.allowed_level());
   }
+  // The feature level rises first, so that the version's hooks and fills run by the newest rules.
+  if (allowed_level > node::to_number(machine.members().level())) return std::nullopt;
+
   const std::optional<StoredSchema> schema = next_schema(machine);
   if (!schema || drop_obstacle(machine, *schema)) return std::nullopt;
   version_before_ = machine.header().version;

@@ -19,9 +19,11 @@ struct Relay : Features {
 
   void begin(lockstep::Write& /*at*/) {
     if (rows.contains("throw")) static_cast<void>(std::stoi("x"));
-    firsts.start(1);
+    if (rows.contains("half") || rows.contains("directly")) seconds.start(1);
+    if (!rows.contains("directly")) firsts.start(1);
   }
   lockstep::Step first(lockstep::Write& /*at*/, const int& key) {
+    if (rows.contains("half")) static_cast<void>(std::stoi("x"));
     seconds.start(key);
     return lockstep::Step::done;
   }
@@ -29,6 +31,7 @@ struct Relay : Features {
     for (int i = 0; i < 4000; ++i) static_cast<void>(rows.contains("a slow step"));
     return rows.contains("stop") ? lockstep::Step::done : lockstep::Step::again;
   }
+  void repeat_hook(std::uint32_t version) { on_version(version, &Relay::begin); }
   void exempt() { upgrade_despite_tasks("seconds"); }
 
   lockstep::Tasks<int> firsts{this, "firsts", &Relay::first};
@@ -92,6 +95,33 @@ TEST_CASE_FIXTURE(RelayCluster, "a version waits for all tasks if an earlier fea
   CHECK_EQ(deploy(4), 3);
   CHECK_EQ(settled_version(), 3);
   CHECK(ignore("seconds"));
+  CHECK_EQ(settled_version(), 4);
+}
+
+TEST_CASE_FIXTURE(RelayCluster, "a version waits for a task that was already running when a hook started it") {
+  start();
+  REQUIRE_EQ(deploy(4), 3);
+  put(0, row("directly"));
+  REQUIRE(ignore("seconds"));
+  restart(0, [] {
+    auto service = std::make_unique<Relay>(6);
+    service->repeat_hook(5);
+    return service;
+  });
+  CHECK_EQ(settled_version(), 5);
+}
+
+TEST_CASE_FIXTURE(RelayCluster, "a version waits for a task in the list of an earlier feature level, also if another is exempted") {
+  members[0]->options.config.understood_level = node::Level::idempotency_keys;
+  start();
+  put(0, row("half"));
+  REQUIRE_EQ(deploy(3), 3);
+  members[0]->options.config.understood_level = node::kNewestLevel;
+  REQUIRE_EQ(deploy(4), 3);
+  REQUIRE_EQ(settled_version(), 3);
+  REQUIRE(ignore("seconds"));
+  CHECK_EQ(settled_version(), 3);
+  CHECK(ignore("firsts"));
   CHECK_EQ(settled_version(), 4);
 }
 

@@ -8,6 +8,7 @@
 #include "core/node/request/quota.h"
 #include "core/node/server/client_port.h"
 #include "core/service/backup/backup.h"
+#include "core/service/evolution/comparison.h"
 #include "core/service/leader/drop_eraser.h"
 #include "core/service/leader/schema_monitor.h"
 #include "core/service/leader/versions.h"
@@ -103,6 +104,12 @@ bool RunningService::begin_initial_check(io::Completion& done) {
 }
 
 base::Status RunningService::on_serving() {
+  // The schemas in the log were only checked as earlier ones, and the last of them is the current one.
+  const Machine& machine = context_.machine;
+  if (machine.stored_schema() != nullptr && !machine.build_check().skipped().schema) {
+    if (base::Status fits = check_fit(*machine.stored_schema(), machine.declared_schema()); !fits) return fits;
+  }
+
   // A request may have waited in an accepted connection since the process started.
   context_.known_time.reset(context_.world.clock.now(), time_at_start_);
   context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);

@@ -44,7 +44,9 @@ void check_invariants(const State& state) {
   ASSERT(tables.size(schema.keys()) == state.store().key_index().size());
   ASSERT(tables.size(schema.keys()) == 0 || tables.size(schema.key_timer()) == 1);
   ASSERT(tables.size(schema.stored_schema()) <= 1);
-  for (const std::string& name : state.header().begun_tasks.value_or(std::set<std::string>())) ASSERT(tables.size(*tables.find(name)) > 0);
+  for (const std::string& name : state.header().begun_tasks.value_or(std::set<std::string>())) {
+    ASSERT(tables.size(*tables.find(name)) > 0 || tables.size(schema.failed()) > 0);
+  }
   ASSERT(state.header().level == (state.rules().stores_level ? node::to_number(state.store().members().level()) : 0));
 }
 

@@ -120,15 +120,21 @@ bool Transaction::set_timer(TableId table, std::string_view key, std::optional<l
     if (!erase(schema_.deadlines(), key_of(timer))) unpark(timer);
   }
   if (!deadline) return erase(table, key);
-  const auto* const own = table < schema_.own_table_count() ? &schema_.definition().tables[table] : nullptr;
-  if (own != nullptr && own->has_tasks && !own->is_internal && std::ranges::count(started_tasks_, table) == 0)
-    started_tasks_.push_back(table);
+  note_start(table);
   put(table, key, lockstep::detail::encode(*deadline));
   put(schema_.deadlines(), key_of({*deadline, tables_.name(table), std::string(key)}), {});
   return before.has_value();
 }
 
+void Transaction::note_start(TableId table) {
+  if (table >= schema_.own_table_count()) return;
+  const lockstep::detail::TableDefinition& own = schema_.definition().tables[table];
+  if (own.has_tasks && !own.is_internal && std::ranges::count(started_tasks_, table) == 0) started_tasks_.push_back(table);
+}
+
+// Only Tasks::start() asks, and its handler relies on that task as on a new one.
 bool Transaction::has_failed(TableId table, std::string_view key) {
+  note_start(table);
   if (tables_.size(schema_.parked()) == 0) return false;
   Deadline timer{{}, tables_.name(table), std::string(key)};
   if (!lockstep::detail::decode(get(table, key).value_or(""), timer.at)) return false;

@@ -65,6 +65,7 @@ class Transaction final : public lockstep::detail::Rows {
   void unpark(const Deadline& work);
 
  private:
+  void note_start(TableId table);
   void refuse(lockstep::Code code, TableId table, std::string_view why);
 
   const Schema& schema_;

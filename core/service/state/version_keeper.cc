@@ -65,7 +65,7 @@ base::Status VersionKeeper::check(const Command& command) const {
   if (next && next->service == state_.declared_schema().service && !takes_effect(*next)) return {};
 
   base::Status fits = state_.schema().check_data("the cluster", command.name, command.number);
-  if (fits && next && !build_check_.skipped().schema) fits = check_fit(*next, state_.declared_schema());
+  if (fits && next && !build_check_.skipped().schema) fits = check_fit(*next, state_.declared_schema(), SchemaAge::any);
   return fits ? check_hooks(command) : fits;
 }
 
@@ -147,8 +147,12 @@ void VersionKeeper::ignore_tasks(EntryContext& entry) {
 void VersionKeeper::forget_finished_tasks() {
   std::optional<std::set<std::string>>& begun = state_.header().begun_tasks;
   if (!begun) return;
-  std::erase_if(
-      *begun, [&tables = state_.tables()](const std::string& name) { return !tables.find(name) || tables.size(*tables.find(name)) == 0; });
+  const Tables& tables = state_.tables();
+  std::erase_if(*begun, [&](const std::string& name) {
+    // Levels before 20 have moved a failed task out of its table.
+    const bool has_rows = tables.find(name) && tables.size(*tables.find(name)) > 0;
+    return !has_rows && std::ranges::count(work_.earlier().list().failed(), name, &FailedWork::handler) == 0;
+  });
 }
 
 }  // namespace service

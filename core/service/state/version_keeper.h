@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   - The version never falls, and each hook is started once, with the version that it names.
-//   - Between entries, each table in Header::begun_tasks has rows.
+//   - Between entries, each table in Header::begun_tasks has rows or failed work.
 //   - `$schema` has at most one row. Each stored schema has the generation after its predecessor's.
 //   - While too_old_version() is not 0, the member applies no command.
 #pragma once
