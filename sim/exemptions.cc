@@ -128,7 +128,7 @@ constexpr ExemptionInfo kExemptions[] = {
     {Exemption::no_new_id_with_membership, "no_new_id_with_membership",
      "Members keep their IDs in runs with membership changes, because those operators would start a successor themselves.", kNotCounted},
     {Exemption::work_dropped_by_old_rules, "work_dropped_by_old_rules",
-     "While a release below feature level 17 is a member, crashed work is dropped, and a postponed timer loses its deadline."},
+     "While a release below feature level 17 is a member, crashed work is dropped, and a postponed timer loses its deadline. Below 13, outboxes wait."},
     {Exemption::restored_archive_refused, "restored_archive_refused",
      "The archiver of a restored cluster has no credentials, so it is not checked if that cluster refuses it."},
     {Exemption::hash_of_damaged_store, "hash_of_damaged_store",

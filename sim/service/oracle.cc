@@ -458,7 +458,8 @@ void ServiceOracle::at_end(base::Duration now) {
   if (lag && !stall_) stall_ = {StreamCheck::kName, lag->message, lag->subject};
   const bool has_had_space = has_settled && settled_at >= full_until_;
   const std::string neglected = has_had_space ? outboxes_.find_neglected(settled_at) : "";
-  if (!neglected.empty() && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
+  const bool is_excused = !neglected.empty() && !replay_.allows_outboxes() && findings_.exempt(Exemption::work_dropped_by_old_rules);
+  if (!neglected.empty() && !is_excused && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
   const std::string unfinished = has_had_space && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
   if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
   const base::LogIndex dropped = replay_.erasing_since();
