@@ -39,13 +39,19 @@ struct Relay : Features {
 };
 
 struct RelayCluster : FeaturesCluster {
-  explicit RelayCluster(std::size_t size = 1) : FeaturesCluster(size, release(2)) {}
+  explicit RelayCluster(std::size_t size = 1) : FeaturesCluster(size, release(2)) {
+    // The leader polls once per election timeout, and an endless task makes simulated time expensive.
+    for (const auto& member : members) {
+      member->options.config.heartbeat_interval = 10ms;
+      member->options.config.election_timeout = 50ms;
+    }
+  }
 
   static lockstep::ServiceFactory release(std::uint32_t version) {
     return [version] { return std::make_unique<Relay>(version); };
   }
   double settled_version() {
-    sim.run_for(3s);
+    sim.run_for(200ms);
     return metric(0, "lockstep_service_version");
   }
   double deploy(std::uint32_t version) {

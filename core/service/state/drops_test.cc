@@ -99,7 +99,7 @@ TEST_CASE_FIXTURE(RetiringCluster, "a dropped index is neither maintained nor re
   CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="dropped-in-use",name="by_owner"})"), 1);
 }
 
-TEST_CASE("timers that have waited for an index fire after its drop") {
+TEST_CASE("timers that have waited for an index fire after its drop" * doctest::test_suite("slow")) {
   // Each timer is a slow step, so that most of them are left when the next version drops the index.
   struct Waiting : Features {
     explicit Waiting(std::uint32_t version) : Features(version) {
