@@ -114,9 +114,6 @@ SWITCHED = {
     # A stream resumes in a restored cluster.
     'accounts-stream-crosses-restore': ('core/service/client/stream_client.cc', 'if (!history_.empty())',
                                         'if (!BUG && !history_.empty())'),
-    # A restored cluster fires timers before it can skip one.
-    'accounts-ticks-before-level': ('core/service/leader/ticker.cc', 'if (!context_.has_feature_level',
-                                    'if (!BUG && !context_.has_feature_level'),
     # A member runs a build that does not fit its stored schema.
     'profiles-schema-not-compared': ('core/service/state/store.cc', 'return is_too_old(header_',
                                      'return BUG || is_too_old(header_'),
