@@ -239,6 +239,16 @@ runs::Flag other_builds_flag() {
   return {"allow-other-builds", "", "go on if a member is down or runs another build; it diverges if that lacks the fix"};
 }
 
+// For a call that removes what it names. NOT_FOUND after the first attempt means that an earlier attempt has taken effect.
+base::Status call_until_gone(AdminClient& client, const char* method, const google::protobuf::Message& request) {
+  bool is_repeated = false;
+  return client.change([&](const MemberList& /*current*/) {
+    CrashesResponse response;
+    const rpc::Status status = call_crashes(client, method, request, response);
+    return std::exchange(is_repeated, true) && status.code == rpc::StatusCode::not_found ? rpc::Status() : status;
+  });
+}
+
 base::Result<int> run_crashes_enable(const runs::Flags& flags) {
   const base::Result<AdminOptions> options = options_with_argument(flags, "the handler's name, which `lockstep crashes list` shows");
   if (!options) return base::fail(options.error());
@@ -246,12 +256,7 @@ base::Result<int> run_crashes_enable(const runs::Flags& flags) {
   request.set_name(flags.words().front());
   request.set_allow_other_builds(flags.has("allow-other-builds"));
   const auto enable = [&request](AdminClient& client) -> base::Result<std::string> {
-    bool is_repeated = false;
-    const base::Status enabled = client.change([&](const MemberList& /*current*/) {
-      CrashesResponse response;
-      const rpc::Status status = call_crashes(client, "Enable", request, response);
-      return std::exchange(is_repeated, true) && status.code == rpc::StatusCode::not_found ? rpc::Status() : status;
-    });
+    const base::Status enabled = call_until_gone(client, "Enable", request);
     if (!enabled) return base::fail(enabled.error().code, without_program(enabled.error().detail));
     return "Enabled " + request.name() + ".";
   };
@@ -366,12 +371,7 @@ base::Result<int> run_ignore_tasks(const runs::Flags& flags) {
   IgnoreTasksRequest request;
   request.set_name(flags.words().front());
   const auto ignore = [&request](AdminClient& client) -> base::Result<std::string> {
-    bool is_repeated = false;
-    const base::Status ignored = client.change([&](const MemberList& /*current*/) {
-      CrashesResponse response;
-      const rpc::Status status = call_crashes(client, "IgnoreTasks", request, response);
-      return std::exchange(is_repeated, true) && status.code == rpc::StatusCode::not_found ? rpc::Status() : status;
-    });
+    const base::Status ignored = call_until_gone(client, "IgnoreTasks", request);
     if (!ignored) return base::fail(ignored.error().code, without_program(ignored.error().detail));
     return "The next version no longer waits for " + request.name() + ".";
   };
