@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -55,11 +56,15 @@ class Rows {
   virtual bool has_failed(TableId table, std::string_view key) = 0;
   // Reports that a row does not have the table's types, so the call must fail.
   virtual void on_undecodable(TableId table) = 0;
-  // This error or Wait replaces the handler's result, whatever the handler does next. The first one counts.
-  virtual void interrupt(Outcome outcome) = 0;
   // Reports that one step of the scan `whole` has looked at the keys in `part`. Called only if `tracks_scans` is set.
   virtual void on_scanned(TableId table, const KeyRange& whole, const KeyRange& part) = 0;
 
+  // This error or Wait replaces the handler's result, whatever the handler does next. The first one counts.
+  void interrupt(Outcome outcome) {
+    if (!interruption) interruption = std::move(outcome);
+  }
+
+  std::optional<Outcome> interruption;
   bool has_lost_row = false;  // get() could not read one, and has returned an empty value
   bool tracks_scans = false;
   Write* at = nullptr;  // the context of the running handler
@@ -116,8 +121,9 @@ struct TableDefinition {
   Shape (*key_shape)() = shape_of<void>;
   Shape (*value_shape)() = shape_of<void>;  // for an outbox, the shape of its requests
   std::uint32_t dropped_since = kNoVersion;
-  bool was_used_after_drop = false;       // in this process
-  const void* handler_address = nullptr;  // set for timers, tasks and outboxes
+  bool was_used_after_drop = false;          // in this process
+  const void* handler_address = nullptr;     // set for timers, tasks and outboxes
+  std::vector<std::size_t> migrations = {};  // those that read or write it, as positions in Definition::migrations
 };
 
 struct Drop {
@@ -141,6 +147,30 @@ struct IndexDefinition {
   std::function<std::optional<std::string>(std::string_view value)> prefix_of;
 };
 
+using EncodedRows = std::vector<std::pair<std::string, std::string>>;  // keys and values
+// Appends what the author's function makes of one row. Returns false if the row does not have the table's types.
+using Conversion = std::function<bool(std::string_view key, std::string_view value, FieldOrder order, EncodedRows& out)>;
+
+// A copy or a rewrite (migration.cc).
+struct MigrationDefinition {
+  std::string name;
+  std::uint32_t since = 1;
+  bool is_rewrite = false;
+  Conversion convert;
+  std::uint32_t until = kNoVersion;  // as the author has declared it; see end_version()
+  bool keeps_indexes = false;
+  TableId source = 0;
+  TableId target = 0;  // of a rewrite, its source
+  TableId state = 0;   // see fill.h
+  TableId fill = 0;
+  mutable std::string last_read = {};  // the last row that a rewrite has converted for a reader
+};
+
+struct Invariant {
+  std::string name;
+  std::function<bool(const Read& at)> holds;
+};
+
 struct OutboxDefinition {
   TableId table = 0;  // see outbox.h
   OutboxOptions options;
@@ -153,7 +183,7 @@ struct OutboxDefinition {
 
 // A handler that runs once, when the cluster reaches `version`.
 struct Hook {
-  std::string name;  // `on_version(2)`, `on_version(2,copy_users)` or `index by_owner since(2)`; the log names it
+  std::string name;  // `on_version(2)`, `on_version(2,seed)`, `index by_owner since(2)` or `migration cents since(2)`; the log names it
   std::uint32_t version = 1;
   std::function<void(Write& at)> run;
   const void* address = nullptr;
@@ -186,6 +216,8 @@ struct Definition {
   std::deque<Drop> drops;
   std::vector<Gauge> gauges;
   std::vector<IndexDefinition> indexes;
+  std::deque<MigrationDefinition> migrations;
+  std::vector<Invariant> invariants;
   std::vector<OutboxDefinition> outboxes;
   std::vector<Hook> hooks;
   std::vector<std::string> endless_tasks;
@@ -200,6 +232,7 @@ struct Definition {
 };
 
 Definition& definition_of(Service& service);
+const std::vector<Invariant>& invariants_of(const Service& service);
 
 // Completes the method with what the .proto file declares.
 void add_method(Definition& definition, Method method);
@@ -209,10 +242,14 @@ void mark_dropped_tables(Definition& definition);
 const OutboxDefinition* find_outbox(const Definition& definition, std::string_view name);
 const Hook* find_hook(const Definition& definition, std::string_view name);
 
-// The rows of an index's table of state (index.cc).
+// The rows of a fill's table of state (index.cc, migration.cc).
 inline constexpr std::string_view kIndexActiveRow = "active";
-inline constexpr std::string_view kIndexCompleteRow = "complete";
-// Returns the hooks in the order in which they run: by version, and the indexes of each version first.
+inline constexpr std::string_view kFillProgressRow = "fill";
+inline constexpr std::string_view kFillCompleteRow = "complete";
+inline constexpr std::string_view kRewrittenRowPrefix = "row ";  // a key follows
+// The first version in which the migration has no effect any more, or kNoVersion.
+std::uint32_t end_version(const Definition& definition, const MigrationDefinition& migration);
+// Returns the hooks in the order in which they run: by version, and within one the indexes, the migrations, and then the author's.
 std::vector<const Hook*> hooks_in_order(const Definition& definition);
 
 // Throws, unless the handler is being left already. Call it after a read that has no true result, once that has decided the outcome.

@@ -30,7 +30,7 @@ namespace lockstep {
 struct Since {
   std::uint32_t version = 1;
 };
-// Names the version of the service in which an index or idempotency keys are new, or from which a table is dropped.
+// Names the version of the service in which an index, a migration or idempotency keys are new, or from which a table is dropped.
 constexpr Since since(std::uint32_t version) { return {version}; }
 
 namespace detail {

@@ -3,8 +3,8 @@ sessions_proto = custom_target('sessions_proto', input: 'sessions.proto', output
   command: api_generate + [protoc, meson.project_source_root(), meson.project_build_root(), 'lockstep/sessions.proto'],
   depend_files: files('sessions.proto', '../core/api/generate.py'))
 sessions_lib = static_library('lockstep_sessions', sessions_proto, kwargs: library_settings, cpp_args: ['-w'], dependencies: protobuf_dep)
-public_lib = static_library('lockstep_public', 'authentication.cc', 'canonical.cc', 'cursor.cc', 'encoding.cc', 'field_order.cc', 'index.cc',
-  'metrics.cc', 'outbox.cc', 'scan.cc', 'service.cc', 'table.cc', 'text.cc',
+public_lib = static_library('lockstep_public', 'authentication.cc', 'canonical.cc', 'cursor.cc', 'encoding.cc', 'field_order.cc', 'fill.cc',
+  'index.cc', 'metrics.cc', 'migration.cc', 'outbox.cc', 'scan.cc', 'service.cc', 'table.cc', 'text.cc',
   kwargs: library_settings, dependencies: [protobuf_dep, base_dep])
 public_dep = declare_dependency(link_with: [public_lib, sessions_lib], sources: sessions_proto[1], include_directories: root_inc,
   dependencies: protobuf_dep)

@@ -13,6 +13,8 @@ Condition::Condition(Service* service) : id_(std::to_string(detail::definition_o
 
 detail::Definition& detail::definition_of(Service& service) { return service.definition_; }
 
+const std::vector<detail::Invariant>& detail::invariants_of(const Service& service) { return service.definition_.invariants; }
+
 void detail::add_method(Definition& definition, Method method) {
   const google::protobuf::ServiceDescriptor* const service =
       google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(definition.name);
@@ -47,7 +49,7 @@ std::vector<const detail::Hook*> detail::hooks_in_order(const Definition& defini
   std::vector<const Hook*> hooks;
   hooks.reserve(definition.hooks.size());
   for (const Hook& hook : definition.hooks) hooks.push_back(&hook);
-  // `index` sorts before `on_version`.
+  // `index` sorts before `migration`, and that before `on_version`.
   std::sort(hooks.begin(), hooks.end(),
             [](const Hook* a, const Hook* b) { return std::tie(a->version, a->name) < std::tie(b->version, b->name); });
   return hooks;

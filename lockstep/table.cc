@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <stdexcept>
 
+#include "lockstep/migration.h"
+
 namespace lockstep::detail {
 
 namespace {
@@ -35,6 +37,7 @@ RawTable::RawTable(Service* service, TableDefinition definition) : definition_(d
 Rows& RawTable::rows() const {
   TableDefinition& table = definition_.tables[id_];
   Rows& all = running_rows(definition_, "table", table.name);
+  if (!table.migrations.empty() && !require_copied(definition_, id_) && definition_.reads_may_throw) leave_handler();
   if (table.dropped_since == kNoVersion || all.at->version < table.dropped_since) return all;
 
   table.was_used_after_drop = true;
@@ -42,6 +45,25 @@ Rows& RawTable::rows() const {
                                           "; test `at.version` before using it"});
   if (definition_.reads_may_throw) leave_handler();
   return all;
+}
+
+std::optional<std::string_view> RawTable::get_row(std::string_view key) const {
+  Rows& all = rows();
+  return definition_.tables[id_].migrations.empty() ? read_row(all, id_, key) : read_migrated_row(definition_, id_, key);
+}
+
+void RawTable::put_row(std::string_view key, std::string_view value) {
+  Rows& all = rows();
+  if (!definition_.tables[id_].migrations.empty()) follow_in_migrations(definition_, id_, key, value);
+  update_indexes(definition_, id_, key, value);
+  all.put(id_, key, value);
+}
+
+bool RawTable::erase_row(std::string_view key) {
+  Rows& all = rows();
+  if (!definition_.tables[id_].migrations.empty()) follow_in_migrations(definition_, id_, key, std::nullopt);
+  update_indexes(definition_, id_, key, std::nullopt);
+  return all.erase(id_, key);
 }
 
 void RawTable::on_undecodable() const {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <optional>
@@ -36,8 +37,12 @@ struct OutsideHandlers {
 // Ends the process with a message about the user's object if no handler is running.
 Rows& running_rows(const Definition& definition, const char* kind, const std::string& name);
 
-// Call it before a row of the table changes (index.cc). nullopt erases the row.
-void update_indexes(const Definition& definition, TableId table, std::string_view key, std::optional<std::string_view> value);
+// These two functions need a running handler (index.cc). Returns whether writes maintain the index.
+bool is_index_in_use(const Definition& definition, const IndexDefinition& index);
+// Call it before a row of the table changes. nullopt erases the row.
+enum class Uniqueness : std::uint8_t { checked, unchecked };
+void update_indexes(const Definition& definition, TableId table, std::string_view key, std::optional<std::string_view> value,
+                    Uniqueness uniqueness = Uniqueness::checked);
 
 class RawTable {
  public:
@@ -51,17 +56,14 @@ class RawTable {
   void on_undecodable() const;
   const Write& writer() const { return *rows().at; }
 
+  // These three functions take care of indexes and migrations.
+  std::optional<std::string_view> get_row(std::string_view key) const;
+  void put_row(std::string_view key, std::string_view value);
+  bool erase_row(std::string_view key);
+
   template <typename T>
   void put_value(std::string_view key, const T& value) {
-    Rows& all = rows();
-    const std::string bytes = encode(value, definition_.field_order);
-    update_indexes(definition_, id_, key, bytes);
-    all.put(id_, key, bytes);
-  }
-  bool erase_row(std::string_view key) {
-    Rows& all = rows();
-    update_indexes(definition_, id_, key, std::nullopt);
-    return all.erase(id_, key);
+    put_row(key, encode(value, definition_.field_order));
   }
   template <typename T>
   T decoded(std::string_view bytes) const {
@@ -71,7 +73,7 @@ class RawTable {
   }
   template <typename T>
   std::optional<T> value_at(std::string_view key) const {
-    const std::optional<std::string_view> bytes = read_row(rows(), id_, key);
+    const std::optional<std::string_view> bytes = get_row(key);
     return bytes ? std::optional<T>(decoded<T>(*bytes)) : std::nullopt;
   }
 
@@ -80,6 +82,7 @@ class RawTable {
 };
 
 class RawIndex;
+struct TableAccess;
 
 // The operations that Table, Set, Timers and Tasks share. `Mapped` is void for a Set and for Tasks.
 template <typename Key, typename Mapped>
@@ -134,6 +137,7 @@ class Ordered : protected RawTable {
  private:
   friend Iterator;
   friend class RawIndex;
+  friend struct TableAccess;
 
   std::optional<std::string> next_key(const KeyRange& range, const std::optional<std::string>& key) const {
     return range.next(rows(), id_, key);
@@ -186,10 +190,10 @@ class Set final : public detail::Ordered<Key, void> {
   // insert() and erase() return false if they changed nothing.
   bool insert(const Key& key) {
     if (this->contains(key)) return false;
-    this->rows().put(this->id_, detail::encode(key), {});
+    this->put_row(detail::encode(key), {});
     return true;
   }
-  bool erase(const Key& key) { return this->rows().erase(this->id_, detail::encode(key)); }
+  bool erase(const Key& key) { return this->erase_row(detail::encode(key)); }
   // Removes and returns the smallest key.
   std::optional<Key> pop_first() {
     std::optional<Key> key = this->first();

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -88,6 +89,7 @@ class Dump final : private node::RowConsumer {
     const std::optional<service::RowParts> parts = service::decode_row(row.value);
     if (!parts) return base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " belongs to no table");
     if (parts->table == catalog_[schema_.stored_schema()].name) stored_schema_ = parts->key;
+    if (parts->key == lockstep::detail::kFillCompleteRow && service::is_internal_table(parts->table)) complete_.emplace(parts->table);
     reading_.show(++read_count_, 0);
     return options_.selection.has_row(parts->table, parts->key) ? sorter_->add(row.id, *parts) : base::Status();
   }
@@ -123,6 +125,12 @@ class Dump final : private node::RowConsumer {
       const base::Status fits = check_fit(*stored, service::declared_schema(schema_));
       if (!fits) lines.push_back("values may be wrong, because " + fits.error().detail);
     }
+    for (const lockstep::detail::MigrationDefinition& migration : definition.migrations) {
+      const bool has_effect = migration.since <= header_.version && header_.version < end_version(definition, migration);
+      if (!has_effect || complete_.contains(definition.tables[migration.state].name)) continue;
+      lines.push_back("the migration \"" + migration.name + "\" has not finished, so \"" + definition.tables[migration.target].name +
+                      (migration.is_rewrite ? "\" has rows in their old form and in their new one" : "\" lacks rows"));
+    }
     for (const auto& [name, count] : undecoded_counts_) {
       const char* const why = service::find_table(catalog_, name) != nullptr ? "its types do not fit" : "this build lacks the table";
       const char* const where = options_.sqlite_path.empty() ? "raw_key and raw_value" : "the table \"$undecoded\"";
@@ -137,6 +145,7 @@ class Dump final : private node::RowConsumer {
   RowSorter* sorter_ = nullptr;  // during run()
   service::Header header_;
   std::string stored_schema_;
+  std::set<std::string> complete_;  // the tables of state of the finished fills
   runs::ProgressLine reading_{"reading", "rows", true};
   std::uint64_t read_count_ = 0;
   std::uint64_t written_count_ = 0;

@@ -65,7 +65,7 @@ base::Status ScratchService::found_cluster() {
   for (std::string& command : commands) {
     if (base::Status applied = apply(std::move(command)); !applied) return applied;
   }
-  ASSERT(!machine().work().holds_work());
+  ASSERT(!machine().work().holds_timers());
   return {};
 }
 

@@ -18,6 +18,7 @@
 #include "core/service/inspect/row_json.h"
 #include "core/service/leader/versions.h"
 #include "core/service/state/index_comparison.h"
+#include "core/service/state/migrations.h"
 
 namespace shell::evolution::inline lockstep_internal {
 
@@ -74,6 +75,7 @@ class UpgradeCheck final : private service::WorkObserver {
     done = decode_rows();
     // A migration could hide that a function has changed, or drop its index.
     if (done) done = compare_indexes();
+    if (done) done = compare_copies();
     if (done) done = upgrade();
     if (done && handler_count_ > 0) done = compare_indexes();
     if (done) done = find_duplicates();
@@ -160,6 +162,41 @@ class UpgradeCheck final : private service::WorkObserver {
     return {};
   }
 
+  // A backup may have a copy that an earlier build has begun.
+  base::Status compare_copies() {
+    std::map<service::TableId, std::uint64_t> expected_counts;  // by target
+    const std::uint64_t problems_before = problem_count_;
+    for (const service::MigrationDefinition& copy : definition_.migrations) {
+      base::Result<service::CopyComparison> comparison = service::CopyComparison::begin(machine_, copy);
+      if (!comparison) return base::fail(comparison.error());
+      if (!comparison->is_in_use()) continue;
+      base::Status checked = check_rows("comparing " + copy.name, copy.source, [&](const std::string& key) -> base::Result<std::string> {
+        base::Result<std::string> fault = comparison->fault_at(key);
+        return !fault || fault->empty() ? fault : "the migration \"" + copy.name + "\" does not match its function: " + *fault;
+      });
+      if (!checked) return checked;
+      expected_counts[copy.target] += comparison->expected_count();
+    }
+
+    for (const auto& [target, count] : expected_counts) {
+      if (problem_count_ > problems_before || machine_.tables().size(target) == count) continue;
+      add_problem("\"" + machine_.tables().name(target) + "\" has " + std::to_string(machine_.tables().size(target)) +
+                  " rows, but this build's migrations give " + std::to_string(count) + "; keep their functions as they were");
+    }
+    return {};
+  }
+
+  base::Status print_finished_migrations() {
+    for (const service::MigrationDefinition& migration : definition_.migrations) {
+      if (!machine_.tables().contains(migration.state, lockstep::detail::kFillCompleteRow)) continue;
+      if (!finished_migrations_.insert(migration.name).second) continue;
+      const base::Result<std::optional<service::MigrationProgress>> progress = service::progress_of(machine_, migration);
+      if (!progress) return base::fail(progress.error());
+      if (*progress) print_note("the migration " + migration.name + " has finished: " + service::to_text((*progress)->counts));
+    }
+    return {};
+  }
+
   // They are legal, but the author should learn of them while a rollback is possible.
   base::Status find_duplicates() {
     for (const lockstep::detail::IndexDefinition& index : definition_.indexes) {
@@ -237,6 +274,7 @@ class UpgradeCheck final : private service::WorkObserver {
       const std::uint64_t version = machine_.header().version;
       if (base::Status applied = scratch_.apply(std::move(*command)); !applied) return applied;
       if (machine_.header().version > version) print_note("reached version " + std::to_string(machine_.header().version));
+      if (base::Status read = print_finished_migrations(); !read) return read;
       progress_->show(handler_count_, 0);
     }
     for (const std::string& index : service::unstarted_indexes(machine_)) {
@@ -289,6 +327,7 @@ class UpgradeCheck final : private service::WorkObserver {
 
   std::optional<CheckProgress> progress_;
   std::set<std::string> wrong_indexes_;
+  std::set<std::string> finished_migrations_;
   std::set<std::string> seen_handlers_;
   std::uint64_t problem_count_ = 0;
   std::uint64_t handler_count_ = 0;

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstddef>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -118,6 +119,12 @@ int supervise_check(const CheckJob& job, const service::Schema& schema, base::Du
 
 runs::Command upgrade_check_command(const archive::Application& application, const service::Schema& schema,
                                     std::vector<archive::Invariant> invariants) {
+  for (std::size_t position = 0; position < schema.definition().invariants.size(); ++position) {
+    const auto holds = [position](const lockstep::Service& service, const lockstep::Read& at) {
+      return lockstep::detail::invariants_of(service)[position].holds(at);
+    };
+    invariants.push_back({schema.definition().invariants[position].name, holds});
+  }
   const auto run = [&application, &schema, checks = std::move(invariants)](const runs::Flags& flags) -> base::Result<int> {
     if (flags.words().size() != 1) return runs::usage_error("name one backup");
     const base::Result<base::Duration> limit = dump::read_timeout(flags, "time-limit");
@@ -136,8 +143,8 @@ runs::Command upgrade_check_command(const archive::Application& application, con
       .arguments = "BACKUP",
       .summary = "run the upgrade to this build on a copy of a backup",
       .description =
-          "Compares the schemas, decodes every row, runs the hooks, fills and tasks to their end, and compares each index with its table. "
-          "The simulator's program then also checks the invariants. The command changes no cluster and delivers nothing. It needs a "
+          "Compares the schemas, decodes every row, runs the hooks, migrations and tasks to their end, compares each index with its table, "
+          "and checks the service's invariants. The simulator's program also checks those of the simulation. The command changes no cluster and delivers nothing. It needs a "
           "member's memory, and disk space for the upgraded store in TMPDIR (default: /var/tmp).",
       .flags = {{"time-limit", "TIME", "fail if the check takes longer, as it does with a task that never ends", "1h"}},
       .example = "upgrade check backup.db",

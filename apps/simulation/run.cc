@@ -73,7 +73,7 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   const runs::CommandGroup real{
       "Test real members",
       {simulation::drive_command(*workload), simulation::check_command(*workload), simulation::stage_command(*workload, program, daemon),
-       archive::bisect_command(archived, invariants_of(given)),
+       archive::bisect_command(archived, invariants_of(*workload)),
        shell::evolution::upgrade_check_command(archived, schema, invariants_of(given))}};
   runs::CommandGroup simulated = runs::simulator_commands(program);
   simulated.commands.push_back(simulation::debug_command(*workload, program));

@@ -61,14 +61,14 @@ void UnitRun::upgrade(lockstep::ServiceFactory make_service) {
   set_time(now());
   const std::uint32_t from = is_new ? 0 : reference_->moment.version;
   for (const std::uint32_t stop : sim::service::version_stops(definition(), from, definition().version)) reach_version(stop);
-  if (is_new) reference_->fill_indexes();
+  if (is_new) reference_->finish_fills();
   check_findings();
   for (WaitingCall& call : waiting_) call.is_woken = true;
   run_woken_calls();
 }
 
 void UnitRun::reach_version(std::uint32_t version) {
-  reference_->fill_indexes();
+  reference_->finish_fills();
   for (const lockstep::detail::Drop& drop : definition().drops) {
     if (drop.since == version) prepare_drop(drop);
   }

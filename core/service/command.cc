@@ -49,7 +49,7 @@ std::string_view take_schema(std::string_view& payload) {
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::ignore_tasks;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::release_timers;
 }
 
 bool is_call(std::string_view bytes) {

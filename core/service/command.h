@@ -32,7 +32,7 @@ enum class CommandKind : std::uint8_t {
   // These commands need feature level 17.
   retry_work = 74,    // runs the failed work `number` of the handler `name` again
   discard_work = 75,  // removes the failed work `number`; 0 forgets the count of the work that levels before 20 have lost
-  resume_fill = 76,   // starts the task `name` again, if its index is incomplete; only levels before 20 end such a task
+  resume_fill = 76,   // starts the task `name` again, if its fill is incomplete; only levels before 20 end such a task
   release = 77,       // ends the hold of a restore
 
   // These commands need feature level 18.
@@ -42,8 +42,10 @@ enum class CommandKind : std::uint8_t {
   // 80 is kCallWithKey. This command needs feature level 20, is encoded as a CrashCommand, and amends the entry `number`.
   confirm_error = 81,  // the work of one step has failed on a majority, so it fails without running wherever the entry is applied later
 
-  // This command needs feature level 21. If the header lacks its list of tasks, `payload` has that list, with a space after each name.
-  ignore_tasks = 82,  // the version `number` does not wait for the tasks `name`
+  // These commands need feature level 21. If the header lacks its list of tasks, the payload of the first has that list, with a space after
+  // each name.
+  ignore_tasks = 82,    // the version `number` does not wait for the tasks `name`
+  release_timers = 83,  // limits the hold of a restore to the outboxes
 };
 
 // From feature level 19 on, a call with an idempotency key begins with this byte. decode() gives it the kind `call`.

@@ -17,6 +17,7 @@ namespace {
 
 using lockstep::detail::Definition;
 using lockstep::detail::Method;
+using lockstep::detail::MigrationDefinition;
 
 // Returns whether the name has the form that Prometheus requires of a metric.
 bool is_identifier(std::string_view name) {
@@ -166,6 +167,56 @@ std::string check_drops(const Definition& definition) {
   return {};
 }
 
+// The versions in which two migrations change or read one table must not overlap, unless a copy continues from a finished one.
+std::string check_neighbours(const Definition& definition, const MigrationDefinition& own, const MigrationDefinition& other) {
+  const std::string which = "the migration \"" + other.name + "\"";
+  const std::uint32_t other_end = end_version(definition, other);
+  if (own.is_rewrite) {
+    const bool is_being_copied = other.source == own.source && other.since <= own.since && own.since < other_end;
+    const bool is_being_filled = !other.is_rewrite && other.target == own.source && own.since < other_end;
+    return is_being_copied || is_being_filled ? "needs a version in which " + which + " does not use its table" : "";
+  }
+  if (other.is_rewrite) return {};
+  if (other.target == own.source && own.since <= other.since) return "needs a later version than " + which + ", which fills its source";
+  return other.target == own.target && other.since != own.since ? "needs the version of " + which + ", which has the same target" : "";
+}
+
+std::string check_migration(const Definition& definition, const MigrationDefinition& migration) {
+  if (migration.since < 2 || migration.since > definition.version) return "needs a version from 2 up to the service's own; raise that";
+  if (!migration.is_rewrite && migration.source == migration.target) return "copies a table into itself; use migrate_in_place()";
+  if (migration.until != lockstep::detail::kNoVersion && (migration.until <= migration.since || migration.until > definition.version))
+    return "needs an until() that is above its since(), and not above the service's version";
+  for (const lockstep::detail::TableId table : {migration.source, migration.target}) {
+    if (definition.tables[table].dropped_since > migration.since) continue;
+    return "needs \"" + definition.tables[table].name + "\" in its own version; drop that in version " +
+           std::to_string(migration.since + 1);
+  }
+  if (std::ranges::count(definition.drops, migration.name, &lockstep::detail::Drop::name) > 0)
+    return "cannot be dropped; a copy ends with until(), or with a drop of one of its tables";
+
+  for (const std::size_t position : definition.tables[migration.source].indexes) {
+    const lockstep::detail::IndexDefinition& index = definition.indexes[position];
+    if (!migration.is_rewrite || index.since != migration.since) continue;
+    return "must finish before the index \"" + definition.tables[index.entries].name + "\" is filled; give that the next version";
+  }
+  for (const MigrationDefinition& other : definition.migrations) {
+    if (std::string wrong = &other != &migration ? check_neighbours(definition, migration, other) : ""; !wrong.empty()) return wrong;
+  }
+  return {};
+}
+
+std::string check_migrations(const Definition& definition) {
+  std::set<std::string> names;
+  for (const MigrationDefinition& migration : definition.migrations) {
+    if (std::string wrong = check_name("migration", migration.name, names); !wrong.empty()) return wrong;
+    const std::string subject = "the migration \"" + migration.name + "\" ";
+    if (std::ranges::count(definition.tables, migration.name, &lockstep::detail::TableDefinition::name) > 0)
+      return subject + "has the name of a table; choose another";
+    if (const std::string wrong = check_migration(definition, migration); !wrong.empty()) return subject + wrong;
+  }
+  return {};
+}
+
 std::string check_keys(const Definition& definition) {
   if (definition.keys_since == lockstep::detail::kNoVersion) return {};
   if (definition.keys_since == 0 || definition.keys_since > definition.version) {
@@ -206,7 +257,7 @@ std::string check_definition(const Definition& definition) {
     if (table.is_internal) continue;
     if (std::string wrong = check_name("table", table.name, tables); !wrong.empty()) return wrong;
   }
-  for (const auto check : {check_hooks, check_drops, check_outboxes, check_metrics, check_keys}) {
+  for (const auto check : {check_migrations, check_hooks, check_drops, check_outboxes, check_metrics, check_keys}) {
     if (std::string wrong = check(definition); !wrong.empty()) return wrong;
   }
   return {};

@@ -17,6 +17,7 @@
 #include "core/service/state/header.h"
 #include "core/service/state/idempotency_keys.h"
 #include "lockstep/encoding.h"
+#include "lockstep/migration.h"
 #include "property_tests/formats/golden.h"
 
 namespace formats {
@@ -240,6 +241,33 @@ TEST_CASE("a schema with a history and a header with tasks are those of feature 
   auto golden = Pieces::read(read_golden("service-level-21.txt"));
   CHECK(to_text(service::parse_schema(golden["schema"]).value()) == golden["schema"]);
   CHECK(service::decode_header(golden["header"]).value().begun_tasks == header.begun_tasks);
+}
+
+TEST_CASE("migrations and a hold of the outboxes have the bytes of feature level 21") {
+  using service::TableKind;
+  service::StoredSchema schema{.service = "jobs.Queue", .version = 3, .format = service::SchemaFormat::with_history};
+  schema.tables["cents"] = {.kind = TableKind::rewrite, .table = "jobs", .since = 3, .dropped_since = 4};
+  schema.tables["keys"] = {.kind = TableKind::copy, .table = "old", .since = 2, .target = "jobs"};
+  schema.tables["left"] = {.kind = TableKind::value, .value = ".Job", .is_optional = true, .is_removed = true};
+  schema.messages[".Job"][9] = {.name = "tries", .type = "int32", .label = "optional", .default_value = "3", .is_extension = true};
+  service::Header header;
+  header.name = "jobs.Queue";
+  header.level = 21;
+  header.is_held = header.holds_only_outboxes = true;
+
+  Pieces pieces("docs/formats/service.md and docs/formats/schema.md, migrations");
+  pieces.add("schema", to_text(schema));
+  pieces.add("header", encode(header));
+  pieces.add("release", service::encode({service::CommandKind::release_timers}));
+  pieces.add("progress", lockstep::detail::encode(std::tuple(1U, 2U, 3U, 4U, std::string("key"))));
+  check_golden("service-migrations.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-migrations.txt"));
+  CHECK(to_text(service::parse_schema(golden["schema"]).value()) == golden["schema"]);
+  CHECK(service::decode_header(golden["header"]).value().holds_only_outboxes);
+  const lockstep::detail::MigrationProgress progress = lockstep::detail::decode_progress(golden["progress"]).value();
+  CHECK(std::tie(progress.counts.read, progress.counts.written, progress.counts.omitted, progress.step_rows, progress.next_key) ==
+        std::tuple(1U, 2U, 3U, 4U, "key"));
 }
 
 }  // namespace formats

@@ -36,8 +36,6 @@ class MemoryTransaction final : public lockstep::detail::Rows {
     definition_.rows = nullptr;
   }
 
-  std::optional<Outcome> interruption;
-
  private:
   const std::string& name(TableId table) const { return definition_.tables[table].name; }
   Table& rows(TableId table) { return tables_[name(table)]; }
@@ -79,9 +77,6 @@ class MemoryTransaction final : public lockstep::detail::Rows {
   void on_undecodable(TableId table) override {
     execution_.bug =
         "the table \"" + name(table) + "\" has a row that does not fit its types; a type has changed, or a string is not UTF-8";
-  }
-  void interrupt(Outcome outcome) override {
-    if (!interruption) interruption = std::move(outcome);
   }
   void on_scanned(TableId table, const lockstep::detail::KeyRange& whole, const lockstep::detail::KeyRange& part) override {
     if (!whole.is_reversed) execution_.scans.push_back({name(table), whole, part});
@@ -156,7 +151,8 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
     const bool is_valid = error->code >= lockstep::Code::cancelled && error->code <= lockstep::Code::unauthenticated;
     failed.answer.code = static_cast<std::uint8_t>(is_valid ? error->code : lockstep::Code::unknown);
     failed.error_message = error->message;
-    const bool is_misuse = error->code == lockstep::Code::internal && error->message.starts_with("lockstep: ");
+    const bool is_misuse = error->code == lockstep::Code::internal &&
+                           (error->message.starts_with("lockstep: ") || error->message.starts_with(lockstep::detail::kExceptionText));
     failed.has_thrown = !has_returned && error->message.find(kSimulatedException) != std::string::npos;
     if ((!has_returned || is_misuse) && !failed.has_thrown && failed.bug.empty()) failed.bug = error->message;
   }

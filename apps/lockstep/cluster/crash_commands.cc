@@ -347,19 +347,20 @@ base::Result<int> run_on_work(WorkAction action, const runs::Flags& flags) {
   return with_client(*options, change, std::bind_front(print_sentence, *options));
 }
 
-base::Result<std::string> release_work(AdminClient& client) {
-  const base::Status released = client.change([&client](const MemberList& /*current*/) {
+base::Result<std::string> release_work(bool keeps_outboxes, AdminClient& client) {
+  const base::Status released = client.change([&](const MemberList& /*current*/) {
     CrashesResponse response;
-    return call_crashes(client, "Release", ReleaseWorkRequest(), response);
+    return call_crashes(client, keeps_outboxes ? "ReleaseTimers" : "Release", ReleaseWorkRequest(), response);
   });
   if (!released) return base::fail(released.error());
-  return std::string("The cluster runs its timers, tasks and outboxes.");
+  return std::string(keeps_outboxes ? "The cluster runs its timers and tasks, and still holds its outboxes."
+                                    : "The cluster runs its timers, tasks and outboxes.");
 }
 
 base::Result<int> run_snapshot_release(const runs::Flags& flags) {
   const base::Result<AdminOptions> options = options_with_argument(flags, "");
   if (!options) return base::fail(options.error());
-  return with_client(*options, release_work, std::bind_front(print_sentence, *options));
+  return with_client(*options, std::bind_front(release_work, flags.has("keep-outboxes")), std::bind_front(print_sentence, *options));
 }
 
 base::Result<int> run_ignore_tasks(const runs::Flags& flags) {
@@ -499,7 +500,7 @@ runs::Command snapshot_release_command() {
           .description =
               "Ends the hold of `snapshot restore --hold` on all members, for good. The cluster then repeats whatever was pending in the "
               "backup, so never release a copy of a cluster that still runs. Without a hold it has no effect.",
-          .flags = admin_flags(),
+          .flags = admin_flags({{"keep-outboxes", "", "release only the timers and tasks, so that a copy can rehearse an upgrade"}}),
           .example = "snapshot release --endpoints 10.0.0.1:2379",
           .exit_codes = kChangeExitCodes,
           .run = run_snapshot_release};

@@ -53,6 +53,11 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
                    .what = "The index " + name + " does not match its table, so it may miss rows or admit duplicates",
                    .todo = "Let the next version add an index with a new name, and drop() this one. `upgrade check` lists the rows"};
   }
+  if (kind == "wrong-copy") {
+    return Finding{.cause = Cause::index_wrong,
+                   .what = "The target of the migration " + name + " does not match what this build's function makes of its source",
+                   .todo = "Restore the function. To change it, let the next version drop() the target, and add a copy with a new name"};
+  }
   if (kind != "unchecked") return std::nullopt;
   return Finding{.cause = Cause::check_skipped,
                  .what = "A member runs with --unsafe-skip-" + name + "-check, so it would accept a wrong build",
@@ -68,9 +73,9 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
             .todo = "It serves once it has run its hooks and filled its indexes. Another finding names any of them that is stuck",
             .commands = {list}};
   }
-  if (kind == "held") {
+  if (kind == "held" || kind == "held-outboxes") {
     return {.cause = Cause::work_held,
-            .what = "A restore holds all timers, tasks and outboxes",
+            .what = kind == "held" ? "A restore holds all timers, tasks and outboxes" : "A restore holds all outboxes",
             .todo = "If this is a copy of a cluster that still runs, leave it so. Otherwise release them, which repeats what was pending",
             .commands = {command(facts, "snapshot release")}};
   }
@@ -83,6 +88,17 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
     return {.cause = Cause::work_stuck,
             .what = "The index " + name + " is incomplete, and nothing fills it",
             .todo = deploy + ", which resumes the filling. If the cause is gone, resume it now",
+            .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
+  }
+  if (kind == "converting") {
+    return {.cause = Cause::work_in_progress,
+            .what = "The migration " + name + " is running",
+            .todo = "Wait. The next version begins when it has finished"};
+  }
+  if (kind == "migration") {
+    return {.cause = Cause::work_stuck,
+            .what = "The migration " + name + " has stopped, so the service's version cannot rise",
+            .todo = deploy + ", which resumes it. Or change that row with a write or with `edit`, and resume it yourself",
             .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
   }
   if (kind == "hook") {

@@ -116,8 +116,11 @@ base::Status restore_etcd(const RestoreOptions& options, base::Result<BackupSour
   return {};
 }
 
-const char* hold_notice(bool was_held, bool holds) {
-  if (was_held) {
+const char* hold_notice(const service::BackupSummary& backup, bool holds) {
+  if (backup.holds_only_outboxes && !holds) {
+    return "The backup is of a cluster that holds its outboxes, which wait for `lockstep snapshot release`. Its timers and tasks will run.";
+  }
+  if (backup.is_held && !backup.holds_only_outboxes) {
     return "The backup is of a held cluster. With or without --hold, timers, tasks and outboxes wait for `lockstep snapshot release`.";
   }
   if (holds) return "Timers, tasks and outboxes wait for `lockstep snapshot release`. Restore every member with --hold.";
@@ -149,7 +152,7 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
     return Fields{{"service", summary.service}, {"version", summary.version}, {"rows", summary.row_count}};
   };
   if (base::Status restored = restore_into(*place, *options, write); !restored) return restored;
-  std::fprintf(stderr, "%s\n%s\n", printable(pending_text).c_str(), hold_notice(summary.is_held, flags.has("hold")));
+  std::fprintf(stderr, "%s\n%s\n", printable(pending_text).c_str(), hold_notice(summary, flags.has("hold")));
   return {};
 }
 

@@ -57,6 +57,7 @@ void MetricsEndpoint::make(const ProcessStats* stats) {
   if (asking_.is_empty()) return;  // all requests were cancelled
   answering_.take_all(asking_);
   MetricsText text = all_families(context_, server_, stats);
+  context_.application->add_stored_metrics(text);
   text.counter("promhttp_metric_handler_requests_total", "Scrapes of /metrics that were served.", answered_, {{"code", "200"}});
   text.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes being served. Always 1, for this scrape.", 1);
   context_.loop.budget().pay(io::Work::row_copied, text.sample_count());

@@ -50,6 +50,8 @@ class RunningApplication {
   // This member leads, and has found that the members' states differ. `member` is the one in the minority, or none.
   virtual void on_state_difference(base::MemberId /*member*/, base::LogIndex /*last_equal*/) {}
   virtual void add_metrics(MetricsText& text) = 0;
+  // Adds the metrics for which it may have to read the disk.
+  virtual void add_stored_metrics(MetricsText& /*text*/) {}
   virtual void add_status(etcdserverpb::StatusResponse& /*response*/) {}
   virtual void add_upgrade_status(lockstep::UpgradeStatus& /*status*/) const {}
   // Returns false while a new cluster serves only administrators.

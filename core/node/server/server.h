@@ -71,8 +71,8 @@ class Server {
 
   // The addresses bound, with the ports that were chosen. Requires: on_ready() was called.
   const std::vector<io::Address>& client_addresses() const;
-  // Returns the text of /metrics without the metrics of the process, or an empty string while the member does not serve. Call it between
-  // turns.
+  // Returns the text of /metrics without the metrics of the process and those that need the disk, or an empty string while the member does
+  // not serve. Call it between turns.
   std::string metrics() const;
 
  private:

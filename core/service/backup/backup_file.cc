@@ -113,8 +113,12 @@ class StoreCheck {
     if (level > node::newest_level())
       return later_backup("has feature level " + std::to_string(header_->level) + ", which this release lacks");
     if (Rules::at(level).stores_level != (header_->level != 0)) return damaged_backup("has a header row with an impossible feature level");
-    return BackupSummary{
-        .service = header_->name, .version = header_->version, .row_count = row_count_, .is_held = header_->is_held, .level = level};
+    return BackupSummary{.service = header_->name,
+                         .version = header_->version,
+                         .row_count = row_count_,
+                         .is_held = header_->is_held,
+                         .level = level,
+                         .holds_only_outboxes = header_->holds_only_outboxes};
   }
 
  private:
@@ -144,6 +148,7 @@ class RestoredRows final : public node::RowConsumer {
   base::Status take_header(Header header) {
     if (base::Status taken = next_.take(node::Members::level_row(level_).view()); !taken) return taken;
     header.is_held = header.is_held || holds_;
+    header.holds_only_outboxes = header.holds_only_outboxes && !holds_;
     return next_.take(sqlite::Row{Header::kBucket, Header::kRow, 0, 0, encode(header)}.view());
   }
 

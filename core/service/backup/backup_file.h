@@ -25,6 +25,7 @@ struct BackupSummary {
   base::LogIndex applied = {};  // the last log entry whose changes it has
   bool is_held = false;         // Header::is_held
   node::Level level = {};       // the feature level at which a restore begins
+  bool holds_only_outboxes = false;
 };
 
 class BackupFile {

@@ -21,6 +21,7 @@
 #include "core/service/backup/backup.h"
 #include "core/service/state/header.h"
 #include "core/service/state/tables.h"
+#include "core/service/testing/test_backups.h"
 #include "core/service/testing/test_script.h"
 #include "storage/sqlite/snapshot_format.h"
 
@@ -86,39 +87,6 @@ struct WatchedSource final : base::Source {
   std::size_t largest_read = 0;
 };
 
-struct RestoreProgress final : node::RestoreTimeouts {
-  bool is_over() override { return false; }
-  void on_rows(std::uint64_t /*written*/, std::uint64_t /*all*/) override { on_piece(); }
-  std::function<void()> on_piece = [] {};
-};
-
-base::Status restore_backup(TestMember& member, const BackupFile& file, RestoreProgress progress = {}) {
-  const Options& options = member.options;
-  const node::RestoreTarget target{initial_ids(options.config), store_options(options.tuning), log_options(options.tuning)};
-  const auto rows = [&file](node::RowConsumer& consumer) { return file.visit_restored(consumer, false); };
-  return restore_rows(member.machine.world().disk, member.machine.world().random, rows, target, progress);
-}
-
-std::string save_backup(TestCluster& cluster, std::size_t member) {
-  struct Download final : rpc::ClientCall {
-    void on_message(std::string_view bytes) override {
-      etcdserverpb::SnapshotResponse message;
-      REQUIRE(message.ParseFromString(std::string(bytes)));
-      file += message.blob();
-    }
-    void on_status(const rpc::Status& end) override { status = end; }
-    std::string file;
-    std::optional<rpc::Status> status;
-  } download;
-  rpc::Channel channel(cluster.client.world(), cluster.address(member), {}, nullptr);
-  channel.open_stream("/etcdserverpb.Maintenance/Snapshot", {}, download);
-  channel.send(download, "");
-  channel.half_close(download);
-  cluster.wait_until([&] { return download.status.has_value(); });
-  REQUIRE(download.status->code == rpc::StatusCode::ok);
-  return download.file;
-}
-
 TEST_CASE("a restore begins at the backup's feature level, or at the lowest whose release can have written an older backup") {
   const auto level_with = [](std::uint32_t stored, std::string_view table) {
     const std::string bytes = made_with([&](MadeBackup& backup) {
@@ -144,13 +112,8 @@ TEST_CASE("a restored cluster limits the memory for keys as its original does") 
   const auto put = [&cluster](int number) { return cluster.write(0, "put " + std::to_string(number) + std::string(200'000, 'k') + " 1"); };
   int count = 0;
   while (put(count).empty()) REQUIRE(++count < 50);
-  const std::string bytes = save_backup(cluster, 0);
-  base::MemorySource source(bytes);
 
-  cluster[0].crash();
-  cluster[0].machine.wipe_disk();
-  cluster[0].machine.restart();
-  REQUIRE(restore_backup(cluster[0], *BackupFile::open(source)).has_value());
+  restore_member(cluster[0], save_backup(cluster, 0));
   cluster.start();
   CHECK((put(count) + put(count + 1)).starts_with("RESOURCE_EXHAUSTED"));
 }

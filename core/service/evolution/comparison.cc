@@ -35,10 +35,14 @@ bool has_moved(const StoredMessage& before, const StoredMessage& after, int numb
 class SchemaComparison {
  public:
   SchemaComparison(const StoredSchema& stored, const StoredSchema& build, SchemaAge age = SchemaAge::current)
-      : stored_(stored), build_(build), compares_names_(age == SchemaAge::current && stored.format == SchemaFormat::with_history) {}
+      : stored_(stored),
+        build_(build),
+        age_(age),
+        compares_names_(age == SchemaAge::current && stored.format == SchemaFormat::with_history) {}
 
   void compare_tables() {
     for (const auto& [name, before] : stored_.tables) {
+      if (before.is_migration()) continue;
       const StoredTable* const found = build_.find(name);
       const StoredTable after = found != nullptr ? *found : StoredTable();
       subject_ = "the " + std::string(to_text(before.kind != TableKind::unknown ? before.kind : TableKind::table));
@@ -136,6 +140,8 @@ class SchemaComparison {
       if (after.kind == TableKind::index) add("has rows that an earlier release has left behind", "give the index another name");
     } else if (is_declared) {
       return true;
+    } else if (before.is_removed || (before.is_optional && age_ == SchemaAge::any)) {
+      return false;
     } else if (is_dropped) {
       add("is missing, but logs may hold entries that use it", "add oldest_version(" + since + ")");
     } else if (after.dropped_since != kNoVersion) {
@@ -257,6 +263,9 @@ class SchemaComparison {
         add("has changed field " + std::to_string(number) + " of " + shown_type(build_type) + " from " + shown_field(before) + " to " +
                 shown_field(after),
             "keep or remove the old field, and give the new one a number that has never been used");
+      } else if (stored_.format == SchemaFormat::with_history && before.default_value != after.default_value) {
+        add("has changed the default of " + shown_field(before) + " in " + shown_type(build_type) + ", which stored rows rely on",
+            "keep the default, or add a new field");
       } else if (are_messages) {
         compare_messages(before.type, after.type);
       } else if (is_wider && build_.version <= stored_.version) {
@@ -270,6 +279,7 @@ class SchemaComparison {
 
   const StoredSchema& stored_;
   const StoredSchema& build_;
+  const SchemaAge age_;
   const bool compares_names_;
   std::string subject_;  // the table or method that is being compared
   std::set<std::pair<std::string, std::string>> compared_;
@@ -317,6 +327,7 @@ std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const S
   comparison.compare_tables();
   comparison.compare_methods();
   comparison.compare_hooks();
+  for (BreakingChange& one : changes_of_migrations(stored, build)) comparison.changes.push_back(std::move(one));
   comparison.compare_keys();
   // The version rises in steps, and the first one already stores the schema of the last.
   if (!comparison.changes.empty() && !stored.builds.empty() && stored.builds.back().version > build.version) {

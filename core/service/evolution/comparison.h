@@ -29,6 +29,9 @@ std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const S
 // Returns whether `build_type` reads every value of `stored_type` as it was written.
 bool reads_type(const StoredSchema& stored, const std::string& stored_type, const StoredSchema& build, const std::string& build_type);
 
+// Those of the breaking changes that concern declared migrations.
+std::vector<BreakingChange> changes_of_migrations(const StoredSchema& stored, const StoredSchema& build);
+
 // Changes that the rules allow, but that are seldom meant. No member refuses them.
 std::vector<BreakingChange> doubtful_changes(const StoredSchema& stored, const StoredSchema& build);
 // Those of them that may break the clients of the last release.

@@ -60,6 +60,19 @@ TEST_CASE("each breaking change is named with its remedy") {
       {"2; index a dropped=2", "3 oldest=2", ""},
       {"2; set a dropped=2", "3 oldest=2; set a", "was dropped in version 2"},
       {"2; set a dropped=3", "3; set a", ""},
+      {"2; set a", "2; set a; set b; copy m table=a target=b since=2", "would never run, because the data has reached version 2"},
+      {"1; set a", "2; set a; set b; copy m table=a target=b since=2", ""},
+      {"1; set a; set b", "2; set a; set b; copy m table=a target=b since=2", "give it a new table"},
+      {"1; set a; set b; copy m table=a target=b since=2", "3; set a; set b; copy n table=a target=b since=3", ""},
+      {"2; set a; rewrite m table=a since=2 dropped=3", "3 oldest=2; set a", "keep it until it has ended"},
+      {"3; set a; rewrite m table=a since=2 dropped=3", "3; set a", "add oldest_version(3)"},
+      {"3; set a; rewrite m table=a since=2 dropped=3", "3 oldest=3; set a", ""},
+      {"3; set a; rewrite m table=a since=2 dropped=3", "4 oldest=3; set a; rewrite m table=a since=4 dropped=5", "another name"},
+      {"3; set a; rewrite m table=a since=2 dropped=3", "4 oldest=3; set a; set m", "another name"},
+      {"3; copy m table=a target=b since=2", "3; copy m table=a target=b since=2 dropped=3", "ends without a new version"},
+      {"3; copy m table=a target=b since=2 dropped=3", "4; copy m table=a target=b since=2 dropped=4", "has ended in version 3"},
+      {message + "field 1 a int32 optional default=3", message + "field 1 a int32 optional", "has changed the default"},
+      {message + "field 9 a int32 optional extension", message + "field 9 a string optional extension", "has changed field 9"},
       {"1; write W", "2", ".until(2)"},
       {"2; write W", "2; write W until=2", "is retired without a new version"},
       {"2; write W until=2", "3", "add oldest_version(2)"},
@@ -184,6 +197,17 @@ TEST_CASE("a damaged schema is refused") {
     CHECK_FALSE(parse_schema(start + rest).has_value());
   }
   CHECK(parse_schema("# a comment\n\n" + start + "\tset  a # another\nend").has_value());
+}
+
+TEST_CASE("a later build may lack a table only after the cluster has rolled back from the build that added it") {
+  const StoredSchema added = after_builds({"1; set a", "1; set a; set b"});
+  CHECK(refusal_of(added, "2; set a").find("\"b\" is missing") != std::string::npos);
+  CHECK(check_fit(added, schema_from("2; set a"), SchemaAge::any).has_value());
+
+  const StoredSchema left = after_builds({"1; set a", "1; set a; set b", "1; set a", "2; set a"});
+  CHECK_EQ(refusal_of(left, "3; set a; set b"), "");
+  CHECK_NE(refusal_of(left, "3; set a; table b"), "");
+  CHECK_NE(refusal_of(after_builds({"1; set a", "1; set a; set b", "1; set a", "2; set a; set b"}), "3; set a"), "");
 }
 
 }  // namespace service

@@ -2,11 +2,16 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include <bit>
 #include <cstddef>
+#include <cstdint>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "core/base/hash.h"
+#include "core/base/text.h"
 #include "core/service/evolution/stored_schema.h"
 
 namespace service::inline lockstep_internal {
@@ -61,6 +66,27 @@ std::string declared_json_name(const google::protobuf::FieldDescriptor& field) {
   return word;
 }
 
+// What an unset field reads as, unless that is zero or empty. Text and floating-point numbers have no short form that is stable.
+std::string declared_default(const google::protobuf::FieldDescriptor& field) {
+  using Field = google::protobuf::FieldDescriptor;
+  const auto number = [](auto value) { return value != 0 ? std::to_string(value) : ""; };
+  const auto bits = [](std::uint64_t value) { return value != 0 ? base::hex(value) : ""; };
+  if (field.is_repeated()) return {};
+  switch (field.cpp_type()) {
+    case Field::CPPTYPE_INT32: return number(field.default_value_int32());
+    case Field::CPPTYPE_INT64: return number(field.default_value_int64());
+    case Field::CPPTYPE_UINT32: return number(field.default_value_uint32());
+    case Field::CPPTYPE_UINT64: return number(field.default_value_uint64());
+    case Field::CPPTYPE_BOOL: return field.default_value_bool() ? "true" : "";
+    case Field::CPPTYPE_ENUM: return number(field.default_value_enum()->number());
+    case Field::CPPTYPE_FLOAT: return bits(std::bit_cast<std::uint32_t>(field.default_value_float()));
+    case Field::CPPTYPE_DOUBLE: return bits(std::bit_cast<std::uint64_t>(field.default_value_double()));
+    case Field::CPPTYPE_STRING: return field.default_value_string().empty() ? "" : bits(base::hash64(field.default_value_string()));
+    case Field::CPPTYPE_MESSAGE: break;
+  }
+  return {};
+}
+
 // These return the type, and add the messages that it contains to the schema.
 std::string declare_type(const google::protobuf::Descriptor& message, StoredSchema& schema);
 
@@ -73,16 +99,22 @@ std::string declare_type(const google::protobuf::FieldDescriptor& field, StoredS
 
 std::string declare_type(const google::protobuf::Descriptor& message, StoredSchema& schema) {
   const auto [added, is_new] = schema.messages.try_emplace("." + std::string(message.full_name()));
-  for (int i = 0; is_new && i < message.field_count(); ++i) {
-    const google::protobuf::FieldDescriptor& field = *message.field(i);
-    const google::protobuf::OneofDescriptor* const oneof = field.real_containing_oneof();
-    added->second[field.number()] = {std::string(field.name()),
-                                     declare_type(field, schema),
-                                     declared_label(field),
-                                     oneof != nullptr ? std::string(oneof->name()) : "",
-                                     field.type() == google::protobuf::FieldDescriptor::TYPE_GROUP,
-                                     declared_json_name(field),
-                                     declared_values(field.enum_type())};
+  if (!is_new) return added->first;
+
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  if (message.extension_range_count() > 0) message.file()->pool()->FindAllExtensions(&message, &fields);
+  for (int i = 0; i < message.field_count(); ++i) fields.push_back(message.field(i));
+  for (const google::protobuf::FieldDescriptor* const field : fields) {
+    const google::protobuf::OneofDescriptor* const oneof = field->real_containing_oneof();
+    added->second[field->number()] = {.name = std::string(field->name()),
+                                      .type = declare_type(*field, schema),
+                                      .label = declared_label(*field),
+                                      .oneof = oneof != nullptr ? std::string(oneof->name()) : "",
+                                      .is_group = field->type() == google::protobuf::FieldDescriptor::TYPE_GROUP,
+                                      .json_name = declared_json_name(*field),
+                                      .values = declared_values(field->enum_type()),
+                                      .default_value = declared_default(*field),
+                                      .is_extension = field->is_extension()};
   }
   return added->first;
 }
@@ -108,6 +140,7 @@ StoredSchema in_format(StoredSchema declared, SchemaFormat format) {
   declared.format = format;
   declared.hooks.clear();
   declared.reads.clear();
+  for (auto& [name, message] : declared.messages) std::erase_if(message, [](const auto& field) { return field.second.is_extension; });
 
   std::set<std::string> kept;
   for (auto& [name, table] : declared.tables) {
@@ -152,6 +185,13 @@ StoredSchema declared_schema(const Schema& schema) {
     entries.since = index.since;
     entries.is_unique = index.is_unique;
   }
+  for (const lockstep::detail::MigrationDefinition& migration : definition.migrations) {
+    declared.tables[migration.name] = {.kind = migration.is_rewrite ? TableKind::rewrite : TableKind::copy,
+                                       .table = definition.tables[migration.source].name,
+                                       .since = migration.since,
+                                       .dropped_since = end_version(definition, migration),
+                                       .target = migration.is_rewrite ? "" : definition.tables[migration.target].name};
+  }
   for (const lockstep::detail::Drop& drop : definition.drops) {
     StoredTable& table = declared.tables[drop.name];
     table.dropped_since = drop.since;
@@ -163,7 +203,7 @@ StoredSchema declared_schema(const Schema& schema) {
     own = {declare_type(*method.request->GetDescriptor(), declared), method.until};
     own.response = declare_type(*method.response->GetDescriptor(), declared);
   }
-  // An index has its own since().
+  // An index and a migration have their own since().
   for (const lockstep::detail::Hook& hook : definition.hooks) {
     if (hook.is_of_author()) declared.hooks[hook.name] = hook.version;
   }

@@ -77,6 +77,15 @@ Item item_or_empty(const std::map<std::string, Item, std::less<>>& items, const 
   return found != items.end() ? found->second : Item();
 }
 
+// The caller must undo `is_removed` for a table that has rows.
+void mark_optional_tables(const StoredSchema& stored, const StoredSchema& build, StoredSchema& merged) {
+  for (auto& [name, table] : merged.tables) {
+    const StoredTable* const before = stored.find(name);
+    if (item_or_empty(build.tables, name).kind == TableKind::unknown) table.is_removed = table.is_optional;
+    else table.is_optional = merged.builds.size() > 1 && (before == nullptr || before->is_optional);
+  }
+}
+
 }  // namespace
 
 StoredSchema retired_part(StoredSchema stored) {
@@ -98,7 +107,9 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
   for (const auto& [name, first] : stored.hooks) {
     if (first <= stored.version && merged.format == SchemaFormat::with_history) merged.hooks.emplace(name, first);
   }
-  merged.tables.insert(stored.tables.begin(), stored.tables.end());
+  for (const auto& [name, table] : stored.tables) {
+    if (!table.is_migration() || table.since <= stored.version) merged.tables.emplace(name, table);
+  }
   merged.writes.insert(stored.writes.begin(), stored.writes.end());
   TypeMerger types(stored, build, merged);
 
@@ -144,6 +155,7 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
     if (has_same_rules && earlier.hash != hash && !has_new_write) merged.builds.push_back(earlier);
   }
   merged.builds.push_back({hash, build.version});
+  if (merged.format == SchemaFormat::with_history) mark_optional_tables(stored, build, merged);
   return merged;
 }
 

@@ -38,7 +38,8 @@ std::string method_line(const std::string& keyword, const std::string& name, con
 std::string table_line(const std::string& name, const StoredTable& table) {
   std::string line = std::string(to_text(table.kind)) + " " + name;
   line += attribute("key", table.key) + attribute("value", table.value) + attribute("response", table.response);
-  line += attribute("table", table.table) + attribute("since", table.since, 1) + (table.is_unique ? " unique" : "");
+  line += attribute("table", table.table) + attribute("target", table.target) + attribute("since", table.since, 1);
+  line += std::string(table.is_unique ? " unique" : "") + (table.is_optional ? " optional" : "") + (table.is_removed ? " removed" : "");
   line += attribute("dropped", table.dropped_since, kNoVersion) + (table.discards_work ? " discard" : "");
   for (const std::string& tasks : table.unrelated_tasks) line += attribute("despite", tasks);
   line += "\n";
@@ -97,7 +98,10 @@ StoredTable read_table(TableKind kind, SchemaLine& line) {
                     .since = line.number("since=", 1U),
                     .is_unique = line.flag("unique"),
                     .dropped_since = line.number("dropped=", kNoVersion),
-                    .discards_work = line.flag("discard")};
+                    .discards_work = line.flag("discard"),
+                    .target = line.text("target="),
+                    .is_optional = line.flag("optional"),
+                    .is_removed = line.flag("removed")};
   for (std::string tasks; !(tasks = line.text("despite=")).empty();) table.unrelated_tasks.insert(tasks);
   return table;
 }
@@ -114,6 +118,8 @@ bool read_field(SchemaLine& line, OpenLines& open) {
   StoredField field{line.required_word(), line.required_word(), line.required_word(), line.text("oneof="), line.flag("group")};
   field.json_name = line.text("json=");
   field.is_removed = line.flag("removed");
+  field.default_value = line.text("default=");
+  field.is_extension = line.flag("extension");
   if (open.message == nullptr) return false;
   const auto [added, is_new] = open.message->emplace(number, std::move(field));
   open.field = &added->second;
@@ -197,6 +203,14 @@ bool StoredSchema::is_dropped(std::string_view table) const {
   return found != nullptr && found->dropped_since <= version;
 }
 
+bool StoredSchema::is_abandoned(std::string_view migration) const {
+  const StoredTable* const copy = find(migration);
+  if (copy == nullptr || copy->kind != TableKind::copy) return false;
+  const StoredTable* const source = find(copy->table);
+  const StoredTable* const target = find(copy->target);
+  return source != nullptr && target != nullptr && target->dropped_since == copy->since + 1 && source->dropped_since > copy->since + 1;
+}
+
 bool StoredSchema::is_retired(std::string_view method) const {
   const auto found = writes.find(method);
   return found != writes.end() && found->second.until <= version;
@@ -218,6 +232,7 @@ std::string to_text(const StoredSchema& schema) {
     for (const auto& [number, field] : message) {
       text += "  field " + std::to_string(number) + " " + field.name + " " + field.type + " " + field.label;
       text += attribute("oneof", field.oneof) + (field.is_group ? " group" : "") + attribute("json", field.json_name);
+      text += attribute("default", field.default_value) + (field.is_extension ? " extension" : "");
       text += (field.is_removed ? " removed\n" : "\n") + enum_lines(field.values);
     }
   }

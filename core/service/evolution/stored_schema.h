@@ -40,9 +40,11 @@ struct StoredField {
   std::string oneof = {};  // empty: none
   bool is_group = false;
 
-  std::string json_name = {};  // (2) empty unless the .proto file gives one
-  StoredEnum values = {};      // (2)
-  bool is_removed = false;     // (2) the last build lacks this number
+  std::string json_name = {};      // (2) empty unless the .proto file gives one
+  StoredEnum values = {};          // (2)
+  bool is_removed = false;         // (2) the last build lacks this number
+  std::string default_value = {};  // (2) empty unless the .proto file gives one
+  bool is_extension = false;       // (2)
 };
 using StoredMessage = std::map<int, StoredField>;  // by number
 
@@ -52,19 +54,24 @@ struct StoredTable {
   std::string value = {};     // for an outbox, this describes its request
   std::string response = {};  // set only for an outbox
 
-  // These fields are used only for an index.
+  // These fields are used only for an index, and the first two also for a migration.
   std::string table = {};
   std::uint32_t since = 1;
   bool is_unique = false;
 
-  // These fields mean the same as those of lockstep::detail::Drop.
+  // These fields mean the same as those of lockstep::detail::Drop. A migration counts as dropped from its end on.
   std::uint32_t dropped_since = kNoVersion;
   bool discards_work = false;
   std::set<std::string> unrelated_tasks = {};
 
   // (2) The enums of .proto files that are not fields, by their places, such as `key1` for the second element of the key.
   std::map<std::string, StoredEnum> enums = {};
+  std::string target = {};  // set only for a copy
 
+  bool is_optional = false;  // (2) it was added without a version, so the cluster can roll back to a build that lacks it
+  bool is_removed = false;   // (2) the cluster has done so while the table was empty, so later builds may lack it too
+
+  bool is_migration() const { return kind == TableKind::copy || kind == TableKind::rewrite; }
   bool has_work() const { return kind == TableKind::timers || kind == TableKind::tasks || kind == TableKind::outbox; }
   bool is_plain() const { return kind == TableKind::table || kind == TableKind::set || kind == TableKind::value; }
 };
@@ -98,8 +105,10 @@ struct StoredSchema {
 
   // Returns null if the schema has no such table.
   const StoredTable* find(std::string_view table) const;
-  // The internal tables of a dropped index count as dropped too.
+  // The internal tables of a dropped index or an ended migration count as dropped too.
   bool is_dropped(std::string_view table) const;
+  // The version after the copy's own drops its target and keeps its source. So that version does not need the copy to be complete.
+  bool is_abandoned(std::string_view migration) const;
   bool is_retired(std::string_view method) const;
   std::uint64_t hash() const;
 };
@@ -112,7 +121,7 @@ std::string to_text(const StoredSchema& schema);
 // Fails with `invalid`, and names the line, if the text is malformed.
 base::Result<StoredSchema> parse_schema(std::string_view text);
 
-// The index for one of its own tables, such as `$by_owner.state`. Any other name is returned unchanged.
+// The index or the migration for one of its own tables, such as `$by_owner.state`. Any other name is returned unchanged.
 std::string_view declared_name(std::string_view table);
 
 }  // namespace service

@@ -39,6 +39,8 @@ std::string_view to_text(TableKind kind) {
     case TableKind::timers: return "timers";
     case TableKind::tasks: return "tasks";
     case TableKind::outbox: return "outbox";
+    case TableKind::copy: return "copy";
+    case TableKind::rewrite: return "rewrite";
     case TableKind::unknown: break;
   }
   return "unknown";

@@ -13,7 +13,8 @@ namespace service::inline lockstep_internal {
 
 using lockstep::detail::Shape;
 
-enum class TableKind : std::uint8_t { table, set, value, index, timers, tasks, outbox, unknown };
+// Only a stored schema has the kinds `copy` and `rewrite`. Like an index, a migration has a name and internal tables.
+enum class TableKind : std::uint8_t { table, set, value, index, timers, tasks, outbox, copy, rewrite, unknown };
 std::string_view to_text(TableKind kind);
 TableKind kind_of(const lockstep::detail::Definition& definition, TableId id);
 

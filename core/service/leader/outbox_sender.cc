@@ -67,7 +67,7 @@ bool OutboxSender::may_deliver() {
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
   if (!machine.has_accepted_build() || machine.is_dropped(name())) return false;
-  if (machine.work().holds_work() || !machine.crashes().may_run_outside_log(name(), HandlerRole::delivery)) return false;
+  if (machine.work().holds_outboxes() || !machine.crashes().may_run_outside_log(name(), HandlerRole::delivery)) return false;
   if (machine.crash_tables().is_disabled(name(), HandlerRole::uncalled)) return false;  // no result could be applied
   if (machine.rules().has_outboxes) return true;
   warn("an outbox waits for the cluster's feature level; upgrade, start or remove the members that hold it back", {{"outbox", name()}});
@@ -224,7 +224,7 @@ void OutboxSender::propose(Attempt& attempt) {
   const bool may_grow = context_.allows(Growth::reserve);
   // An operator may have disarmed the alarm without making space. A full disk has none.
   if (attempt.lacks_space && !context_.quota->has_room_for(1)) context_.quota->begin_alarm();
-  const bool lacks_index = attempt.lacks_index && !context_.machine.state().incomplete_indexes().empty();
+  const bool lacks_index = attempt.lacks_index && !context_.machine.state().incomplete_fills().empty();
   if (is_paused || lacks_index || (attempt.lacks_space && !may_grow)) return defer(attempt);
   const std::string command =
       encode_result(name(), {attempt.request.row, attempt.response, may_grow}, context_.machine.crash_gate().build());

@@ -20,9 +20,14 @@ std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definitio
 
 bool has_failed_hook(const Machine& machine) { return std::ranges::count(machine.work().failed(), WorkKind::hook, &FailedWork::kind) > 0; }
 
+bool awaits_fill(const Machine& machine) {
+  const auto is_needed = [&machine](const Fill& fill) { return !machine.declared_schema().is_abandoned(fill.name); };
+  return std::ranges::any_of(machine.state().incomplete_fills(), is_needed);
+}
+
 // `has_data` is false in a new cluster, whose tasks run only once it serves. Waiting is safe at any feature level, so the member's own decides.
 bool must_wait(const Machine& machine, bool has_data) {
-  if (machine.versions().is_frozen() || !machine.state().incomplete_indexes().empty() || machine.work().pending_hook()) return true;
+  if (machine.versions().is_frozen() || awaits_fill(machine) || machine.work().pending_hook()) return true;
   return has_data && machine.own_rules().awaits_tasks && (has_failed_hook(machine) || !awaited_tasks(machine).empty());
 }
 
@@ -97,8 +102,8 @@ bool may_serve(const CallContext& context, bool has_target, bool has_step) {
   if (!must_wait(machine, false)) return machine.header().version >= machine.declared_schema().oldest_version;
 
   // No command below feature level 17 resumes a fill that has crashed.
-  const auto has_no_task = [&machine](const lockstep::detail::IndexDefinition* index) { return machine.tables().size(index->fill) == 0; };
-  return !machine.rules().keeps_work && std::ranges::any_of(machine.state().incomplete_indexes(), has_no_task);
+  const auto has_no_task = [&machine](const Fill& fill) { return machine.tables().size(fill.task) == 0; };
+  return !machine.rules().keeps_work && std::ranges::any_of(machine.state().incomplete_fills(), has_no_task);
 }
 
 }  // namespace
@@ -135,7 +140,9 @@ StoredSchema schema_at(const Machine& machine, std::uint32_t version) {
   // Releases without a schema may have left tables behind. Of an empty index, only `$NAME.state` is left.
   const Tables& tables = machine.tables();
   for (TableId table = machine.schema().stored_schema() + 1; table < tables.table_count(); ++table) {
-    if (tables.size(table) > 0) next.tables.try_emplace(std::string(declared_name(tables.name(table))));
+    if (tables.size(table) == 0) continue;
+    StoredTable& left = next.tables[std::string(declared_name(tables.name(table)))];
+    left.is_removed = left.is_removed && left.dropped_since != kNoVersion;
   }
   return next;
 }
@@ -217,15 +224,14 @@ void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& statu
 std::optional<std::string> next_upgrade_command(const Machine& machine) {
   if (!machine.rules().keeps_work || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
 
-  // Only an earlier feature level leaves an index without the task that fills it.
-  const std::vector<const lockstep::detail::IndexDefinition*> incomplete = machine.state().incomplete_indexes();
-  for (const lockstep::detail::IndexDefinition* const index : incomplete) {
-    const std::string& task = machine.tables().name(index->fill);
-    if (machine.tables().size(index->fill) == 0 && !has_crashed(machine, task)) return encode({CommandKind::resume_fill, 0, 0, task});
+  // An earlier feature level may have ended the task of a fill. A migration has none while the hook that starts it is parked.
+  for (const Fill& fill : machine.state().incomplete_fills()) {
+    const std::string& task = machine.tables().name(fill.task);
+    if (machine.tables().size(fill.task) == 0 && !has_crashed(machine, task)) return encode({CommandKind::resume_fill, 0, 0, task});
   }
 
   const std::optional<FailedWork> hook = machine.work().pending_hook();
-  if (!hook || !incomplete.empty() || !machine.schema().has_handler(WorkKind::hook, hook->handler)) return std::nullopt;
+  if (!hook || awaits_fill(machine) || !machine.schema().has_handler(WorkKind::hook, hook->handler)) return std::nullopt;
   const bool waits = hook->parked ? machine.work().still_waits(*hook->parked, true) : has_crashed(machine, hook->handler);
   return waits ? std::nullopt : std::optional(retry_command(*hook, machine.crash_gate().build()));
 }

@@ -1,7 +1,7 @@
 // core/service/leader/versions.h: the leader raises the service's version, and finishes what each version has begun.
 //
-// The version rises to the next one that has hooks, and only when all that the current one has begun is finished: its hooks, its fills, and
-// the tasks that its hooks have started. So each hook finds the state that it would find in a series of upgrades. Only a new cluster runs
+// The version rises to the next one that has hooks, and only when all that the current one has begun is finished: its hooks, its fills and
+// migrations, and the tasks that its hooks have started. So each hook finds the state that it would find in a series of upgrades. Only a new cluster runs
 // all hooks before any task. The version does not rise during a CORRUPT alarm. From feature level 18 on, each step stores its schema, and
 // waits until the tables that it drops have no obstacle (state/drops.h).
 //

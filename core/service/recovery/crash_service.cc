@@ -13,11 +13,8 @@ namespace {
 
 constexpr std::size_t kSkippedListedMax = 100;
 
-std::optional<FailedWork> find_failed(const Machine& machine, std::uint64_t id) {
-  for (FailedWork& one : machine.work().failed()) {
-    if (one.id == id) return std::move(one);
-  }
-  return std::nullopt;
+rpc::Status lacks_level_21() {
+  return failure(rpc::StatusCode::failed_precondition, "the cluster lacks feature level 21; finish the upgrade of Lockstep first");
 }
 
 // The key of a result is in its request's row, and reading many of those would take too long.
@@ -58,6 +55,7 @@ void CrashService::add_to(rpc::Server& server) {
   server.add_unary("/lockstep.Crashes/DiscardWork", discard_work_);
   server.add_unary("/lockstep.Crashes/IgnoreTasks", ignore_tasks_);
   server.add_unary("/lockstep.Crashes/Release", release_);
+  server.add_unary("/lockstep.Crashes/ReleaseTimers", release_timers_);
 }
 
 void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest& /*request*/) {
@@ -99,7 +97,13 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
     failed.set_key(*key);
     failed.set_cause(one.cause == FailureCause::error ? "error" : one.cause == FailureCause::crash ? "crash" : "wait");
   }
-  for (UnfinishedWork& one : unfinished_work(context_, senders_)) *response.add_unfinished() = std::move(one);
+  for (UnfinishedWork& one : unfinished_work(context_, senders_)) {
+    if (const base::Status explained = explain_migration(machine, one); !explained) {
+      call.fail(status_of(node::ErrorId::stopped));
+      return context_.failure.on_read_failed(explained.error());
+    }
+    *response.add_unfinished() = std::move(one);
+  }
   call.respond(response.SerializeAsString());
 }
 
@@ -141,10 +145,11 @@ void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerReq
 }
 
 void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
-  const std::optional<FailedWork> failed = find_failed(context_.machine, request.id());
+  const std::optional<FailedWork> failed = context_.machine.work().find_failed(request.id());
   if (!failed) return call.fail(no_such_work());
   if (!context_.machine.schema().has_handler(failed->kind, failed->handler)) return call.fail(no_such_handler());
-  if (context_.machine.header().is_held && failed->kind != WorkKind::hook) {
+  const Header& header = context_.machine.header();
+  if (header.is_held && !header.holds_only_outboxes && failed->kind != WorkKind::hook) {
     return call.fail(failure(rpc::StatusCode::failed_precondition, "a restore holds this work; see `lockstep snapshot release --help`"));
   }
   if (!context_.allows(Growth::reserve)) {
@@ -163,15 +168,21 @@ void CrashService::ignore_tasks(rpc::UnaryCall& call, const lockstep::IgnoreTask
     return call.fail(
         failure(rpc::StatusCode::not_found, "no version waits for tasks of that name; `lockstep crashes list` shows the names"));
   }
-  if (!context_.machine.rules().awaits_tasks) {
-    return call.fail(
-        failure(rpc::StatusCode::failed_precondition, "the cluster lacks feature level 21; finish the upgrade of Lockstep first"));
-  }
+  if (!context_.machine.rules().awaits_tasks) return call.fail(lacks_level_21());
   writes_.take(context_, writes_).start(call, ignore_tasks_command(context_.machine, request.name()));
 }
 
 void CrashService::release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {
   writes_.take(context_, writes_).start(call, encode({CommandKind::release}));
+}
+
+void CrashService::release_timers(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {
+  if (!context_.machine.rules().awaits_tasks) return call.fail(lacks_level_21());
+  if (!context_.machine.header().is_held) {
+    return call.fail(failure(rpc::StatusCode::failed_precondition,
+                             "this cluster is not held, so it delivers its outboxes; restore every member with --hold"));
+  }
+  writes_.take(context_, writes_).start(call, encode({CommandKind::release_timers}));
 }
 
 void add_crash_metrics(Machine& machine, node::MetricsText& text) {

@@ -34,6 +34,7 @@ class CrashService {
   void discard_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request);
   void ignore_tasks(rpc::UnaryCall& call, const lockstep::IgnoreTasksRequest& request);
   void release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& request);
+  void release_timers(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& request);
   // Fails the call if it returns false.
   bool is_blocked_by(rpc::UnaryCall& call, std::uint64_t entry);
 
@@ -51,6 +52,7 @@ class CrashService {
   Handler<lockstep::FailedWorkRequest> discard_work_{context_, *this, &CrashService::discard_work};
   Handler<lockstep::IgnoreTasksRequest> ignore_tasks_{context_, *this, &CrashService::ignore_tasks};
   Handler<lockstep::ReleaseWorkRequest> release_{context_, *this, &CrashService::release};
+  Handler<lockstep::ReleaseWorkRequest> release_timers_{context_, *this, &CrashService::release_timers};
 };
 
 void add_crash_metrics(Machine& machine, node::MetricsText& text);

@@ -7,6 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/service/leader/versions.h"
 #include "core/service/state/index_comparison.h"
+#include "core/service/state/migrations.h"
 #include "io/slice.h"
 #include "io/work_list.h"
 
@@ -52,8 +53,8 @@ StartCheck::StartCheck(CallContext& context, std::function<void()> on_passed) : 
   retry_after({});
 }
 
-// Returns false if the turn has ended first.
-bool StartCheck::sample_some() {
+// These two functions return false if the turn has ended first.
+bool StartCheck::sample_indexes() {
   Machine& machine = context_.machine;
   const std::vector<lockstep::detail::IndexDefinition>& indexes = machine.schema().definition().indexes;
   io::Slice slice(context_.loop.budget());
@@ -69,6 +70,26 @@ bool StartCheck::sample_some() {
       // A damaged row says nothing about the build, and must not keep a member from starting. The next handler that reads it reports it.
       const std::string fault = comparison.fault_at(table, *key, kSampledRowBytesMax).value_or("");
       if (!fault.empty()) context_.index_faults.emplace(machine.tables().name(index.entries), base::to_valid_utf8(fault));
+    }
+  }
+  return true;
+}
+
+bool StartCheck::sample_copies() {
+  Machine& machine = context_.machine;
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  const std::size_t first_part = 2 * definition.indexes.size();
+  io::Slice slice(context_.loop.budget());
+  for (; part_ < first_part + definition.migrations.size(); ++part_, sampled_count_ = 0) {
+    const MigrationDefinition& copy = definition.migrations[part_ - first_part];
+    base::Result<CopyComparison> comparison = CopyComparison::begin(machine, copy);
+    for (; comparison && comparison->is_in_use(); ++sampled_count_) {
+      if (!slice.take(io::Work::slice)) return false;
+      const std::optional<std::string> key = sampled_key(machine.tables(), copy.source, sampled_count_, last_key_);
+      if (!key) break;
+      last_key_ = *key;
+      const std::string fault = comparison->fault_at(*key, kSampledRowBytesMax).value_or("");
+      if (!fault.empty()) context_.index_faults.emplace(copy.name, base::to_valid_utf8(fault));
     }
   }
   return true;
@@ -90,10 +111,13 @@ void StartCheck::on_timer() {
     return retry_after(poll_interval);
 
   if (!check.has_passed()) {
-    if (!check.skipped().indexes && !sample_some()) return retry_after({});
+    if (!check.skipped().indexes && !(sample_indexes() && sample_copies())) return retry_after({});
     for (const auto& [index, fault] : context_.index_faults) {
-      std::string text = "the index \"" + index + "\" does not match its function in this build: ";
-      text += fault + "; keep the function with which it was filled, or add an index with a new name and drop() this one";
+      const bool is_copy = context_.machine.declared_schema().find(index)->is_migration();
+      std::string text = (is_copy ? "the migration \"" : "the index \"") + index + "\" does not match its function in this build: ";
+      text +=
+          fault + (is_copy ? "; keep the function with which it has begun, and let the next version drop() its target and add another copy"
+                           : "; keep the function with which it was filled, or add an index with a new name and drop() this one");
       if (check.must_match_indexes()) {
         return context_.failure.on_read_failed(
             {base::Code::invalid, text + ". To run with wrong entries, pass --unsafe-skip-index-check once"});

@@ -1,4 +1,4 @@
-// core/service/recovery/start_check.h: drives a starting member's BuildCheck (state/build_check.h), and samples its indexes.
+// core/service/recovery/start_check.h: drives a starting member's BuildCheck (state/build_check.h), and samples its indexes and copies.
 //
 //   waiting (for the replay or a snapshot) -> sampling -> passed -> over
 //                                                      -> the member stops
@@ -29,14 +29,15 @@ class StartCheck final : private io::Timer {
  private:
   void on_timer() override;
   void retry_after(base::Duration delay) { context_.world.clock.arm(*this, context_.world.clock.now() + delay); }
-  bool sample_some();
+  bool sample_indexes();
+  bool sample_copies();
   bool is_about_to_upgrade() const;
 
   CallContext& context_;
   const std::function<void()> on_passed_;
   std::function<void()> serve_;
 
-  // Each index has two parts: its table and its entries.
+  // Each index has two parts: its table and its entries. Each migration is one further part.
   std::size_t part_ = 0;
   std::uint64_t sampled_count_ = 0;  // in that part
   std::string last_key_;

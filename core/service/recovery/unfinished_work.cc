@@ -6,6 +6,7 @@
 
 #include "core/base/utf8.h"
 #include "core/service/leader/versions.h"
+#include "core/service/state/migrations.h"
 
 namespace service::inline lockstep_internal {
 
@@ -37,18 +38,25 @@ std::string_view cause_text(FailureCause cause) {
 
 std::string parked_text(const std::string& reason) {
   if (reason == kParkedWhileDisabled) return "their handler is disabled";
-  return reason == kParkedWhileFull ? "the store or the leader's disk is full" : "the index " + reason.substr(1) + " is not complete";
+  return reason == kParkedWhileFull ? "the store or the leader's disk is full"
+                                    : "the index or migration " + reason.substr(1) + " is not complete";
 }
 
 void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
   const Machine& machine = context.machine;
   const Tables& tables = machine.tables();
-  if (machine.rules().stores_schema && machine.is_founded() && !has_own_schema(machine) && !holds_version(context)) {
-    const std::optional<StoredSchema> next = machine.schema().definition().drops.empty() ? std::nullopt : planned_schema(machine);
+  const bool is_upgrading = machine.rules().stores_schema && machine.is_founded() && !has_own_schema(machine) && !holds_version(context);
+  // A migration has an item of its own, which says what the version waits for.
+  if (is_upgrading && std::ranges::none_of(machine.state().incomplete_fills(), &Fill::is_migration)) {
+    const lockstep::detail::Definition& definition = machine.schema().definition();
+    const std::optional<StoredSchema> next =
+        definition.drops.empty() && definition.migrations.empty() ? std::nullopt : planned_schema(machine);
     const std::optional<DropObstacle> obstacle = next ? drop_obstacle(machine, *next) : std::nullopt;
     const bool is_ahead = machine.declared_schema().version > machine.header().version;
     const std::vector<std::string> awaited = is_ahead ? awaited_tasks(machine) : std::vector<std::string>();
-    for (const std::string& name : awaited) add_unfinished(all, "awaited", name, 1, "a hook may have started these tasks as a migration");
+    const std::string loss = next ? loss_text(tables, *next, next->version) : "";
+    for (const std::string& name : awaited)
+      add_unfinished(all, "awaited", name, 1, "a hook may have started these tasks as a migration" + loss);
     if (obstacle) add_unfinished(all, obstacle->is_running_task ? "migrating" : "drop", obstacle->table, 1, obstacle->reason);
     else if (awaited.empty())
       add_unfinished(all, "upgrade", "", 1, "the cluster does not have the version or the schema of this member's build yet");
@@ -67,7 +75,8 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
     add_unfinished(all, "wrong-index", index, 1, "it was added without a new version, so writes ignore it; give it since() a new one");
   }
   for (const auto& [index, fault] : context.index_faults) {
-    if (!machine.is_dropped(index)) add_unfinished(all, "wrong-index", index, 1, fault);
+    const bool is_copy = machine.declared_schema().find(index)->is_migration();
+    if (!machine.is_dropped(index)) add_unfinished(all, is_copy ? "wrong-copy" : "wrong-index", index, 1, fault);
   }
   const SkippedChecks& skipped = context.machine.build_check().skipped();
   if (skipped.schema) add_unfinished(all, "unchecked", "schema", 1, "a flag turns this check off");
@@ -83,13 +92,15 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   const std::vector<Deadline> parked = first_parked(machine.schema(), tables);
   std::vector<UnfinishedWork> all;
   if (!machine.is_founded()) add_unfinished(all, "founding", "", 1, "a new cluster runs all hooks before any call");
-  if (machine.header().is_held) add_unfinished(all, "held", "", 1, "a restore holds all timers, tasks and outboxes");
+  if (machine.header().holds_only_outboxes) add_unfinished(all, "held-outboxes", "", 1, "a restore holds all outboxes");
+  else if (machine.header().is_held) add_unfinished(all, "held", "", 1, "a restore holds all timers, tasks and outboxes");
 
-  for (const lockstep::detail::IndexDefinition* const index : machine.state().incomplete_indexes()) {
-    const std::string& name = tables.name(index->entries);
-    const auto has_failed = [&](const Deadline& first) { return first.table == tables.name(index->fill) && is_failure(first.reason); };
-    if (tables.size(index->fill) > 0 && std::ranges::none_of(parked, has_failed))
-      add_unfinished(all, "filling", name, 1, "it is being filled");
+  for (const Fill& fill : machine.state().incomplete_fills()) {
+    const std::string name(fill.name);
+    const auto has_failed = [&](const Deadline& first) { return first.table == tables.name(fill.task) && is_failure(first.reason); };
+    const bool is_running = tables.size(fill.task) > 0 && std::ranges::none_of(parked, has_failed);
+    if (fill.is_migration) add_unfinished(all, is_running ? "converting" : "migration", name, 1, {});
+    else if (is_running) add_unfinished(all, "filling", name, 1, "it is being filled");
     else if (machine.rules().keeps_work) add_unfinished(all, "index", name, 1, "a step of its filling has crashed or failed");
     else add_unfinished(all, "index", name, 1, "a step of its filling has crashed, and the cluster lacks feature level 17");
   }
@@ -116,6 +127,38 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   }
   add_schema_work(context, all);
   return all;
+}
+
+base::Status explain_migration(Machine& machine, UnfinishedWork& work) {
+  if (work.kind() != "converting" && work.kind() != "migration") return {};
+  const MigrationDefinition& migration =
+      *std::ranges::find(machine.schema().definition().migrations, work.name(), &MigrationDefinition::name);
+  const base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, migration);
+  if (!progress) return base::fail(progress.error());
+  const base::Result<std::string> why = work.kind() == "migration" ? why_stopped(machine, migration) : "it is running";
+  if (!why) return base::fail(why.error());
+
+  work.set_reason(base::to_valid_utf8(*why) + " (" + to_text(progress->value_or(MigrationProgress()).counts) + "; \"" +
+                  machine.tables().name(migration.source) + "\" has " + std::to_string(machine.tables().size(migration.source)) + ")");
+  return {};
+}
+
+base::Status add_migration_metrics(Machine& machine, node::MetricsText& text) {
+  for (const MigrationDefinition& migration : machine.schema().definition().migrations) {
+    const base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, migration);
+    if (!progress) return base::fail(progress.error());
+    if (!*progress) continue;
+
+    const auto add = [&](std::string_view rows, std::uint64_t count) {
+      text.gauge("lockstep_service_migration_rows", "Rows that a migration has read, written and omitted, and rows in its source.", count,
+                 {{"migration", migration.name}, {"rows", std::string(rows)}});
+    };
+    add("read", (*progress)->counts.read);
+    add("written", (*progress)->counts.written);
+    add("omitted", (*progress)->counts.omitted);
+    add("source", machine.tables().size(migration.source));
+  }
+  return {};
 }
 
 void add_work_metrics(const std::vector<UnfinishedWork>& work, node::MetricsText& text) {

@@ -191,7 +191,13 @@ void RunningService::add_metrics(node::MetricsText& text) {
   add_crash_metrics(machine, text);
   add_work_metrics(unfinished_work(context_, senders_), text);
   machine.handlers().reports().add_to(text);
-  for (const lockstep::detail::Gauge& gauge : definition.gauges) {
+}
+
+void RunningService::add_stored_metrics(node::MetricsText& text) {
+  Machine& machine = context_.machine;
+  if (context_.is_stopped) return;
+  if (const base::Status read = add_migration_metrics(machine, text); !read) return context_.failure.on_read_failed(read.error());
+  for (const lockstep::detail::Gauge& gauge : machine.schema().definition().gauges) {
     if (context_.is_stopped) return;
     const base::Result<std::optional<double>> value = machine.handlers().measure(gauge);
     if (!value) return context_.failure.on_read_failed(value.error());

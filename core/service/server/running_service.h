@@ -58,6 +58,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void add_upgrade_status(lockstep::UpgradeStatus& status) const override;
   void on_state_difference(base::MemberId member, base::LogIndex last_equal) override { search_.start(member, last_equal); }
   void add_metrics(node::MetricsText& text) override;
+  void add_stored_metrics(node::MetricsText& text) override;
   bool has_data_for_backup() const override { return context_.machine.is_founded(); }
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;

@@ -21,7 +21,7 @@ namespace service::inline lockstep_internal {
 
 class Schema;
 
-// The reasons are stored. Any other one is `$` and the name of an index that is being filled.
+// The reasons are stored. Any other one is `$` and the name of an index or a migration that is not complete.
 inline constexpr std::string_view kParkedWhileDisabled = "disabled";
 inline constexpr std::string_view kParkedWhileFull = "full";
 inline constexpr std::string_view kParkedWhileHeld = "held";

@@ -18,17 +18,6 @@ struct Unfinished {
   std::uint64_t lost_count = 0;
 };
 
-// Names each table that this version drops, and that has rows.
-std::string rows_at_risk(const Tables& tables, const StoredSchema& after, std::uint32_t version) {
-  std::string text;
-  for (const auto& [name, table] : after.tables) {
-    const std::size_t count = rows_in(tables, name);
-    if (table.dropped_since != version || count == 0 || table.has_work() || table.kind == TableKind::index) continue;
-    text += (text.empty() ? "the " : " and the ") + std::to_string(count) + " rows of \"" + name + "\"";
-  }
-  return text.empty() ? "the rows that the dropped tables then have" : text;
-}
-
 // Nothing says which tables a task reads, so any may be a migration of this one. That includes tasks that the same version discards.
 std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& tables, const StoredSchema& after,
                                           const std::string& name) {
@@ -37,8 +26,7 @@ std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& 
     const bool may_run = tasks != nullptr && tasks->kind == TableKind::tasks && tasks->dropped_since >= after.find(name)->dropped_since;
     return may_run && !after.find(name)->unrelated_tasks.contains(handler);
   };
-  const std::string loss = ". If you discard that work, the leader erases " + rows_at_risk(tables, after, after.find(name)->dropped_since) +
-                           ", whether they are copied or not";
+  const std::string loss = loss_text(tables, after, after.find(name)->dropped_since);
 
   for (const FailedWork& failed : work.failed) {
     if (failed.kind != WorkKind::hook && !may_need_it(failed.handler)) continue;
@@ -72,7 +60,28 @@ std::optional<DropObstacle> why_unknown_table_stays(const Unfinished& work, cons
   return DropObstacle{name, std::string(kHasFailedWork)};
 }
 
+// A leader never asks for this while the migration runs. But a cluster without a stored schema may have passed its version without it.
+std::optional<DropObstacle> why_migration_stays(const Tables& tables, const StoredSchema& after, const std::string& name) {
+  const std::optional<TableId> state = tables.find("$" + name + ".state");
+  if (after.find(name)->dropped_since <= after.oldest_version) return std::nullopt;
+  if ((state && tables.contains(*state, lockstep::detail::kFillCompleteRow)) || after.is_abandoned(name)) return std::nullopt;
+  return DropObstacle{after.find(name)->table, "its migration \"" + name +
+                                                   "\" has not visited every row; if the cluster has passed version " +
+                                                   std::to_string(after.find(name)->since) + " without it, give it a new version"};
+}
+
 }  // namespace
+
+std::string loss_text(const Tables& tables, const StoredSchema& planned, std::uint32_t version) {
+  std::string rows;
+  for (const auto& [name, table] : planned.tables) {
+    const std::size_t count = rows_in(tables, name);
+    const bool will_be_dropped = table.dropped_since >= version && table.dropped_since != kNoVersion;
+    if (!will_be_dropped || count == 0 || table.has_work() || table.kind == TableKind::index) continue;
+    rows += (rows.empty() ? "the " : " and the ") + std::to_string(count) + " rows of \"" + name + "\"";
+  }
+  return rows.empty() ? "" : ". If you discard that work, the leader erases " + rows + ", whether they are copied or not";
+}
 
 // Tables come first, because the advice for the tasks of their migration would cost their rows.
 std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& tables, const StoredSchema* before,
@@ -83,7 +92,8 @@ std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& ta
     if (!after.is_dropped(name) || (before != nullptr && before->is_dropped(name))) continue;
     if (!work) work = Unfinished{failed_work(schema, tables), FailedList(schema, tables).lost_count()};
     std::optional<DropObstacle> obstacle;
-    if (table.kind == TableKind::unknown) obstacle = why_unknown_table_stays(*work, name);
+    if (table.is_migration()) obstacle = why_migration_stays(tables, after, name);
+    else if (table.kind == TableKind::unknown) obstacle = why_unknown_table_stays(*work, name);
     else obstacle = table.has_work() ? why_work_stays(*work, tables, after, name) : why_rows_stay(*work, tables, after, name);
     if (obstacle && table.is_plain()) return obstacle;
     if (!first) first = std::move(obstacle);

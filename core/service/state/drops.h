@@ -27,6 +27,9 @@ struct DropObstacle {
 std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& tables, const StoredSchema* before,
                                           const StoredSchema& after);
 
+// A sentence that names the rows which this version and the later ones drop, to follow a reason. Empty if there are none.
+std::string loss_text(const Tables& tables, const StoredSchema& planned, std::uint32_t version);
+
 // The dropped tables that still have rows.
 std::vector<TableId> unerased_tables(const Tables& tables, const StoredSchema& stored);
 // Whether erasing a row of this table reads the disk.

@@ -3,6 +3,7 @@
 #include "core/base/hash.h"
 #include "core/base/text.h"
 #include "core/service/state/drops.h"
+#include "lockstep/migration.h"
 
 namespace service::inline lockstep_internal {
 
@@ -14,7 +15,7 @@ std::string why_not_editable(const StoredSchema& schema, const std::string& tabl
   const std::string name = "\"" + base::escaped(table.substr(0, 100)) + "\"";
   const StoredTable* const found = schema.find(table);
   if (is_internal_table(table)) return name + " is an internal table, which only Lockstep changes";
-  if (found == nullptr || found->kind == TableKind::unknown) return "the schema has no table " + name;
+  if (found == nullptr || found->kind == TableKind::unknown || found->is_migration()) return "the schema has no table " + name;
   if (schema.is_dropped(table)) return name + " is dropped";
   if (found->kind == TableKind::index) return name + " is an index; edit its table \"" + found->table + "\", and the index follows";
   return found->has_work() && !erases ? "the rows of " + name + " are pending work, which can only be erased" : "";
@@ -22,8 +23,8 @@ std::string why_not_editable(const StoredSchema& schema, const std::string& tabl
 
 lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& stored, const Tables& tables, Transaction& rows,
                                      const lockstep::EditRequest& edit) {
-  const auto follow_in_indexes = [&schema](TableId table, std::string_view key, std::optional<std::string_view> value) {
-    if (table < schema.own_table_count()) update_indexes(schema.definition(), table, key, value);
+  const auto follow = [&schema](TableId table, std::string_view key, std::optional<std::string_view> value) {
+    if (table < schema.own_table_count()) follow_edit(schema.definition(), table, key, value);
   };
 
   // Erasures come first, so that another row can take their keys in a unique index.
@@ -36,7 +37,7 @@ lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& s
       return lockstep::Error{lockstep::Code::aborted, "lockstep: a row of \"" + row.table() + "\" has changed since it was read"};
     }
     if (!row.erases()) continue;
-    follow_in_indexes(table, row.key(), std::nullopt);
+    follow(table, row.key(), std::nullopt);
     if (has_deadlines(stored, row.table())) rows.set_timer(table, row.key(), std::nullopt);
     else rows.erase(table, row.key());
     if (stored.find(row.table())->kind == TableKind::outbox) rows.unpark({{}, row.table(), row.key()});
@@ -44,7 +45,7 @@ lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& s
   for (const lockstep::EditRequest::Row& row : edit.rows()) {
     if (row.erases()) continue;
     const TableId table = *tables.find(row.table());
-    follow_in_indexes(table, row.key(), row.value());
+    follow(table, row.key(), row.value());
     rows.put(table, row.key(), row.value());
   }
   return {};

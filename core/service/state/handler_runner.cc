@@ -251,16 +251,34 @@ void HandlerRunner::note_begun_tasks(const EntryContext& entry, const Work& work
   for (const TableId table : entry.rows.started_tasks()) begun->insert(state_.tables().name(table));
 }
 
-base::Result<Outcome> HandlerRunner::inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader) {
+// Runs a function outside the log, in a transaction that it then drops.
+base::Result<Outcome> HandlerRunner::run_alone(const RunningHandler& which, const std::function<void(lockstep::Write&)>& function,
+                                               bool may_write) {
   Transaction rows = begin();
   const Command no_command;
   std::string no_answer;
   EntryContext entry{.rows = rows, .rules = state_.rules(), .command = no_command, .caller = {}, .answer = no_answer};
-  const auto read = [&reader](lockstep::Write& at) -> Outcome {
-    reader(at);
+  const auto handler = [&function](lockstep::Write& at) -> Outcome {
+    function(at);
     return {};
   };
-  return run(entry, which, read, false);
+  base::Result<Outcome> outcome = run(entry, which, handler, may_write);
+  drop_effects();
+  return outcome;
+}
+
+base::Result<Outcome> HandlerRunner::inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader) {
+  return run_alone(which, std::cref(reader), false);
+}
+
+// Like a gauge, the trial only informs an operator, so its crashes must not count against the work itself.
+base::Result<std::optional<Outcome>> HandlerRunner::try_step(TableId task) {
+  const lockstep::detail::TableDefinition& table = state_.definition().tables[task];
+  if (!crashes_.may_run_outside_log(table.name, HandlerRole::gauge)) return std::nullopt;
+  const auto step = [&table](lockstep::Write& at) { table.on_timer(at, {}); };
+  base::Result<Outcome> outcome = run_alone({.kind = "trial", .name = table.name, .role = HandlerRole::gauge}, step, true);
+  if (!outcome) return base::fail(outcome.error());
+  return std::optional(std::move(*outcome));
 }
 
 base::Result<std::optional<double>> HandlerRunner::measure(const lockstep::detail::Gauge& gauge) {

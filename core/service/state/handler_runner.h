@@ -64,10 +64,13 @@ class HandlerRunner final : private RowLossListener, private node::CommitWait {
   std::string last_reads() { return reads_.encode(); }
   // Runs a function that may read the tables.
   base::Result<Outcome> inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader);
+  // Runs the next step of a fill, and drops its changes. Returns nullopt if such a trial has crashed before.
+  base::Result<std::optional<Outcome>> try_step(TableId task);
   // Returns nullopt if the gauge's function fails.
   base::Result<std::optional<double>> measure(const lockstep::detail::Gauge& gauge);
 
  private:
+  base::Result<Outcome> run_alone(const RunningHandler& which, const std::function<void(lockstep::Write&)>& function, bool may_write);
   void describe(lockstep::Write& at, const EntryContext& entry, std::string_view caller);
   std::optional<Outcome> refusal(EntryContext& entry, const RunningHandler& which) const;
   Outcome run_watched(const EntryContext& entry, RunningHandler which, const std::function<Outcome()>& handler);

@@ -15,6 +15,8 @@ constexpr std::uint8_t kFirstHeaderFormat = 1;
 constexpr std::uint8_t kHeldHeaderFormat = 2;
 constexpr std::uint8_t kKeptWorkHeaderFormat = 3;
 
+constexpr std::uint8_t kOutboxesHeld = 2;
+
 std::uint8_t format_of(const Header& header) {
   if (header.level != 0) return header.begun_tasks ? kHeaderFormat : kLevelHeaderFormat;
   if (header.is_held) return kHeldHeaderFormat;
@@ -36,7 +38,7 @@ std::string encode(const Header& header) {
   writer.u8(format_of(header));
   if (header.level != 0) {
     writer.u32(header.level);
-    writer.u8(header.is_held ? 1 : 0);
+    writer.u8(header.holds_only_outboxes ? kOutboxesHeld : static_cast<std::uint8_t>(header.is_held));
     writer.u64(static_cast<std::uint64_t>(header.keys_erased_until.time_since_epoch().count()));
   }
   if (format_of(header) == kHeaderFormat) {
@@ -59,7 +61,9 @@ std::optional<Header> decode_header(std::string_view row) {
   header.has_kept_work = format == kKeptWorkHeaderFormat;
   if (format >= kLevelHeaderFormat) {
     header.level = reader.u32();
-    header.is_held = reader.u8() != 0;
+    const std::uint8_t hold = reader.u8();
+    header.is_held = hold != 0;
+    header.holds_only_outboxes = hold == kOutboxesHeld;
     header.keys_erased_until += base::Duration(reader.u64());
     if (header.level == 0) return std::nullopt;
   }

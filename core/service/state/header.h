@@ -37,6 +37,7 @@ struct Header {
   // The tables that have tasks which a hook has started, directly or through other tasks. nullopt: that is unknown, because the version has
   // last risen below feature level 21.
   std::optional<std::set<std::string>> begun_tasks = {};
+  bool holds_only_outboxes = false;  // it is held, but an operator has released the timers and tasks
   // Below feature level 20:
   bool has_kept_work = false;  // a timer is parked, or the list of failed work is not empty
 

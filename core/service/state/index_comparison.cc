@@ -12,7 +12,7 @@ IndexComparison::IndexComparison(Machine& machine, const lockstep::detail::Index
 
 bool IndexComparison::is_in_use() const {
   const Tables& tables = machine_.tables();
-  return tables.contains(index_.state, lockstep::detail::kIndexCompleteRow) && !machine_.is_dropped(tables.name(index_.entries));
+  return tables.contains(index_.state, lockstep::detail::kFillCompleteRow) && !machine_.is_dropped(tables.name(index_.entries));
 }
 
 base::Result<std::string> IndexComparison::fault_at(TableId table, const std::string& key, std::size_t row_bytes_max) {

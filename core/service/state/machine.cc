@@ -55,6 +55,7 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::ignore_tasks: return "TasksIgnore";
     case CommandKind::resume_fill: return "FillResume";
     case CommandKind::release: return "HoldRelease";
+    case CommandKind::release_timers: return "TimersRelease";
     case CommandKind::erase_dropped: return "DroppedErase";
     case CommandKind::edit: return "Edit";
   }
@@ -230,7 +231,8 @@ base::Status Machine::execute(EntryContext& entry) {
     case CommandKind::outbox_result: return work_.take_result(entry);
     case CommandKind::retry_work: return work_.retry(entry);
     case CommandKind::discard_work: work_.discard(entry); break;
-    case CommandKind::release: state_.header().is_held = false; break;
+    case CommandKind::release:
+    case CommandKind::release_timers: work_.release(command); break;
     case CommandKind::resume_fill: work_.earlier().resume_fill(entry); break;
 
     case CommandKind::set_version: return versions_.set_version(entry);

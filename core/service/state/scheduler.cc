@@ -26,7 +26,7 @@ bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryCo
   const std::string& reason = parked.reason;
   const bool knows_drops = state_.rules().parks_failed_work;
   if (knows_drops && state_.is_dropped(parked.table)) return false;  // a tick discards it
-  if (reason == kParkedWhileHeld) return holds_work();
+  if (reason == kParkedWhileHeld) return holds_timers();
   if (reason == kParkedWhileFull) return !may_grow;
   if (reason == kParkedWhileDisabled) return crashes_.is_disabled(parked.table, HandlerRole::uncalled, entry);
   if (reason == kParkedWhileQueued) return pending_hook()->parked != parked;
@@ -35,10 +35,10 @@ bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryCo
     return !blocks_version || !crashes_.crashes_of(parked.table, HandlerRole::uncalled, entry).crashes.empty();
   }
 
-  const std::string index_state = reason + ".state";
-  if (knows_drops && state_.is_dropped(index_state)) return false;
-  const std::optional<TableId> index = state_.tables().find(index_state);
-  return index && !state_.tables().contains(*index, lockstep::detail::kIndexCompleteRow);
+  const std::string fill_state = reason + ".state";
+  if (knows_drops && state_.is_dropped(fill_state)) return false;
+  const std::optional<TableId> table = state_.tables().find(fill_state);
+  return table && !state_.tables().contains(*table, lockstep::detail::kFillCompleteRow);
 }
 
 // A hook has a command of its own, at which a member without that hook stops.
@@ -105,7 +105,7 @@ base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
     // That fails like any other handler, so most such timers wait for a build that has it.
     const bool is_disabled = entry.rules.parks_failed_work && crashes_.is_disabled(timer.table, HandlerRole::uncalled, &entry);
     timer.reason = is_disabled ? kParkedWhileDisabled : kParkedAfterError;
-  } else if (holds_work() && !is_fill(timer.table)) {
+  } else if (holds_timers() && !is_fill(timer.table)) {
     timer.reason = kParkedWhileHeld;
   } else {
     // Its own row has made that much space.
@@ -184,16 +184,15 @@ std::string retry_command(const FailedWork& work, std::uint64_t build) {
   return encode({CommandKind::retry_work, build, work.id, work.handler});
 }
 
-// Returns nullopt unless failed() has that item, and it is parked.
-std::optional<Deadline> Scheduler::parked_work(std::uint64_t id) const {
+std::optional<FailedWork> Scheduler::find_failed(std::uint64_t id) const {
   for (FailedWork& one : failed()) {
-    if (one.id == id) return std::move(one.parked);
+    if (one.id == id) return std::move(one);
   }
   return std::nullopt;
 }
 
 base::Status Scheduler::retry(EntryContext& entry) {
-  std::optional<Deadline> place = parked_work(entry.command.number);
+  std::optional<Deadline> place = find_failed(entry.command.number).value_or(FailedWork()).parked;
   if (!place) return earlier_.retry_work(entry);
   if (place->table != entry.command.name) return entry.refuse(no_such_work());
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
@@ -225,11 +224,17 @@ base::Status Scheduler::retry(EntryContext& entry) {
 }
 
 void Scheduler::discard(EntryContext& entry) {
-  const std::optional<Deadline> place = parked_work(entry.command.number);
+  const std::optional<Deadline> place = find_failed(entry.command.number).value_or(FailedWork()).parked;
   if (!place) return earlier_.discard_work(entry);
   entry.rows.remove(*place);
   world_.observer.log(io::Level::warn, "an operator has discarded failed work",
                       {{"handler", place->table}, {"id", std::to_string(id_of(*place))}});
+}
+
+void Scheduler::release(const Command& command) {
+  Header& header = state_.header();
+  if (command.kind == CommandKind::release) header.is_held = false;
+  header.holds_only_outboxes = header.is_held;
 }
 
 }  // namespace service

@@ -13,7 +13,7 @@
 //   reason        it holds while
 //   held          a restore holds the work, or a new cluster is not ready
 //   full          the leader marks its ticks, because it has no room (growth.h)
-//   $INDEX        that index is being filled
+//   $NAME         that index or migration is not complete
 //   disabled      the handler has crashed or failed twice, and the cluster has not forgotten that
 //   error, crash  no operator has retried it. For a fill and a crashed hook, on which the version waits: the cluster remembers the failure
 //   queued        a hook that came before this one is pending
@@ -42,8 +42,9 @@ class Scheduler {
   // All references outlive it.
   Scheduler(const io::World& world, State& state, HandlerRunner& handlers, CrashCounter& crashes);
 
-  // No timer, task or outbox may run: a restore holds them, or a new cluster still lacks the rows and indexes of its last version.
-  bool holds_work() const { return state_.header().is_held || (state_.rules().keeps_work && !state_.is_founded()); }
+  // They may not run, because a restore holds them, or a new cluster still lacks the rows and indexes of its last version.
+  bool holds_outboxes() const { return state_.header().is_held || is_founding(); }
+  bool holds_timers() const { return (state_.header().is_held && !state_.header().holds_only_outboxes) || is_founding(); }
   // Whether the reason of parked work still holds. `entry` is the one that is being applied, if any.
   bool still_waits(const Deadline& parked, bool may_grow, const EntryContext* entry = nullptr) const;
   // The work that a tick would run first, or that behind `after`. nullopt if all is parked, or if an alarm keeps it from running.
@@ -51,6 +52,7 @@ class Scheduler {
   // The time that the table's timers have taken lately, each. Until one has fired on this member, it is a whole share of a turn.
   base::Duration cost(std::string_view table) const;
   std::vector<FailedWork> failed() const { return failed_work(state_.schema(), state_.tables()); }
+  std::optional<FailedWork> find_failed(std::uint64_t id) const;
   // The first hook that has not had its turn, or has crashed. The leader retries it once it no longer waits.
   std::optional<FailedWork> pending_hook() const;
   EarlierWork& earlier() { return earlier_; }
@@ -61,11 +63,12 @@ class Scheduler {
   base::Status take_result(EntryContext& entry);
   base::Status retry(EntryContext& entry);
   void discard(EntryContext& entry);
+  void release(const Command& command);
   // A part of `set_version`.
   base::Status start_hook(EntryContext& entry, std::string_view name);
 
  private:
-  std::optional<Deadline> parked_work(std::uint64_t id) const;
+  bool is_founding() const { return state_.rules().keeps_work && !state_.is_founded(); }
   base::Status fire(EntryContext& entry, Deadline timer);
   base::Result<std::string> attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes,
                                     std::string* error = nullptr);

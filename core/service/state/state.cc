@@ -21,11 +21,19 @@ bool State::is_retired(std::string_view method) const {
   return declared != declared_.writes.end() && declared->second.until <= header().version;
 }
 
-std::vector<const lockstep::detail::IndexDefinition*> State::incomplete_indexes() const {
-  std::vector<const lockstep::detail::IndexDefinition*> incomplete;
+bool State::has_effect(const lockstep::detail::MigrationDefinition& migration) const {
+  return migration.since <= header().version && header().version < end_version(definition(), migration);
+}
+
+std::vector<Fill> State::incomplete_fills() const {
+  const auto is_complete = [this](TableId state) { return tables().contains(state, lockstep::detail::kFillCompleteRow); };
+  std::vector<Fill> incomplete;
   for (const lockstep::detail::IndexDefinition& index : definition().indexes) {
     const bool is_active = tables().contains(index.state, lockstep::detail::kIndexActiveRow);
-    if (is_active && !tables().contains(index.state, lockstep::detail::kIndexCompleteRow)) incomplete.push_back(&index);
+    if (is_active && !is_complete(index.state)) incomplete.push_back({definition().tables[index.entries].name, index.fill});
+  }
+  for (const lockstep::detail::MigrationDefinition& migration : definition().migrations) {
+    if (has_effect(migration) && !is_complete(migration.state)) incomplete.push_back({migration.name, migration.fill, true});
   }
   return incomplete;
 }

@@ -34,6 +34,13 @@ class MachineListener {
   ~MachineListener() = default;
 };
 
+// The task that fills an index, or performs a migration (lockstep/fill.h).
+struct Fill {
+  std::string_view name;
+  TableId task = 0;
+  bool is_migration = false;
+};
+
 class State {
  public:
   // Both outlive it.
@@ -65,8 +72,10 @@ class State {
   const StoredSchema* binding_schema() const { return rules().stores_schema ? store().stored_schema() : nullptr; }
   bool is_dropped(std::string_view table) const;
   bool is_retired(std::string_view method) const;
-  // The indexes that are active, but not complete.
-  std::vector<const lockstep::detail::IndexDefinition*> incomplete_indexes() const;
+  // The cluster has reached the migration's version, and not its end.
+  bool has_effect(const lockstep::detail::MigrationDefinition& migration) const;
+  // The indexes and the migrations that have begun, but are not complete.
+  std::vector<Fill> incomplete_fills() const;
 
   // Makes the changes of the open transaction final. `method` is for the history.
   void commit(std::uint16_t method);

@@ -62,7 +62,7 @@ void Store::use_schema(std::optional<StoredSchema> stored) {
 
   // An edit may put a row into a table that this build lacks, and must get the same verdict here.
   for (const auto& [name, table] : stored_->tables) {
-    if (!stored_->is_dropped(name)) tables_.find_or_add(name);
+    if (!stored_->is_dropped(name) && !table.is_migration()) tables_.find_or_add(name);
   }
   std::vector<std::string> names;
   for (TableId table = 0; table < tables_.table_count(); ++table) names.push_back(tables_.name(table));

@@ -36,7 +36,7 @@ TEST_CASE("a write that fails, waits or throws changes nothing") {
   cluster.sim.run_for(2s);
   CHECK_EQ(cluster.read(0), "a=1 b=2 t=! ");
   CHECK_EQ(cluster.write(0, "add"), "1");
-  CHECK(cluster.has_metric(0, "script_rows 3"));
+  CHECK(cluster.has_metric(0, R"(lockstep_service_table_rows{table="rows"} 3)"));
 }
 
 TEST_CASE("scans cover ranges and prefixes in both directions, and tolerate changes") {

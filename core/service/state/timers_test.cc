@@ -63,7 +63,7 @@ TEST_CASE("timers survive a restart, many fire together, and one that throws doe
   cluster.start();
   CHECK_EQ(cluster.read(0), "");
   cluster.sim.run_for(12s);
-  CHECK(cluster.has_metric(0, "script_rows 300"));
+  CHECK(cluster.has_metric(0, R"(lockstep_service_table_rows{table="rows"} 300)"));
   CHECK_EQ(cluster.read(0, "299"), "!");
   CHECK(cluster[0].has_logged("a timer's handler failed"));
 }

@@ -51,7 +51,7 @@ base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, 
   reads_ = nullptr;
   tracks_scans = false;
   if (!status_) return base::fail(status_.error());
-  if (interruption_) outcome = *std::exchange(interruption_, std::nullopt);
+  if (interruption) outcome = *std::exchange(interruption, std::nullopt);
   if (auto* const error = std::get_if<lockstep::Error>(&outcome)) {
     if (error->code < lockstep::Code::cancelled || error->code > lockstep::Code::unauthenticated) error->code = lockstep::Code::unknown;
     error->message = base::to_valid_utf8(std::string_view(error->message).substr(0, kErrorBytesMax));
@@ -132,7 +132,7 @@ void Transaction::note_start(TableId table) {
   if (own.has_tasks && !own.is_internal && std::ranges::count(started_tasks_, table) == 0) started_tasks_.push_back(table);
 }
 
-// Only Tasks::start() asks, and its handler relies on that task as on a new one.
+// Tasks::start() asks, and its handler relies on that task as on a new one.
 bool Transaction::has_failed(TableId table, std::string_view key) {
   note_start(table);
   if (tables_.size(schema_.parked()) == 0) return false;
@@ -163,10 +163,6 @@ void Transaction::on_undecodable(TableId table) {
 
 void Transaction::refuse(lockstep::Code code, TableId table, std::string_view why) {
   interrupt(lockstep::Error{code, "lockstep: the table \"" + tables_.name(table) + "\" " + std::string(why)});
-}
-
-void Transaction::interrupt(Outcome outcome) {
-  if (!interruption_) interruption_ = std::move(outcome);
 }
 
 }  // namespace service

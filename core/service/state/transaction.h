@@ -53,7 +53,6 @@ class Transaction final : public lockstep::detail::Rows {
   bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override;
   bool has_failed(TableId table, std::string_view key) override;
   void on_undecodable(TableId table) override;
-  void interrupt(lockstep::detail::Outcome outcome) override;
   void on_scanned(TableId table, const lockstep::detail::KeyRange& /*whole*/, const lockstep::detail::KeyRange& part) override {
     reads_->add_range(table, part.first, part.end);
   }
@@ -79,8 +78,7 @@ class Transaction final : public lockstep::detail::Rows {
   const RowCheck* const row_check_;
   WorkObserver* const observer_;
   HandlerWatch* const watch_;
-  std::optional<std::string> sought_key_;                  // the result of the last seek()
-  std::optional<lockstep::detail::Outcome> interruption_;  // replaces the handler's result
+  std::optional<std::string> sought_key_;  // the result of the last seek()
 };
 
 }  // namespace service

@@ -30,7 +30,6 @@ class Script : public lockstep::Service {
     method("Write", &Script::write);
     method("Read", &Script::read);
     if (version >= 2) method("Later", &Script::write).since(2);
-    gauge("script_rows", "Rows.", [this] { return rows.size(); });
     session_timeout(60s);
   }
 

@@ -2,12 +2,18 @@
 'use strict';
 
 // Returns [what, help] for a kind of unfinished work (core/service/crash/crashes.proto).
-function describeWork({kind, name}, count) {
+function describeWork({kind, name}, count, metrics) {
   const see = '`lockstep crashes list` gives the reason, and `lockstep doctor` the remedy.';
   const error = '`lockstep crashes list` shows the last error.';
+  const migrated = (rows) => grouped(metrics.sum('lockstep_service_migration_rows', {migration: name, rows}));
+  const progress = () => `${migrated('read')} of ${migrated('source')} rows`;
   switch (kind) {
     case 'founding': return ['The cluster is new, and serves no clients until it has run its hooks', see];
     case 'held': return ['A restore holds all timers, tasks and outboxes', 'Unless this is a side copy, run `lockstep snapshot release`.'];
+    case 'held-outboxes': return ['A restore holds all outboxes', 'Unless this is a side copy, run `lockstep snapshot release`.'];
+    case 'converting': return [`The migration ${name} has read ${progress()}`, 'The next version begins when it has finished.'];
+    case 'migration': return [`The migration ${name} has stopped after ${progress()}`, see];
+    case 'awaited': return [`The next version waits for the tasks ${name}`, 'It goes on when they have finished.'];
     case 'filling': return [`The index ${name} is being filled`, 'The handlers that need it wait until it is complete.'];
     case 'index': return [`The index ${name} is incomplete, and nothing fills it`, see];
     case 'hook': return [`The hook ${name} has not finished, so the version cannot rise`, see];
@@ -23,12 +29,13 @@ function describeWork({kind, name}, count) {
     case 'dropped-in-use': return [`A handler uses ${name}, which is dropped`, 'Run a build that tests `at.version` first.'];
     case 'undeclared': return [`The service does not declare the table ${name}`, 'Declare it again, or drop it.'];
     case 'wrong-index': return [`The index ${name} does not match its table`, see];
+    case 'wrong-copy': return [`The target of the migration ${name} does not match its source`, see];
     case 'unchecked': return [`This member runs with --unsafe-skip-${name}-check`, 'Remove that flag.'];
     default: return [`The service has unfinished work of the kind ${kind}`, see];
   }
 }
 
-const HARMLESS_WORK = ['filling', 'retrying', 'held', 'upgrade', 'migrating', 'erasing', 'undeclared'];
+const HARMLESS_WORK = ['filling', 'retrying', 'held', 'held-outboxes', 'converting', 'awaited', 'upgrade', 'migrating', 'erasing', 'undeclared'];
 
 function serviceCauses(metrics) {
   const causes = [];
@@ -44,7 +51,7 @@ function serviceCauses(metrics) {
     }
   }
   for (const {labels, value} of metrics.samples('lockstep_service_unfinished_work')) {
-    if (value > 0) add(HARMLESS_WORK.includes(labels.kind) ? 'open' : 'bad', ...describeWork(labels, value));
+    if (value > 0) add(HARMLESS_WORK.includes(labels.kind) ? 'open' : 'bad', ...describeWork(labels, value, metrics));
   }
   const skipped = metrics.sum('lockstep_service_skipped_entries_total');
   if (skipped > 0) {

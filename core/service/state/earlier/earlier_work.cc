@@ -83,12 +83,12 @@ void EarlierWork::discard_work(EntryContext& entry) {
   world_.observer.log(io::Level::warn, "an operator has discarded failed work", {{"handler", failed->handler}, {"id", std::to_string(id)}});
 }
 
-// The index's own rows say how far it is filled.
+// The fill's own rows say how far it has come.
 void EarlierWork::resume_fill(EntryContext& entry) {
   const Tables& tables = state_.tables();
-  for (const lockstep::detail::IndexDefinition* const index : state_.incomplete_indexes()) {
-    if (tables.name(index->fill) == entry.command.name && tables.size(index->fill) == 0)
-      entry.rows.set_timer(index->fill, {}, state_.header().now);
+  for (const Fill& fill : state_.incomplete_fills()) {
+    if (tables.name(fill.task) == entry.command.name && tables.size(fill.task) == 0)
+      entry.rows.set_timer(fill.task, {}, state_.header().now);
   }
 }
 

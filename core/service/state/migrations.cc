@@ -1,0 +1,100 @@
+#include "core/service/state/migrations.h"
+
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "core/service/state/deadlines.h"
+#include "lockstep/fill.h"
+
+namespace service::inline lockstep_internal {
+
+namespace {
+
+using lockstep::detail::kFillCompleteRow;
+
+std::string migrated_row_text(const Machine& machine, TableId table, std::string_view key) {
+  const lockstep::detail::TableDefinition& own = machine.schema().definition().tables[table];
+  return own.name + "[" + own.key_text(key) + "]";
+}
+
+}  // namespace
+
+base::Result<std::optional<MigrationProgress>> progress_of(Machine& machine, const MigrationDefinition& migration) {
+  if (!machine.state().has_effect(migration)) return std::nullopt;
+  const bool is_complete = machine.tables().contains(migration.state, kFillCompleteRow);
+  const base::Result<std::optional<std::string_view>> row =
+      machine.row(migration.state, is_complete ? kFillCompleteRow : lockstep::detail::kFillProgressRow);
+  if (!row) return base::fail(row.error());
+  return lockstep::detail::decode_progress(row->value_or("")).value_or(MigrationProgress());
+}
+
+std::string to_text(const lockstep::detail::MigrationCounts& counts) {
+  return std::to_string(counts.read) + " rows read, " + std::to_string(counts.written) + " written, " + std::to_string(counts.omitted) +
+         " omitted";
+}
+
+base::Result<std::string> why_stopped(Machine& machine, const MigrationDefinition& migration) {
+  const std::string& task = machine.tables().name(migration.fill);
+  for (const Deadline& parked : first_parked(machine.schema(), machine.tables())) {
+    if (parked.table != task || parked.reason != kParkedAfterError) continue;
+    const base::Result<std::optional<lockstep::detail::Outcome>> outcome = machine.handlers().try_step(migration.fill);
+    if (!outcome) return base::fail(outcome.error());
+    if (!*outcome) break;
+    const auto* const error = std::get_if<lockstep::Error>(&**outcome);
+    return error != nullptr ? error->message : "a step has failed, but would succeed on this member now";
+  }
+
+  const base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, migration);
+  if (!progress) return base::fail(progress.error());
+  const MigrationProgress next = progress->value_or(MigrationProgress());
+  const std::optional<std::string> key = machine.tables().seek(migration.source, next.next_key, lockstep::detail::Seek::at_or_after);
+  return "a step has crashed" +
+         (key ? " within " + std::to_string(next.step_rows) + " rows from " + migrated_row_text(machine, migration.source, *key) +
+                    "; `upgrade check` on a backup names the row"
+              : "");
+}
+
+base::Result<CopyComparison> CopyComparison::begin(Machine& machine, const MigrationDefinition& copy) {
+  CopyComparison comparison(machine, copy);
+  base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, copy);
+  if (!progress) return base::fail(progress.error());
+  comparison.is_in_use_ = !copy.is_rewrite && progress->has_value();
+  if (comparison.is_in_use_ && !machine.tables().contains(copy.state, kFillCompleteRow))
+    comparison.first_unvisited_ = std::move((*progress)->next_key);
+  return comparison;
+}
+
+base::Result<std::string> CopyComparison::fault_at(const std::string& key, std::size_t row_bytes_max) {
+  if (first_unvisited_ && key >= *first_unvisited_) return "";
+  if (machine_->tables().size_if_large(copy_->source, key) > row_bytes_max) return "";
+  const base::Result<std::optional<std::string_view>> value = machine_->row(copy_->source, key);
+  if (!value) return base::fail(value.error());
+
+  const lockstep::detail::Definition& definition = machine_->schema().definition();
+  const auto order =
+      machine_->rules().has_canonical_bytes ? lockstep::detail::FieldOrder::by_number : lockstep::detail::FieldOrder::unknown_last;
+  lockstep::detail::EncodedRows expected;
+  {
+    const WatchedHandler watched(
+        machine_->handlers().watch().get(),
+        {.kind = "migration", .name = copy_->name, .key = key, .key_text = definition.tables[copy_->source].key_text});
+    // After a rollback, a number may be too wide for this build. That says nothing about its function.
+    const lockstep::Result<std::string> converted = lockstep::detail::run_outside_handlers([&] {
+      copy_->convert(key, value->value_or(""), order, expected);
+      return std::string();
+    });
+    if (!converted) return "the function throws for the row " + migrated_row_text(*machine_, copy_->source, key);
+  }
+
+  expected_count_ += expected.size();
+  for (const auto& [copied_key, copied_value] : expected) {
+    if (machine_->tables().size_if_large(copy_->target, copied_key) > row_bytes_max) continue;
+    const base::Result<std::optional<std::string_view>> stored = machine_->row(copy_->target, copied_key);
+    if (!stored) return base::fail(stored.error());
+    if (*stored != copied_value) return "it has copied the row " + migrated_row_text(*machine_, copy_->source, key) + " in another way";
+  }
+  return "";
+}
+
+}  // namespace service

@@ -1,0 +1,341 @@
+// Declared migrations (lockstep/migration.cc) in a member. The simulator runs them under faults (property_tests/evolution).
+#include "core/service/state/migrations.h"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/node/level_list.h"
+#include "core/service/crash/crashes.pb.h"
+#include "core/service/state/edits.h"
+#include "core/service/testing/features_cluster.h"
+#include "core/service/testing/test_backups.h"
+
+namespace service::testing {
+namespace {
+
+using lockstep::since;
+using Keyed = std::pair<std::string, Row>;
+
+// A request's `owner` names the table, and the default is `old`.
+struct Migrating : lockstep::Service {
+  explicit Migrating(std::uint32_t version) : Service("features.Rows", version) {
+    reads_may_throw();
+    method("Put", &Migrating::put);
+    method("Load", &Migrating::load);
+    method("Get", &Migrating::get);
+    method("Send", &Migrating::send);
+  }
+  using Service::drop;
+  using Service::migrate_by_copy;
+  using Service::migrate_in_place;
+
+  lockstep::Table<std::string, Row>& add_table(const std::string& name) { return added.try_emplace(name, this, name).first->second; }
+  Row put(lockstep::Write& /*at*/, const Row& request) {
+    (request.owner().empty() ? old : added.at(request.owner())).put(request.key(), request);
+    return {};
+  }
+  Row load(lockstep::Write& /*at*/, const Row& request) {
+    for (std::uint32_t i = 0; i < request.count(); ++i) old.put(std::to_string(10'000 + i), row({}, "v" + std::to_string(i)));
+    return {};
+  }
+  Row get(const Row& request) const {
+    if (!request.name().empty()) return by_name.get(request.name()).value_or(Keyed()).second;
+    return (request.owner().empty() ? old : added.at(request.owner())).get(request.key()).value_or(row({}, "none"));
+  }
+  Row send(lockstep::Write& at, const Row& request) {
+    mails.add(request.key());
+    alarms.set(request.key(), at.now + 1s);
+    return {};
+  }
+  static lockstep::Result<std::string> deliver(const std::string& /*key*/, const lockstep::Delivery& /*delivery*/) {
+    return lockstep::Error{lockstep::Code::unavailable, "down"};
+  }
+  void on_sent(lockstep::Write& /*at*/, const std::string& /*key*/, const std::string& /*response*/) {}
+  void ring(lockstep::Write& /*at*/, const std::string& key) { old.put(key, row(key, "rung")); }
+
+  static std::optional<std::string> name_of(const Row& one) { return one.name().empty() ? std::nullopt : std::optional(one.name()); }
+  lockstep::Table<std::string, Row> old{this, "old"};
+  lockstep::UniqueIndex<std::string, Row, std::string> by_name{this, "by_name", old, name_of};
+  lockstep::Outbox<std::string, std::string> mails{this, "mails", deliver, &Migrating::on_sent};
+  lockstep::Timers<std::string> alarms{this, "alarms", &Migrating::ring};
+  std::map<std::string, lockstep::Table<std::string, Row>> added;
+};
+
+using Declare = std::function<void(Migrating&)>;
+
+Keyed by_value(const std::string& /*key*/, const Row& one) {
+  if (one.value() == "odd") static_cast<void>(std::stoi("x"));
+  return {one.value(), one};
+}
+Row exclaimed(const std::string& /*key*/, Row one) {
+  if (one.value() == "odd") static_cast<void>(std::stoi("x"));
+  one.set_value(one.value() + "!");
+  return one;
+}
+void copy_by_value(Migrating& service) { service.migrate_by_copy("keys", since(2), service.old, service.add_table("new"), by_value); }
+void copy_and_drop(Migrating& service) {
+  copy_by_value(service);
+  for (const char* const name : {"old", "by_name"}) service.drop(name, since(3));
+}
+
+struct MigratingCluster : FeaturesCluster {
+  MigratingCluster() : FeaturesCluster(1, release(1, [](Migrating& /*service*/) {})) {
+    members[0]->options.has_edits = true;
+    members[0]->options.checks_invariants = true;
+    start();
+  }
+
+  static lockstep::ServiceFactory release(std::uint32_t version, const Declare& declare) {
+    return [version, declare] {
+      auto service = std::make_unique<Migrating>(version);
+      declare(*service);
+      return service;
+    };
+  }
+  double settled_version() {
+    sim.run_for(5s);
+    return metric(0, "lockstep_service_version");
+  }
+  double deploy(std::uint32_t version, const Declare& declare) {
+    members[0]->options.config.build += "+";
+    restart(0, release(version, declare));
+    return settled_version();
+  }
+  std::string get_in(const std::string& table, const std::string& key) { return run(0, "Get", row(key, {}, table)); }
+  double rows_of(const std::string& table) { return metric(0, "lockstep_service_table_rows{table=\"" + table + "\"}"); }
+  std::string reason_for(const std::string& kind) {
+    const auto list = call<lockstep::ListCrashesResponse>(0, "/lockstep.Crashes/List", lockstep::ListCrashesRequest());
+    for (const auto& work : list->unfinished()) {
+      if (work.kind() == kind) return work.reason();
+    }
+    return {};
+  }
+  void resume(const std::string& migration) {
+    lockstep::EnableHandlerRequest request;
+    request.set_name("$" + migration + ".fill");
+    REQUIRE(static_cast<bool>(call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/Enable", request)));
+  }
+  // Returns the error, or an empty string.
+  std::string edit(const std::string& table, const std::optional<Row>& before, const Row& after) {
+    lockstep::EditRequest request;
+    request.set_schema_hash(declared_schema(Schema(members[0]->make_service())).hash());
+    lockstep::EditRequest::Row& changed = *request.add_rows();
+    changed.set_table(table);
+    changed.set_key(after.key());
+    if (before) changed.set_expected_digest(row_digest(TableKind::table, before->SerializeAsString()));
+    changed.set_value(after.SerializeAsString());
+    const auto result = call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", request);
+    return result ? "" : result.error().message;
+  }
+};
+
+bool has_text(const std::string& text, const std::string& part) {
+  if (text.find(part) == std::string::npos) MESSAGE("the text is: ", text);
+  return text.find(part) != std::string::npos;
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a copy counts its rows, follows writes, and owns its target") {
+  REQUIRE_EQ(run(0, "Load", counted("", 600)), "");
+  const auto omit_and_split = [](const std::string& /*key*/, const Row& one) {
+    if (one.value().ends_with('0')) return std::vector<Keyed>();
+    return std::vector<Keyed>{{one.value() + "a", one}, {one.value() + "b", one}};
+  };
+  REQUIRE_EQ(deploy(2, [&](Migrating& s) { s.migrate_by_copy("keys", since(2), s.old, s.add_table("new"), omit_and_split); }), 2);
+  CHECK(members[0]->has_logged("finished a migration migration=keys read=600 written=1080 omitted=60"));
+
+  put(0, row("10001", "w1"));
+  CHECK_EQ(get_in("new", "v1a") + get_in("new", "w1b"), "nonew1");
+  CHECK(has_text(run(0, "Put", row("other", "v2")), "ALREADY_EXISTS"));
+  CHECK(has_text(run(0, "Put", row("k", "v", "new")), "change \"old\" instead"));
+  CHECK(has_text(edit("new", std::nullopt, row("k")), "change \"old\" instead"));
+  CHECK_EQ(edit("old", std::nullopt, row("k", "edited")), "");
+  CHECK_EQ(get_in("new", "editeda"), "edited");
+  CHECK_EQ(rows_of("new"), 1082);
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a row that cannot be copied keeps the source, and is named also after a restart") {
+  REQUIRE_EQ(run(0, "Load", counted("", 600)), "");
+  std::string cause;
+  SUBCASE("the function throws") {
+    put(0, row("10400", "odd"));
+    cause = "the handler threw an exception: stoi";
+  }
+  SUBCASE("two rows get one key") {
+    put(0, row("10400", "v3"));
+    cause = R"(it gives two rows the key new["v3"])";
+  }
+  REQUIRE_EQ(deploy(3, copy_and_drop), 2);
+  restart(0, members[0]->make_service);
+  CHECK(has_text(reason_for("migration"), R"(cannot take the row old["10400"], because )" + cause));
+  CHECK_EQ(rows_of("old"), 600);
+
+  const auto reader = open(0, "Get", row("v599", {}, "new"));
+  put(0, row("10400", "mended"));
+  CHECK(has_text(reason_for("migration"), "would succeed"));
+  CHECK_FALSE(reader->end.has_value());
+  resume("keys");
+  CHECK_EQ(outcome(*reader), "v599");
+  CHECK_EQ(settled_version(), 3);
+  CHECK_EQ(rows_of("new"), 600);
+  CHECK_EQ(rows_of("old"), 0);
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a changed function of a copy that has begun is noticed") {
+  for (const char* const key : {"a", "b"}) put(0, row(key, "same"));
+  REQUIRE_EQ(deploy(3, copy_and_drop), 2);
+  const auto with_both = [](const std::string& key, const Row& one) { return Keyed(one.value() + key, one); };
+
+  // The test's watch keeps no note of the previous build, so the member only warns.
+  REQUIRE_EQ(deploy(2, [&](Migrating& s) { s.migrate_by_copy("keys", since(2), s.old, s.add_table("new"), with_both); }), 2);
+  CHECK(has_text(reason_for("wrong-copy"), R"(has copied the row old["a"] in another way)"));
+  CHECK(has_text(run(0, "Put", row("a", "changed")), "its function has changed"));
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a copy that cannot finish is abandoned with its target") {
+  for (const char* const key : {"a", "b"}) put(0, row(key, "same"));
+  REQUIRE_EQ(deploy(3, copy_and_drop), 2);
+  CHECK_EQ(deploy(4,
+                  [](Migrating& s) {
+                    copy_by_value(s);
+                    s.drop("new", since(3));
+                    s.migrate_by_copy("keys2", since(3), s.old, s.add_table("newer"),
+                                      [](const std::string& key, const Row& one) { return Keyed(one.value() + key, one); });
+                    for (const char* const name : {"old", "by_name"}) s.drop(name, since(4));
+                  }),
+           4);
+  CHECK_EQ(get_in("newer", "samea") + get_in("newer", "sameb"), "samesame");
+  CHECK_EQ(reason_for("migration"), "");
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "handlers see each row of a rewrite converted once, however far it has come") {
+  REQUIRE_EQ(run(0, "Load", counted("", 600)), "");
+  put(0, row("10400", "odd"));
+  REQUIRE_EQ(deploy(3, [](Migrating& s) { s.migrate_in_place("loud", since(2), s.old, exclaimed).keeps_indexes(); }), 2);
+  put(0, row("10500", "new form"));
+  put(0, row("later", "new form"));
+  const auto values = [this] { return get(0, "10001") + get(0, "10599") + get(0, "10500") + get(0, "later"); };
+  CHECK_EQ(values(), "v1!v599!new formnew form");
+  CHECK(has_text(get(0, "10400"), "stoi"));
+
+  CHECK(has_text(edit("old", std::nullopt, row("unknown")), "is rewriting"));
+  CHECK_EQ(edit("old", row("10400", "odd"), row("10400", "even")), "");
+  resume("loud");
+  CHECK_EQ(settled_version(), 3);
+  CHECK_EQ(values() + get(0, "10400"), "v1!v599!new formnew formeven!");
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a rewrite may exchange the keys of a unique index, but not join them or break its promise") {
+  put(0, row("a", "first", {}, "x"));
+  put(0, row("b", "second", {}, "y"));
+  const auto rename = [](const std::string& from_x, const std::string& from_y) {
+    return [from_x, from_y](const std::string& /*key*/, Row one) {
+      one.set_name(one.name() == "x" ? from_x : from_y);
+      return one;
+    };
+  };
+  SUBCASE("exchange") {
+    CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("y", "x")); }), 3);
+    CHECK_EQ(run(0, "Get", row({}, {}, {}, "x")), "second");
+  }
+  SUBCASE("join") {
+    CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("y", "y")); }), 2);
+    CHECK(has_text(reason_for("migration"), R"(old["b"], because it gives two rows the same key in the index "by_name")"));
+    const auto reader = open(0, "Get", row({}, {}, {}, "y"));
+    sim.run_for(1s);
+    CHECK_FALSE(reader->end.has_value());
+  }
+  SUBCASE("promise") {
+    CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("x", "z")).keeps_indexes(); }), 2);
+    CHECK(has_text(reason_for("migration"), "has keeps_indexes(), but changes a key"));
+  }
+}
+
+TEST_CASE("a cluster that had no schema does not drop the source of a copy that has never run") {
+  FeaturesCluster cluster(1, MigratingCluster::release(3, [](Migrating& /*service*/) {}));
+  cluster[0].options.config.understood_level = node::Level::superseded_rows;
+  cluster.start();
+  cluster.put(0, row("only", "copy"));
+  cluster.sim.run_for(30s);  // so that the next build need not apply it again
+  cluster[0].options.config.understood_level = node::kNewestLevel;
+  cluster.restart(0, MigratingCluster::release(3, copy_and_drop));
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.metric(0, R"(lockstep_service_table_rows{table="old"})"), 1);
+  CHECK_EQ(cluster.metric(0, R"(lockstep_service_unfinished_work{kind="drop",name="old"})"), 1);
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a held copy rehearses an upgrade, and neither delivers nor erases") {
+  const auto release_timers = [this] {
+    return call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/ReleaseTimers", lockstep::ReleaseWorkRequest());
+  };
+  CHECK(has_text(release_timers().error().message, "is not held"));
+  put(0, row("a", "first"));
+  REQUIRE_EQ(run(0, "Send", row("b")), "");
+  restore_member(*members[0], save_backup(*this, 0), true);
+  REQUIRE_EQ(deploy(2, copy_by_value), 2);
+  CHECK_EQ(get_in("new", "rung"), "none");
+
+  REQUIRE(static_cast<bool>(release_timers()));
+  REQUIRE_EQ(settled_version(), 2);
+  REQUIRE_EQ(deploy(3, copy_and_drop), 3);
+  CHECK_EQ(get_in("new", "rung"), "rung");
+  CHECK_EQ(rows_of("old"), 2);
+  CHECK_EQ(metric(0, R"(lockstep_service_unfinished_work{kind="held-outboxes",name=""})"), 1);
+  CHECK_EQ(reason_for("retrying"), "");
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a later release may lack a table that a rollback has left, unless that has rows") {
+  const auto nothing = [](Migrating& /*service*/) {};
+  REQUIRE_EQ(deploy(1, [](Migrating& s) { s.add_table("left"); }), 1);
+  SUBCASE("empty") {
+    REQUIRE_EQ(deploy(1, nothing), 1);
+    CHECK_EQ(deploy(2, nothing), 2);
+  }
+  SUBCASE("with rows") {
+    put(0, row("k", "v", "left"));
+    sim.run_for(30s);  // so that the next build need not apply it again
+    REQUIRE_EQ(deploy(1, nothing), 1);
+    members[0]->crash();
+    members[0]->make_service = release(2, nothing);
+    members[0]->start();
+    wait_until([this] { return members[0]->failure.has_value(); });
+    CHECK(has_text(members[0]->failure->detail, "\"left\" is missing"));
+  }
+}
+
+TEST_CASE("a wrong declaration of a migration gets a message that says what to change") {
+  const auto same = [](const std::string& key, const Row& one) { return Keyed(key, one); };
+  const auto copy = [&same](Migrating& s, const char* name, std::uint32_t version, const std::string& from, const std::string& to) {
+    return s.migrate_by_copy(name, since(version), from == "old" ? s.old : s.add_table(from), to == "old" ? s.old : s.add_table(to), same);
+  };
+  const auto rewrite = [](Migrating& s, const char* name, std::uint32_t version) {
+    s.migrate_in_place(name, since(version), s.old, exclaimed);
+  };
+  const std::pair<Declare, std::string> cases[] = {
+      {[&](Migrating& s) { copy(s, "m", 5, "old", "a"); }, "needs a version from 2"},
+      {[&](Migrating& s) { copy(s, "old", 2, "old", "a"); }, "has the name of a table"},
+      {[&](Migrating& s) { copy(s, "m", 2, "old", "old"); }, "use migrate_in_place()"},
+      {[&](Migrating& s) { copy(s, "m", 2, "old", "a").until(2); }, "needs an until()"},
+      {[&](Migrating& s) { copy(s, "m", 2, "a", "b"), s.drop("a", since(2)); }, "drop that in version 3"},
+      {[&](Migrating& s) { copy(s, "m", 2, "a", "b"), s.drop("m", since(3)); }, "cannot be dropped"},
+      {[&](Migrating& s) { copy(s, "m", 2, "a", "b"), copy(s, "n", 2, "b", "a"); }, "which fills its source"},
+      {[&](Migrating& s) { copy(s, "m", 2, "a", "c"), copy(s, "n", 3, "b", "c"); }, "which has the same target"},
+      {[&](Migrating& s) { copy(s, "m", 2, "old", "a"), rewrite(s, "n", 3); }, "does not use its table"},
+      {[&](Migrating& s) { copy(s, "m", 2, "a", "old").until(4), rewrite(s, "n", 3); }, "does not use its table"},
+      {[&](Migrating& s) { rewrite(s, "m", 2), rewrite(s, "n", 2); }, "does not use its table"},
+      {[&](Migrating& s) { rewrite(s, "m", 2), rewrite(s, "m", 3); }, "two migrations are named"},
+  };
+  for (const auto& [declare, message] : cases) {
+    const base::Status valid = validate(*MigratingCluster::release(4, declare)());
+    REQUIRE_FALSE(valid.has_value());
+    CHECK(has_text(valid.error().detail, message));
+  }
+}
+
+}  // namespace
+}  // namespace service::testing

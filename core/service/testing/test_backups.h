@@ -1,0 +1,60 @@
+// core/service/testing/test_backups.h: saves the backup of a simulated member, and restores one.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/source.h"
+#include "core/node/restore/restore.h"
+#include "core/node/server/options.h"
+#include "core/service/backup/backup_file.h"
+#include "core/service/testing/test_cluster.h"
+
+namespace service::testing {
+
+struct RestoreProgress final : node::RestoreTimeouts {
+  bool is_over() override { return false; }
+  void on_rows(std::uint64_t /*written*/, std::uint64_t /*all*/) override { on_piece(); }
+  std::function<void()> on_piece = [] {};
+};
+
+inline base::Status restore_backup(TestMember& member, const BackupFile& file, RestoreProgress progress = {}, bool holds = false) {
+  const Options& options = member.options;
+  const node::RestoreTarget target{initial_ids(options.config), store_options(options.tuning), log_options(options.tuning)};
+  const auto rows = [&](node::RowConsumer& consumer) { return file.visit_restored(consumer, holds); };
+  return restore_rows(member.machine.world().disk, member.machine.world().random, rows, target, progress);
+}
+
+inline std::string save_backup(TestCluster& cluster, std::size_t member) {
+  struct Download final : rpc::ClientCall {
+    void on_message(std::string_view bytes) override {
+      etcdserverpb::SnapshotResponse message;
+      REQUIRE(message.ParseFromString(std::string(bytes)));
+      file += message.blob();
+    }
+    void on_status(const rpc::Status& end) override { status = end; }
+    std::string file;
+    std::optional<rpc::Status> status;
+  } download;
+  rpc::Channel channel(cluster.client.world(), cluster.address(member), {}, nullptr);
+  channel.open_stream("/etcdserverpb.Maintenance/Snapshot", {}, download);
+  channel.send(download, "");
+  channel.half_close(download);
+  cluster.wait_until([&] { return download.status.has_value(); });
+  REQUIRE(download.status->code == rpc::StatusCode::ok);
+  return download.file;
+}
+
+// Replaces the member's disk, and leaves the member stopped.
+inline void restore_member(TestMember& member, const std::string& backup, bool holds = false) {
+  member.crash();
+  if (member.machine.is_up()) static_cast<void>(member.machine.crash(io::sim::CrashKind::process_kill));  // it has never run
+  member.machine.wipe_disk();
+  member.machine.restart();
+  base::MemorySource source(backup);
+  REQUIRE(restore_backup(member, *BackupFile::open(source), {}, holds).has_value());
+}
+
+}  // namespace service::testing
