@@ -26,6 +26,7 @@ std::string_view feature_name(Feature feature) {
     case Feature::outboxes: return "outboxes";
     case Feature::streams: return "streams";
     case Feature::index_fills: return "index_fills";
+    case Feature::migrations: return "migrations";
     case Feature::drops: return "drops";
     case Feature::edits: return "edits";
     case Feature::wrong_builds: return "wrong_builds";

@@ -36,6 +36,7 @@ enum class Feature : std::uint8_t {
   edits,
   wrong_builds,  // a member refused one
   idempotency_keys,
+  migrations,
 };
 
 std::string_view feature_name(Feature feature);

@@ -21,6 +21,7 @@ class Totals : public lockstep::Service {
   explicit Totals(std::uint32_t release = 3) : Service("features.Rows", release) {
     method("Put", &Totals::put);
     method("Get", &Totals::get);
+    add_invariant("the total has every account", &Totals::has_right_total);
     if (release >= 2) on_version(2, "cents", &Totals::start_scan);
     if (release >= 3) on_version(3, "total", &Totals::start_total);
   }
@@ -89,7 +90,6 @@ struct TotalsSimulation : lockstep::Simulation<Totals> {
       static_cast<void>(client.call<features::Row>("Put", row));
     });
     action("Get", 1, [](lockstep::TestClient& client) { static_cast<void>(client.call<features::Row>("Get", features::Row())); });
-    always("the total has every account", &Totals::has_right_total);
   }
 };
 

@@ -13,7 +13,7 @@ sim_node_lib = static_library('lockstep_sim_node',
   'metrics/metrics_plan.cc',
   'quota/alarm_log.cc', 'quota/alarm_oracle.cc', 'quota/quota_operator.cc', 'quota/quota_operators.cc', 'quota/quota_plan.cc',
   'scenario/member_program.cc', 'scenario/named_clients.cc', 'scenario/node_run.cc', 'scenario/recorded_process.cc',
-  'scenario/life.cc', 'scenario/renewals.cc', 'scenario/run_kind.cc', 'scenario/shapes.cc', 'scenario/upgrades.cc',
+  'scenario/finalizers.cc', 'scenario/life.cc', 'scenario/renewals.cc', 'scenario/run_kind.cc', 'scenario/shapes.cc', 'scenario/upgrades.cc',
   'sizes/check_sizes.cc', 'sizes/extreme_sizes.cc', 'sizes/limit_sizes.cc', 'sizes/sizes.cc', 'sizes/tuning_sizes.cc',
   'spans/span_clients.cc', 'spans/span_oracle.cc',
   kwargs: judge_settings, dependencies: sim_node_deps)

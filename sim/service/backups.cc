@@ -14,6 +14,7 @@
 #include "sim/features.h"
 #include "sim/service/inspection.h"
 #include "sim/service/restored_service.h"
+#include "sim/service/sizes.h"
 #include "storage/sqlite/snapshot_format.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -49,6 +50,8 @@ void ServiceBackups::on_saved(std::string bytes, std::int64_t floor, Subject sub
   if (saved.applied.value() < oracle_.entries().size()) findings_.exempt(Exemption::backup_may_be_stale);
 
   // The last backup is of an idle cluster. An earlier one may have due timers, failed work, or half of an upgrade.
+  const bool prefers_old_version = plan_.sizes.contains(std::string(kOldVersionSize)) && base::mix64(plan_.seed, 99) % 4 != 0;
+  if (chosen_ && prefers_old_version && saved.version == oracle_.definition().version) return;
   if (plan_.scenario != kLifeScenario || base::mix64(plan_.seed, 100 + count_) % count_ == 0) chosen_ = std::move(saved);
 }
 
@@ -70,10 +73,10 @@ std::string ServiceBackups::check(Saved& saved) const {
 void ServiceBackups::at_end() {
   if (!chosen_) return;
   findings_.on_feature(Feature::restore);
-  const std::string wrong =
-      fault_when_restored({plan_, workload_, oracle_, chosen_->bytes, chosen_->applied, chosen_->version, chosen_->level}, findings_);
-  has_restored_ = wrong.empty();
-  if (!has_restored_) findings_.safety(kName, "a backup is unusable: " + wrong, chosen_->subject);
+  const std::string wrong = fault_when_restored(
+      {plan_, workload_, oracle_, chosen_->bytes, chosen_->applied, chosen_->version, chosen_->level, counts_}, findings_);
+  if (wrong.empty()) counts_["backups_restored"] = 1;
+  else findings_.safety(kName, "a backup is unusable: " + wrong, chosen_->subject);
 }
 
 }  // namespace sim::service

@@ -27,7 +27,7 @@ class ServiceBackups final : public BackupChecker {
   void on_saved(std::string bytes, std::int64_t floor, Subject subject) override;
   void at_end() override;
   std::uint64_t count() const override { return count_; }
-  bool has_restored() const { return has_restored_; }
+  const Counts& counts() const { return counts_; }
 
  private:
   struct Saved {
@@ -47,7 +47,7 @@ class ServiceBackups final : public BackupChecker {
   Findings& findings_;
   std::uint64_t count_ = 0;
   std::optional<Saved> chosen_;
-  bool has_restored_ = false;
+  Counts counts_;
 };
 
 }  // namespace sim::service

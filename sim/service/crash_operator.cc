@@ -206,7 +206,7 @@ std::optional<Remedy> remedy_for(const lockstep::ListCrashesResponse& list, std:
   for (const auto& handler : list.handlers()) {
     const auto waits_for_it = [&handler](const auto& work) {
       return (work.kind() == "hook" && work.name() == handler.name()) ||
-             (work.kind() == "index" && "$" + work.name() + ".fill" == handler.name());
+             ((work.kind() == "index" || work.kind() == "migration") && "$" + work.name() + ".fill" == handler.name());
     };
     if (!handler.disabled() && handler.refused_requests() == 0 &&
         std::none_of(list.unfinished().begin(), list.unfinished().end(), waits_for_it))

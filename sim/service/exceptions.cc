@@ -27,7 +27,7 @@ bool Exceptions::throws(const std::string& handler, bool is_call, std::uint64_t 
   return true;
 }
 
-// A hook that throws lets the next version begin without it, which no test service survives.
+// No hook throws, because Replay takes each parked hook for one that runs again by itself.
 void Exceptions::plant(Definition& definition, const std::string& text) {
   const auto throwing = [&](const std::string& name, bool is_call, auto handler) {
     return [this, name, is_call, text, own = std::move(handler)](lockstep::Write& at, auto&&... inputs) {

@@ -48,8 +48,11 @@ std::string check_index(const Definition& definition, const IndexDefinition& ind
     if (!rows_of(index.state).contains("complete") || entries.contains(entry.first)) continue;
     return subject + "lacks the entry of a row (" + row_name(definition, name, entry.first) + ")";
   }
-  // Only the task that fills the index may add duplicates.
+  // Only the task that fills the index may add duplicates, and a rewrite until it has finished.
   if (!index.is_unique || is_changed(index.fill)) return {};
+  for (const lockstep::detail::MigrationDefinition& rewrite : definition.migrations) {
+    if (rewrite.is_rewrite && is_changed(rewrite.fill) && !rows_of(rewrite.state).contains("complete")) return {};
+  }
   for (const Change& change : changes) {
     const auto added = change.table == name && change.value ? expected.find(change.key) : expected.end();
     if (added == expected.end() || row_counts[added->second] == 1) continue;

@@ -36,7 +36,7 @@ void LocalRun::reach_version(std::uint32_t version) {
   const Definition& definition = workload_.definition();
   for (const std::uint32_t stop : version_stops(definition, version_, version)) {
     // As a cluster does before its next version.
-    reference_.fill_indexes();
+    reference_.finish_fills();
     reference_.finish_work_before(stop);
     reference_.moment.version = version_ = stop;
     reference_.take_dropped_tables();

@@ -8,6 +8,7 @@
 #include "core/service/command.h"
 #include "core/service/request/callers.h"
 #include "sim/node/scenario/simulated_tools.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/service/call.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -54,8 +55,8 @@ class ServiceMember final : public MemberSetup {
       : workload_(workload), settings_(std::move(settings)), version_(version), outside_(std::move(outside)), events_(std::move(events)) {}
 
   std::unique_ptr<node::Application> make_application(const io::World& world) const override {
-    const bool is_previous = version_ < workload_.definition().version && workload_.make_previous;
-    std::unique_ptr<lockstep::Service> service = is_previous ? workload_.make_previous() : workload_.make_service();
+    std::unique_ptr<lockstep::Service> service = workload_.make_previous ? workload_.make_previous() : nullptr;
+    if (service == nullptr || lockstep::detail::definition_of(*service).version < version_) service = workload_.make_service();
     Definition& definition = lockstep::detail::definition_of(*service);
     definition.version = version_;
     std::erase_if(definition.methods, [this](const lockstep::detail::Method& method) { return method.since > version_; });
@@ -108,10 +109,16 @@ class ServiceMember final : public MemberSetup {
 
 }  // namespace
 
-Levels versions_of(const Workload& workload) {
+std::uint32_t first_version_of(const Workload& workload) {
+  const std::uint32_t own = workload.definition().oldest_version;
+  return workload.make_previous ? std::max(own, lockstep::detail::definition_of(*workload.make_previous()).oldest_version) : own;
+}
+
+Levels versions_of(const Workload& workload, const Plan& plan) {
   const Definition& definition = workload.definition();
-  const std::uint32_t oldest = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version
-                                                      : std::max(definition.version - 1, definition.oldest_version);
+  const std::uint32_t previous = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version
+                                                        : std::max(definition.version - 1, definition.oldest_version);
+  const auto oldest = static_cast<std::uint32_t>(std::min<std::uint64_t>(size_or(plan, kOldVersionSize, previous), definition.version));
   const auto use_of = [&definition](std::string_view bytes) -> LevelUse {
     const std::optional<::service::Command> command = ::service::decode(bytes);
     if (!command) return {};

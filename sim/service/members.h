@@ -30,9 +30,11 @@ struct MemberEvents {
   std::shared_ptr<WrongBuild> wrong_build;            // null: the build is right
 };
 
-// The versions of the service. The oldest is that of the previous release. Without one it is the version before the service's own, if there
-// is any: that build is the same service without the methods of the new version.
-Levels versions_of(const Workload& workload);
+// The versions of the service. The oldest is the plan's kOldVersionSize, or that of the previous release, or else the one before the
+// service's own. Its build is the earliest release that has the version, and claims no later one, and lacks the later methods.
+Levels versions_of(const Workload& workload, const Plan& plan);
+// The first version that a build can have.
+std::uint32_t first_version_of(const Workload& workload);
 
 // `version` is the oldest or the newest. Client N has a certificate with the name `cN`. `workload` outlives the result.
 std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version,

@@ -2,8 +2,8 @@
 sim_service_deps = [sim_node_dep, service_dep, service_client_dep]
 # The reference is a library of its own, so that unit tests link only this part.
 reference_lib = static_library('lockstep_reference',
-  'call.cc', 'execution.cc', 'fakes.cc', 'index_check.cc', 'key_memory.cc', 'reference.cc', 'reference_end.cc', 'reference_text.cc', 'rows.cc',
-  'steady_authenticator.cc', 'workload.cc',
+  'call.cc', 'execution.cc', 'fakes.cc', 'index_check.cc', 'key_memory.cc', 'migration_check.cc', 'reference.cc', 'reference_end.cc',
+  'reference_text.cc', 'rows.cc', 'steady_authenticator.cc', 'workload.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_lib = static_library('lockstep_sim_service',
   'action_run.cc', 'draw.cc', 'line.cc', 'lineages.cc', 'local_run.cc', 'stream_check.cc',
@@ -11,7 +11,8 @@ sim_service_lib = static_library('lockstep_sim_service',
   'sizes.cc', 'stream_oracle.cc', 'teller.cc',
   'change_comparison.cc', 'crash_operator.cc', 'crash_oracle.cc', 'divergence.cc', 'handler_bugs.cc',
   'editors.cc', 'exceptions.cc', 'limit_oracle.cc', 'replay_keys.cc', 'replay_schema.cc', 'wrong_build.cc',
-  'backups.cc', 'members.cc', 'replay_earlier_work.cc', 'replay_work.cc', 'restored_service.cc', 'service_run.cc', 'work_oracle.cc',
+  'backups.cc', 'members.cc', 'replay_earlier_work.cc', 'replay_work.cc', 'restored_service.cc', 'service_run.cc',
+  'upgrades_in_turn.cc', 'work_oracle.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: [sim_service_lib, reference_lib], include_directories: root_inc, dependencies: sim_service_deps)
 

@@ -13,6 +13,7 @@
 #include "sim/report/words.h"
 #include "sim/service/action_run.h"
 #include "sim/service/crash_oracle.h"
+#include "sim/service/migration_check.h"
 #include "sim/service/sizes.h"
 #include "sim/service/wrong_build.h"
 
@@ -181,11 +182,12 @@ void ServiceOracle::on_outside_fault(const std::string& what) {
 
 void ServiceOracle::check_not_early(const Replay::Timer& timer, base::Duration now) {
   const lockstep::detail::TableDefinition* const table = find_table(definition_, timer.table);
-  ++counts_[timer.table == "$key_timer" ? "key_timers_fired"
-            : table == nullptr          ? "session_timers_fired"
-            : table->is_internal        ? "index_fill_steps"
-            : table->has_tasks          ? "task_steps"
-                                        : "timers_fired"];
+  ++counts_[timer.table == "$key_timer"                              ? "key_timers_fired"
+            : table == nullptr                                       ? "session_timers_fired"
+            : migration_of_task(definition_, timer.table) != nullptr ? "migration_steps"
+            : table->is_internal                                     ? "index_fill_steps"
+            : table->has_tasks                                       ? "task_steps"
+                                                                     : "timers_fired"];
   const base::Duration set_after = log_[timer.since.value() - 1].appended_after;
   if (now - set_after + drift_gain(plan_, set_after, now) >= timer.duration) return;
   findings_.safety(kTimers,

@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "lockstep/encoding.h"
+#include "lockstep/migration.h"
 #include "lockstep/text.h"
 #include "sim/exemptions.h"
 #include "sim/probes.h"
 #include "sim/service/index_check.h"
+#include "sim/service/migration_check.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -88,6 +90,7 @@ std::string_view Reference::promise(std::string_view oracle) {
   if (oracle == kWaitingCalls) return "a waiting call continues once its handler can succeed";
   if (oracle == kTasks) return "each step of a task makes progress, and each task ends";
   if (oracle == kIndexes) return "an index has exactly one entry for each of its table's rows";
+  if (oracle == kMigrations) return "a migration converts each row exactly once, whatever is written meanwhile";
   if (oracle == Fakes::kName) return Fakes::kPromise;
   if (oracle == kInvariants) return "the service's invariants hold after every write and every timer";
   if (oracle == kConditions) return "the service's liveness conditions become true once the clients have stopped";
@@ -159,7 +162,7 @@ Execution Reference::edit(const Changes& rows) {
           const lockstep::detail::TableDefinition* const table = find_table(definition, row.table);
           if (table == nullptr || puts != row.value.has_value()) continue;
           const auto id = static_cast<lockstep::detail::TableId>(table - definition.tables.data());
-          update_indexes(definition, id, row.key, puts ? std::optional<std::string_view>(*row.value) : std::nullopt);
+          follow_edit(definition, id, row.key, puts ? std::optional<std::string_view>(*row.value) : std::nullopt);
           if (puts) definition.rows->put(id, row.key, *row.value);
           else if (table->on_timer) definition.rows->set_timer(id, row.key, std::nullopt);
           else definition.rows->erase(id, row.key);
@@ -174,7 +177,7 @@ Execution Reference::edit(const Changes& rows) {
   note_erased(own.changes);
   describe("entry " + base::to_text(moment.entry) + ": an operator edits rows", own.changes);
   if (model_ != nullptr) edit_in(*model_, model_tables_);
-  check_state({Step::Kind::hook, nullptr, "an operator's edit"}, own);
+  check_state({Step::Kind::hook, nullptr, "an operator's edit"}, own, rewritten_tables(workload_.definition(), tables_, moment.version));
   return own;
 }
 
@@ -184,6 +187,10 @@ Tables Reference::take_dropped_tables() {
     if (drop.since > moment.version) continue;
     for (const std::string& name : {drop.name, "$" + drop.name + ".state", "$" + drop.name + ".fill"})
       dropped.insert(tables_.extract(name));
+  }
+  for (const MigrationDefinition& migration : workload_.definition().migrations) {
+    if (end_version(workload_.definition(), migration) > moment.version) continue;
+    for (const std::string& name : {"$" + migration.name + ".state", "$" + migration.name + ".fill"}) dropped.insert(tables_.extract(name));
   }
   return dropped;
 }
@@ -268,6 +275,11 @@ std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tabl
       const std::string_view kind = timers->has_tasks ? "task" : "timer";
       const ::service::WatchedHandler watched(moment.watch, {kind, step.name, {}, moment.entry, step.key, timers->key_text});
       Execution execution = run_without_row(service, tables, step, [&](lockstep::Write& at) { timers->on_timer(at, step.key); });
+      if (const MigrationDefinition* const migration = migration_of_task(definition, step.name); migration && execution.answer.code != 0) {
+        // An author abandons a copy because it fails.
+        execution.has_thrown = execution.has_thrown || is_abandoned(definition, *migration);
+        execution.bug = execution.error_message;
+      }
       const lockstep::Time retry = moment.now + lockstep::detail::kTimerRetryDelay;
       if (execution.waits_for) execution.changes.push_back({step.name, step.key, lockstep::detail::encode(retry)});
       return execution;
@@ -277,7 +289,7 @@ std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tabl
       if (hook == nullptr) break;
       const ::service::WatchedHandler watched(moment.watch, {"version", step.name, {}, moment.entry});
       Execution execution = execute_uncalled(service, tables, moment, hook->run);
-      if (execution.waits_for) execution.bug = "a version's handler uses an index that is being filled; start a task instead";
+      if (execution.waits_for) execution.bug = "a version's handler uses an index or a table that is being filled; start a task instead";
       return execution;
     }
     case Step::Kind::result: {
@@ -330,9 +342,15 @@ Execution Reference::perform(const Step& step) {
     if (!condition || condition->empty()) continue;  // Read::wait() needs no notification
     if (std::find(own.notified.begin(), own.notified.end(), *condition) == own.notified.end()) sleepers.push_back(&call);
   }
+  // A rewrite's own steps change nothing that a handler sees.
+  Tables rewritten = own.changes.empty() ? Tables() : rewritten_tables(workload_.definition(), tables_, moment.version);
+  for (const Change& change : own.changes) {
+    if (rewritten.contains(change.table) && migration_of_task(workload_.definition(), step.name) == nullptr)
+      apply_changes({change}, rewritten);
+  }
   apply_changes(own.changes, tables_);
   compare_with_model(step, own);
-  if (!own.changes.empty()) check_state(step, own);
+  if (!own.changes.empty()) check_state(step, own, rewritten);
   for (const Call* const call : sleepers) {
     if (trial(*call).waits_for || first_timer()) continue;  // a timer may notify it later
     report(kWaitingCalls, "a waiting call (" + call_text(*call) +
@@ -432,12 +450,16 @@ void Reference::compare_with_model(const Step& step, const Execution& own) {
                      difference_text(workload_.definition(), found, wanted) + ")");
 }
 
-void Reference::check_state(const Step& step, const Execution& own) {
+void Reference::check_state(const Step& step, const Execution& own, const Tables& rewritten) {
   if (const std::string wrong = check_indexes(workload_.definition(), tables_, own.changes); !wrong.empty()) {
     return report(kIndexes, wrong + " (after " + step_text(step) + ")");
   }
+  if (const std::string wrong = check_migrations(*service_, tables_, moment, rewritten); !wrong.empty()) {
+    return report(kMigrations, wrong + " (after " + step_text(step) + ")");
+  }
   // The user's checks need not know the versions through which a new cluster passes, nor the moment before a version's own hook.
-  if (moment.version < workload_.definition().oldest_version || (step.kind == Step::Kind::hook && step.name.starts_with("index "))) return;
+  const bool is_hook_of_fill = step.kind == Step::Kind::hook && (step.name.starts_with("index ") || step.name.starts_with("migration "));
+  if (moment.version < workload_.definition().oldest_version || is_hook_of_fill) return;
   for (const Check& check : workload_.checks) {
     if (check.uses_fakes && !is_simulated_) continue;
     if (check.kind == Check::Kind::sometimes && check.holds && holds(check)) ++counts_[probe_count(check.name)];
@@ -453,7 +475,8 @@ bool Reference::holds(const Check& check) {
   const Execution execution =
       execute_reader(*service_, tables_, moment, [&](const lockstep::Read& at) { result = check.holds(*service_, at, fakes_); });
   if (!execution.bug.empty()) report(kInvariants, "the predicate \"" + check.name + "\" failed: " + execution.bug);
-  return result;
+  // It has read an index or a copy that is not complete, so its result says nothing.
+  return execution.waits_for ? check.kind == Check::Kind::always : result;
 }
 
 std::set<std::uint32_t> version_stops(const Definition& definition, std::uint32_t from, std::uint32_t to) {

@@ -10,6 +10,7 @@
 //   waiting calls  When a waiting call could go on, its condition is notified. It does not wait for time alone.
 //   tasks          Each step of a task makes progress, and each task ends.
 //   indexes        Each index equals its table.
+//   migrations     The target of a copy equals its converted source, and handlers see each row of a rewrite converted once.
 //   invariants     The user's invariants hold.
 //   eventually     The user's liveness conditions become true.
 #pragma once
@@ -45,6 +46,7 @@ class Reference {
   static constexpr std::string_view kWaitingCalls = "waiting calls";
   static constexpr std::string_view kTasks = "tasks";
   static constexpr std::string_view kIndexes = "indexes";
+  static constexpr std::string_view kMigrations = "migrations";
   static constexpr std::string_view kInvariants = "invariants";
   static constexpr std::string_view kConditions = "eventually";
   // What one of these oracles guarantees; empty for another name.
@@ -135,8 +137,8 @@ class Reference {
   void begin_waiting(std::uint32_t client, Call call) { waiting_[client] = std::move(call); }
   void end_waiting(std::uint32_t client) { waiting_.erase(client); }
 
-  // Completes the indexes that are being filled.
-  void fill_indexes();
+  // Completes the indexes that are being filled, and the migrations.
+  void finish_fills();
   // Lets the remaining tasks, outbox requests and timers run until each liveness condition has held, and then returns to the present rows.
   void finish();
 
@@ -164,7 +166,7 @@ class Reference {
   void check_determinism(const Step& step, const Execution& own);
   void compare_with_previous(const Step& step, const Execution& own);
   void compare_with_model(const Step& step, const Execution& own);
-  void check_state(const Step& step, const Execution& own);
+  void check_state(const Step& step, const Execution& own, const Tables& rewritten);
   bool run_next_background_step();
   void check_tasks_end();
   void check_conditions();

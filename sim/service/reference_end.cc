@@ -22,7 +22,7 @@ void Reference::finish() {
   // The model's members cannot be restored, so it takes no part.
   auto present = std::tuple(tables_, moment, std::exchange(waiting_, {}), std::move(model_));
   last_descriptions_left_ = kLastDescriptionsMax;
-  fill_indexes();
+  finish_fills();
   check_tasks_end();
   if (has_user_checks()) check_conditions();
   if (is_simulated_) check_outboxes_deliver();
@@ -40,14 +40,16 @@ void Reference::finish_work_before(std::uint32_t version) {
   }
 }
 
-void Reference::fill_indexes() {
-  for (const lockstep::detail::IndexDefinition& index : workload_.definition().indexes) {
-    const auto& tables = workload_.definition().tables;
-    while (find_row(tables_, tables[index.state].name, "fill") && findings_.is_clean()) {
+void Reference::finish_fills() {
+  const Definition& definition = workload_.definition();
+  const auto finish_fill = [&](lockstep::detail::TableId state, lockstep::detail::TableId task) {
+    while (find_row(tables_, definition.tables[state].name, "fill") && findings_.is_clean()) {
       moment.index += 2;
-      fire(tables[index.fill].name, {});
+      if (fire(definition.tables[task].name, {}).has_thrown) break;
     }
-  }
+  };
+  for (const lockstep::detail::IndexDefinition& index : definition.indexes) finish_fill(index.state, index.fill);
+  for (const lockstep::detail::MigrationDefinition& migration : definition.migrations) finish_fill(migration.state, migration.fill);
 }
 
 // Delivers one outbox request or fires one timer, whichever is due first. Returns false if there is neither.

@@ -220,6 +220,10 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
       effect_.what = "release the work that a restore has held";
       is_held_ = false;
       break;
+    case ::service::CommandKind::release_timers:
+      effect_.what = "release the timers and tasks that a restore has held";
+      holds_only_outboxes_ = true;
+      break;
     case ::service::CommandKind::ignore_tasks:
       effect_.what = "let the next version begin despite some tasks";
       std::erase_if(begun_, [&command](const WorkName& task) { return task.first == command.name; });
@@ -269,6 +273,7 @@ void Replay::take_result(const ::service::Command& command) {
     return;
   }
   effect_.what = "an outbox's result";
+  effect_.has_other_work = true;
   effect_.result = {outbox, result->row, std::string(result->response)};
   if (is_skipped(0, Role::uncalled, 0)) {
     if (parks_failed_work()) return set_parked(name, Parked{"crash", effect_.result->response});
@@ -343,6 +348,7 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
   if (dropped_.contains(timer.table) && dropped_[timer.table].erase(timer.key) > 0) return set_timer(timer.table, timer.key, std::nullopt);
   const bool fills_index = timer.table.starts_with('$');
   if (holds_work() && !fills_index) return park(timer, "held");
+  if (!fills_index && !begun_.contains({timer.table, timer.key})) effect_.has_other_work = true;
   if (is_skipped(step, Role::uncalled, 0, timer.key)) {
     if (parks_failed_work()) return park(timer, "crash");
     if (!fills_index) set_failed(reference_.moment.index, Failed{WorkKind::timer, timer.table, Cause::crash, timer.key});

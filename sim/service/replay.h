@@ -70,8 +70,9 @@ class Replay {
     std::optional<bool> is_edited = {};  // set for an edit: whether it has changed its rows
     std::uint64_t write_count = 0;       // lockstep::Write::index after the entry
     std::vector<WorkEvent> work = {};
-    Changes changes = {};      // covers all tables, also the framework's. Rows of sessions and keys have no values
-    std::string problem = {};  // not empty: no correct cluster commits this entry
+    bool has_other_work = false;  // it runs or discards work that is not part of an upgrade
+    Changes changes = {};         // covers all tables, also the framework's. Rows of sessions and keys have no values
+    std::string problem = {};     // not empty: no correct cluster commits this entry
   };
 
   // Both outlive it.
@@ -105,6 +106,9 @@ class Replay {
   const std::optional<::service::StoredSchema>& schema() const { return schema_; }
   // Whether a drop of the version after the current one has work in its way.
   bool does_drop_wait() const { return does_drop_wait(version_ + 1); }
+  // A hook, a fill, a migration, or a task that a hook has started, is not done.
+  bool has_upgrade_work() const;
+  const std::set<std::pair<std::string, std::string>>& begun_tasks() const { return begun_; }
   // The entry that has last dropped a table, while rows of one are left. Otherwise 0.
   base::LogIndex erasing_since() const;
   // The handlers that are disabled, or refuse a request.
@@ -160,7 +164,7 @@ class Replay {
   void on_key_timer();
 
   // These functions are defined in replay_work.cc.
-  bool holds_work() const { return is_held_ || (keeps_work() && !is_founded_); }
+  bool holds_work() const { return (is_held_ && !holds_only_outboxes_) || (keeps_work() && !is_founded_); }
   bool still_waits(const Timer& timer, bool may_grow) const;
   void park(Timer timer, std::string reason);
   void set_parked(const WorkName& name, std::optional<Parked> parked);
@@ -225,6 +229,7 @@ class Replay {
   Tables dropped_;  // the rows that the reference no longer has, and the stores still do
   base::LogIndex dropped_at_;
   bool is_held_ = false;
+  bool holds_only_outboxes_ = false;
   bool is_founded_ = false;
   std::uint64_t build_ = 0;  // that the newest entry names
   lockstep::Time keys_erased_until_;

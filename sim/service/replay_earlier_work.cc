@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/service/migration_check.h"
 #include "sim/service/replay.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -86,9 +87,12 @@ void Replay::discard_work(std::uint64_t id) {
 }
 
 void Replay::resume_fill(const std::string& task) {
-  effect_.what = "resume the filling of an index";
+  effect_.what = "resume the filling of an index, or a migration";
   const std::string state = task.substr(0, task.rfind('.')) + ".state";
-  if (find_row(reference_.tables(), state, "fill") && !timers_.contains({task, {}})) change_without_handler({{task, {}, encode(now())}});
+  const MigrationDefinition* const migration = migration_of_task(definition_, task);
+  const bool is_incomplete = migration != nullptr ? is_unfinished(definition_, *migration, reference_.tables(), version_)
+                                                  : find_row(reference_.tables(), state, "fill").has_value();
+  if (is_incomplete && !timers_.contains({task, {}})) change_without_handler({{task, {}, encode(now())}});
 }
 
 void Replay::forget_skipped_entries() {

@@ -12,6 +12,7 @@
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/service/evolution/edits.pb.h"
+#include "sim/service/migration_check.h"
 #include "sim/service/replay.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -44,8 +45,17 @@ void Replay::note_begun_tasks(const Execution& execution) {
   }
 }
 
-// Only a leader that awaits tasks makes a schema with a history.
+bool Replay::has_upgrade_work() const {
+  const auto is_fill = [](const auto& timer) { return timer.first.first.ends_with(".fill"); };
+  return !begun_.empty() || first_pending_hook() || first_parked_hook() || std::ranges::any_of(timers_, is_fill);
+}
+
 void Replay::check_overtaking(std::uint32_t version) {
+  for (const MigrationDefinition& migration : definition_.migrations) {
+    if (is_unfinished(definition_, migration, reference_.tables(), version_) && !is_abandoned(definition_, migration))
+      effect_.problem = "raises the version before a migration has visited every row";
+  }
+  // Only a leader that awaits tasks makes a schema with a history.
   if ((!is_founded_ && !is_restored_) || !schema_ || schema_->format != ::service::SchemaFormat::with_history) return;
   for (const WorkName& task : begun_) {
     const auto does_without_it = [&](const lockstep::detail::Drop& drop) {

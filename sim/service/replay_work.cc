@@ -175,6 +175,7 @@ void Replay::retry_parked(std::uint64_t id) {
 
 void Replay::discard_parked(std::uint64_t id) {
   effect_.what = "discard failed work";
+  effect_.has_other_work = true;
   const auto work = named_work(id);
   const WorkName& name = work->first;
   effect_.work.push_back({WorkEvent::Kind::discarded, name.first});

@@ -16,6 +16,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/service/crash_operator.h"
 #include "sim/service/inspection.h"
+#include "sim/service/upgrades_in_turn.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -173,7 +174,7 @@ class RestoredService final : public Restoration {
 
       const auto is_expected = [](const auto& work) {
         return work.kind() == "held" || work.kind() == "retrying" || work.kind() == "outbox" || work.kind() == "drop" ||
-               work.kind() == "migrating" || work.kind() == "awaited";
+               work.kind() == "migrating" || work.kind() == "awaited" || work.kind() == "held-outboxes";
       };
       const bool is_quiet = is_listed && cluster_.is_ready() && (has_last_version() || waits_for_drop(list)) &&
                             std::all_of(list.unfinished().begin(), list.unfinished().end(), is_expected);
@@ -200,8 +201,13 @@ class RestoredService final : public Restoration {
   }
 
   std::string release() {
-    if (handlers_.delivery_count > 0) return "a held copy delivers the requests of an outbox";
     std::string response;
+    if (draws(6)) {
+      const rpc::Status status = cluster_.call("/lockstep.Crashes/ReleaseTimers", {}, response);
+      if (status.code != rpc::StatusCode::ok) return "the timers of a held copy cannot be released (" + rpc::to_text(status) + ")";
+      if (std::string wrong = follow_crash_advice(); !wrong.empty()) return wrong;
+    }
+    if (handlers_.delivery_count > 0) return "a held copy delivers the requests of an outbox";
     const rpc::Status status = cluster_.call("/lockstep.Crashes/Release", {}, response);
     return status.code == rpc::StatusCode::ok ? follow_crash_advice() : "a held copy cannot be released (" + rpc::to_text(status) + ")";
   }
@@ -224,6 +230,10 @@ class RestoredService final : public Restoration {
       return "a restore begins at feature level " + std::to_string(backup_.level) + ", but the cluster had " +
              std::to_string(replay.level());
     }
+    Tables in_turn;
+    if (workload.covers_all_versions() && replay.version() < workload.definition().version && !replay.needs_operator())
+      in_turn = rows_after_upgrades_in_turn(workload, reference.tables(), reference.moment, replay.begun_tasks());
+
     changes_[base::LogIndex()] = replay.begin_history(is_held_, backup_.level);
     work.expect_newest_level();
     CrashOracle decisions(kRestoredMax, findings_, counts);
@@ -233,12 +243,22 @@ class RestoredService final : public Restoration {
       if (!effect.problem.empty()) return "an entry of the restored cluster " + effect.problem;
       work.on_applied({}, effect);
       changes_[next.entry.id.index] = effect.changes;
+      if (effect.has_other_work) in_turn.clear();
+      if (in_turn.empty() || replay.version() < workload.definition().version || replay.has_upgrade_work()) continue;
+      if (std::string wrong = compare_with(std::exchange(in_turn, {}), reference.tables()); !wrong.empty()) return wrong;
     }
     const bool may_stay = replay.does_drop_wait() && findings_.exempt(Exemption::drop_waits_for_work);
     if (replay.version() != workload.definition().version && !may_stay)
       return "the restored cluster never reaches the version of its members";
     const std::string unfinished = work.find_unfinished(reference.tables());
     return unfinished.empty() ? "" : "in the restored cluster, " + unfinished;
+  }
+
+  std::string compare_with(const Tables& in_turn, Tables restored) const {
+    ++backup_.counts["restores_compared_with_upgrades"];
+    std::erase_if(restored, [&in_turn](const auto& table) { return !in_turn.contains(table.first); });
+    const std::string difference = difference_text(backup_.workload.definition(), restored, in_turn);
+    return difference.empty() ? "" : "its restore gives other rows than the upgrades in turn (" + difference + ")";
   }
 
   const ServiceBackup& backup_;

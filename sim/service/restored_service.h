@@ -2,7 +2,7 @@
 //
 // The members run the newest release with all its handlers, and the reference goes on from the backup with their log. The outside systems
 // are down. In the scenario `life` the restore may hold the work, and a member loses power, or the first hook or timer crashes. A second restore then follows under
-// running streams, each of which must fail.
+// running streams, each of which must fail. A backup of an earlier version must get the rows of upgrades in turn (upgrades_in_turn.h).
 #pragma once
 
 #include <string>
@@ -19,6 +19,7 @@ struct ServiceBackup {
   base::LogIndex applied;
   std::uint64_t version = 0;
   std::uint32_t level = 0;  // the feature level at which a restore begins
+  Counts& counts;
 };
 
 // Returns what is wrong, or an empty string. The reference's oracles report to `findings`.

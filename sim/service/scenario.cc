@@ -17,6 +17,7 @@
 #include "sim/node/client/unfinished.h"
 #include "sim/node/metrics/metrics_plan.h"
 #include "sim/node/quota/quota_plan.h"
+#include "sim/node/scenario/finalizers.h"
 #include "sim/node/scenario/life.h"
 #include "sim/node/scenario/shapes.h"
 #include "sim/node/sizes/sizes.h"
@@ -188,13 +189,19 @@ class ServiceScenario final : public Scenario {
     kind.draw(
         decisions, [&](std::uint32_t operations, const WorkloadTimes& times, Plan&) { draw_actions(decisions, operations, times, plan); },
         plan);
-    if (const Levels versions = versions_of(workload_); versions.oldest < versions.newest) draw_rolling_upgrade(decisions, plan);
-    if (workload_.make_previous) draw_late_upgrade(decisions, plan);
-    if (workload_.make_previous) add_actions_before_upgrade(workload_, decisions, plan);
+    const Levels versions = versions_of(workload_, plan);
+    const bool covers_all_versions = workload_.covers_all_versions() && versions.oldest < versions.newest;
+    if (versions.oldest < versions.newest) draw_rolling_upgrade(decisions, plan);
+    if (workload_.make_previous || covers_all_versions) {
+      draw_late_upgrade(decisions, plan);
+      add_actions_before_upgrade(workload_, decisions, plan);
+    }
     if (kind.has_other_clients) draw_other_clients(decisions, plan);
     if (plan.scenario == kLifeScenario) add_last_actions(workload_, decisions, plan);
     if (plan.scenario == "cluster" || plan.scenario == kLifeScenario) draw_long_freezes(decisions, plan);
     draw_looks(decisions, plan);
+    if (covers_all_versions) draw_old_version(decisions, plan);
+    if (plan.scenario == kLifeScenario) draw_finalizer(decisions, plan);
     return plan;
   }
 
@@ -203,6 +210,21 @@ class ServiceScenario final : public Scenario {
   }
 
  private:
+  // The upgrade may pass several versions, and so may the restore of a backup from just before it.
+  void draw_old_version(Decisions& decisions, Plan& plan) const {
+    const base::Duration upgrade_at = std::chrono::milliseconds(size_or(plan, kUpgradeAtSize, 0));
+    if (upgrade_at == base::Duration()) return;
+    const Definition& definition = workload_.definition();
+    const std::uint32_t first = first_version_of(workload_);
+    const std::uint64_t version = first + decisions.below("plan-old-version", {}, definition.version - first);
+    plan.sizes[std::string(kOldVersionSize)] = version;
+    // No earlier release of Lockstep has migrations.
+    const auto is_in_old_build = [&](const auto& migration) { return migration.since <= version; };
+    if (std::ranges::any_of(definition.migrations, is_in_old_build))
+      plan.sizes[std::string(kOldLevelSize)] = node::to_number(node::kNewestLevel);
+    append_client({{plan.clients, 0, upgrade_at - std::chrono::milliseconds(100), to_text(SaveLine())}}, plan);
+  }
+
   void draw_actions(Decisions& decisions, std::uint32_t operations, const WorkloadTimes& times, Plan& plan) const {
     draw_sizes(decisions, plan);
     draw_feature_sizes(decisions, workload_.definition(), plan);

@@ -122,7 +122,7 @@ TracedApplication traced_service(const Definition& definition) {
 class ServiceRun final : public NodeRun, private StoreSpace, private ApplicationPages {
  public:
   ServiceRun(const Plan& plan, const Workload& workload, const Settings& settings, Findings& findings)
-      : NodeRun(plan, settings.options.config, versions_of(workload), findings),
+      : NodeRun(plan, settings.options.config, versions_of(workload, plan), findings),
         has_crashes_(has_crash_lines(plan)),
         workload_(has_crashes_ ? exceptions_.plant(workload) : workload),
         settings_(settings),
@@ -194,6 +194,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     findings.on_feature(Feature::outboxes, all["outbox_first_attempts"] > 0);
     findings.on_feature(Feature::streams, all["stream_messages"] > 0);
     findings.on_feature(Feature::index_fills, all["index_fill_steps"] > 0);
+    findings.on_feature(Feature::migrations, all["migration_steps"] > 0);
     findings.on_feature(Feature::drops, all["drops_with_rows"] > 0);
     findings.on_feature(Feature::edits, all["edits_applied"] > 0);
     findings.on_feature(Feature::idempotency_keys, all["writes_with_keys"] > 0);
@@ -204,7 +205,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     Counts counts = NodeRun::counts();
     counts.insert(oracle_.counts().begin(), oracle_.counts().end());
     if (exceptions_.count() > 0) counts["handler_exceptions"] = exceptions_.count();
-    if (backups_.has_restored()) counts["backups_restored"] = 1;
+    counts.insert(backups_.counts().begin(), backups_.counts().end());
     if (oracle_.replay().version() > oracle_.replay().first_version()) counts["upgrades"] = 1;
     return counts;
   }
@@ -243,7 +244,9 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
 
     if (now() + kNoWrongBuildBefore > plan_.faults_until || draw(1) % 100 >= size_or(plan_, kWrongBuildsSize, 0)) return;
     // Only a kill leaves much to replay, so that kind has a larger share.
-    const auto kind = draw(2) % 3 == 0 ? WrongBuild::Kind::write : static_cast<WrongBuild::Kind>(draw(3) % WrongBuild::kKindCount);
+    auto kind = draw(2) % 3 == 0 ? WrongBuild::Kind::write : static_cast<WrongBuild::Kind>(draw(3) % (WrongBuild::kKindCount - 1));
+    // The last kind has a draw of its own, so that most starts of a regression trace keep their builds.
+    if (draw(5) % 10 == 0) kind = WrongBuild::Kind::late_hook;
     // An operator's skip ends the check of a replay, as the manual says.
     if (kind == WrongBuild::Kind::write && has_crashes_) return;
     events.wrong_build = WrongBuild::make(kind, notes.in_memory.read(), oracle_, findings_);

@@ -37,6 +37,7 @@ constexpr std::array kOwnSizes = {
     OwnSize{kOutboxFaultsSize, 5, 80},
     OwnSize{kWrongBuildsSize, 1, 90},
     OwnSize{kDeploysDuringSkipsSize, 0, 1},
+    OwnSize{kOldVersionSize, 1, UINT32_MAX},
     OwnSize{kKeysSize, 10, 100},
     OwnSize{kKeyLifetime, 1000, 12000},
     OwnSize{kKeyCount, 1, 40},

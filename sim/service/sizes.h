@@ -17,6 +17,7 @@ inline constexpr std::string_view kStreamWindowSize = "stream_window_bytes";  //
 inline constexpr std::string_view kOutboxInFlightSize = "outbox_in_flight_max";
 inline constexpr std::string_view kOutboxFaultsSize = "outbox_fault_percent";
 inline constexpr std::string_view kWrongBuildsSize = "wrong_build_percent";  // a share of the starts
+inline constexpr std::string_view kOldVersionSize = "old_build_version";     // see versions_of()
 
 inline constexpr std::string_view kKeysSize = "idempotency_key_percent";  // a share of the writes
 

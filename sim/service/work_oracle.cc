@@ -10,6 +10,7 @@
 #include "core/service/work.h"
 #include "sim/exemptions.h"
 #include "sim/node/checks/node_command.h"
+#include "sim/service/migration_check.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -93,6 +94,8 @@ void WorkOracle::check_changes(const base::Entry& entry, const Changes& changes,
     const auto drops_it = [&](const lockstep::detail::Drop& drop) {
       return drop.name == ::service::declared_name(work.first) && drop.since <= version;
     };
+    const MigrationDefinition* const migration = migration_of_task(definition_, work.first);
+    if (migration != nullptr && end_version(definition_, *migration) <= version) return true;
     return settled.erased.contains(work) || std::ranges::any_of(definition_.drops, drops_it);
   });
   // Below feature level 20 the leader starts a fill again, and no other work is kept below level 17.
@@ -137,6 +140,10 @@ std::string WorkOracle::find_unfinished(const Tables& tables) const {
     const std::string& state = definition_.tables[index.state].name;
     if (!find_row(tables, state, "active") || find_row(tables, state, "complete") || has_old_rules()) continue;
     return "an index is never completed (" + definition_.tables[index.entries].name + ")";
+  }
+  for (const MigrationDefinition& migration : definition_.migrations) {
+    if (is_unfinished(definition_, migration, tables, version_) && !is_abandoned(definition_, migration))
+      return "a migration is never completed (" + migration.name + ")";
   }
   return failed_rows_.empty() ? "" : "failed work has been neither retried nor discarded";
 }

@@ -134,6 +134,10 @@ std::unique_ptr<lockstep::Service> without_retired(std::unique_ptr<lockstep::Ser
   previous.oldest_version = std::max(previous.oldest_version, own.oldest_version);
   std::erase_if(previous.hooks,
                 [&own](const auto& hook) { return hook.version <= own.oldest_version && find_hook(own, hook.name) == nullptr; });
+  for (lockstep::detail::MigrationDefinition& migration : previous.migrations) {
+    const bool is_deleted = std::ranges::count(own.migrations, migration.name, &lockstep::detail::MigrationDefinition::name) == 0;
+    if (is_deleted) migration.since = migration.until = 0;  // so it has ended in every version
+  }
   return service;
 }
 
@@ -146,6 +150,12 @@ Workload::Workload(const lockstep::detail::Workload& given) : lockstep::detail::
     if (*factory) *factory = [own = *factory, authenticator] { return isolated(own(), authenticator); };
   }
   service_ = make_service();
+  for (std::size_t position = 0; position < definition().invariants.size(); ++position) {
+    const auto holds = [position](const lockstep::Service& service, const lockstep::Read& at, lockstep::TestContext& /*fakes*/) {
+      return lockstep::detail::invariants_of(service)[position].holds(at);
+    };
+    checks.push_back({lockstep::detail::Check::Kind::always, definition().invariants[position].name, holds});
+  }
   if (!make_previous) return;
   make_previous = [make = make_previous, own = service_] { return without_retired(make(), lockstep::detail::definition_of(*own)); };
 }

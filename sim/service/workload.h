@@ -42,6 +42,9 @@ class Workload : public lockstep::detail::Workload {
 
   // Calls point to its methods, and copies of the workload share it.
   const Definition& definition() const { return lockstep::detail::definition_of(*service_); }
+  // Whether runs begin with any version that the service supports, and compare a restore with upgrades in turn. A service that declares
+  // neither a migration nor an invariant may be from before oldest_version(), and may have deleted the code of its first versions.
+  bool covers_all_versions() const { return !definition().migrations.empty() || !definition().invariants.empty(); }
   // Every coverage probe, with the count zero: the user's, and one for each method and outbox.
   Counts probes() const;
   // Lets the service's authenticator decide the call's caller, or its rejection. Before, `caller` is the name in the client's certificate.

@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::string_view kWrongBuildKey = "a key of a wrong build";
 // The names are in the order of WrongBuild::Kind.
-constexpr std::array<const char*, WrongBuild::kKindCount> kWrongBuildNames = {"type",    "method", "skipped_step",
-                                                                              "cleaned", "write",  "index"};
+constexpr std::array<const char*, WrongBuild::kKindCount> kWrongBuildNames = {"type",  "method", "skipped_step", "cleaned",
+                                                                              "write", "index",  "late_hook"};
 
 }  // namespace
 
@@ -22,6 +22,7 @@ std::unique_ptr<WrongBuild> WrongBuild::make(Kind kind, const std::optional<::se
                                              Findings& findings) {
   bool is_possible = oracle.replay().schema().has_value();
   if (kind == Kind::cleaned) is_possible = is_possible && oracle.replay().version() == oracle.definition().version;
+  if (kind == Kind::late_hook) is_possible = is_possible && oracle.replay().schema()->format == ::service::SchemaFormat::with_history;
   if (kind == Kind::write) is_possible = noted && oracle.effect_of(noted->entry.index) != nullptr && !oracle.definition().tables.empty();
   if (kind == Kind::index) is_possible = noted && noted->has_checked_indexes != 0;
   return is_possible ? std::make_unique<WrongBuild>(kind, noted.value_or(::service::AppliedState()), oracle, findings) : nullptr;
@@ -62,6 +63,10 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
       break;
     case Kind::cleaned: definition.oldest_version = definition.version; break;
     case Kind::write: break;
+    case Kind::late_hook:
+      definition.hooks.push_back({"on_version(1,of_another_branch)", 1, [](lockstep::Write& /*at*/) {}});
+      must_refuse_ = true;
+      break;
     case Kind::index:
       // Within a handler it would be the kind `write`.
       for (lockstep::detail::IndexDefinition& index : definition.indexes) {
@@ -69,6 +74,14 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
           if (definition.rows != nullptr) return right(value);
           must_refuse_ = true;
           return "wrong";
+        };
+      }
+      for (lockstep::detail::MigrationDefinition& copy : definition.migrations) {
+        copy.convert = [this, &definition, right = copy.convert](std::string_view key, std::string_view value, auto order, auto& rows) {
+          if (definition.rows != nullptr) return right(key, value, order, rows);
+          must_refuse_ = true;
+          rows.emplace_back(kWrongBuildKey, "");
+          return true;
         };
       }
       break;

@@ -25,9 +25,10 @@ class WrongBuild final : private io::Observer {
     skipped_step,  // its oldest version is one that the cluster has not reached
     cleaned,       // its oldest version is the cluster's, so it is wrong only for a member that lags and finds no snapshot
     write,         // its writes do more than those that the previous process has applied
-    index,         // an index has another function
+    index,         // an index or a copy has another function
+    late_hook,     // it has a hook for a version that the cluster has passed without it
   };
-  static constexpr std::uint64_t kKindCount = 6;
+  static constexpr std::uint64_t kKindCount = 7;
 
   // Returns null if the member could not detect this kind of wrong build now. `noted` is its note. Both references outlive the result.
   static std::unique_ptr<WrongBuild> make(Kind kind, const std::optional<::service::AppliedState>& noted, ServiceOracle& oracle,

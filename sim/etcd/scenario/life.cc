@@ -19,6 +19,7 @@
 #include "sim/node/checks/check_clients.h"
 #include "sim/node/client/stock_library.h"
 #include "sim/node/client/unfinished.h"
+#include "sim/node/scenario/finalizers.h"
 #include "sim/node/scenario/life.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -40,7 +41,9 @@ class LifeScenario final : public Scenario {
     const base::Duration last = plan.faults_until + kLastRequestsAfter;
     draw_independently(decisions, "watches", plan, [&] { draw_watchers(decisions, plan); });
     draw_independently(decisions, "leases", plan, [&] { draw_lessees(decisions, last, plan); });
+    const std::uint32_t clients_before_users = plan.clients;
     draw_independently(decisions, "users", plan, [&] { draw_users(decisions, last, plan); });
+    const bool has_users = plan.clients > clients_before_users;
     draw_independently(decisions, "backups", plan, [&] { draw_backups(decisions, last, plan); });
     draw_independently(decisions, "quota", plan, [&] { draw_quota_clients(decisions, last, plan); });
     draw_unfinished(decisions, plan);
@@ -51,6 +54,7 @@ class LifeScenario final : public Scenario {
     draw_misuse(decisions, plan);
     draw_etcd_spans(decisions, plan);
     draw_independently(decisions, "archiver", plan, [&] { draw_archiver(decisions, plan); });
+    if (!has_users) draw_finalizer(decisions, plan);  // that operator has no password
     return plan;
   }
 

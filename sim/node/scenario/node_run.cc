@@ -19,6 +19,7 @@
 #include "sim/node/members/operators.h"
 #include "sim/node/metrics/metrics_oracle.h"
 #include "sim/node/quota/alarm_oracle.h"
+#include "sim/node/scenario/finalizers.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/oracles/idle_stats.h"
 
@@ -56,7 +57,7 @@ std::string_view node_promise(std::string_view oracle) {
   if (oracle == AlarmOracle::kName) return "every member reports the alarms that the log records, and no alarm is raised without a cause";
   if (oracle == RecordedProcess::kName) return "a member's behaviour depends only on its recorded inputs, so a replay reproduces it";
   if (oracle == MetricsOracle::kName) return "a member's metrics are plausible: counters never decrease, and values agree with the log";
-  if (oracle == Upgrades::kName) return "a cluster adopts a new version when all its members support it, and not before";
+  if (oracle == Upgrades::kName) return "a cluster adopts a new version when all its members support it and are finalized, and not before";
   if (oracle == Renewals::kName) return "a member restarts by itself only while all other voters are serving and form a quorum";
   if (oracle == StatusOracle::kName) return "a member's status matches the log at its applied index";
   return {};
@@ -70,7 +71,10 @@ NodeRun::NodeRun(const Plan& plan, node::Config config, Levels levels, Findings&
       renewals_(founded(shared_config_), shared_config_.planned_restarts == node::PlannedRestarts::with_quorum, findings),
       context_{plan, findings, roster_, upgrades_, renewals_} {}
 
-void NodeRun::add_operators() { add_kind<Operators>(plan_, founded(shared_config_), roster_, context_.findings); }
+void NodeRun::add_operators() {
+  add_kind<Operators>(plan_, founded(shared_config_), roster_, context_.findings);
+  add_kind<Finalizers>(plan_, upgrades_);
+}
 
 base::Status NodeRun::take(const Operation& line, const ClientKind* owner) {
   if (owner == nullptr && line.what.starts_with("unfinished ")) has_unfinished_requests_ = true;

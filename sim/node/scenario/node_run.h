@@ -62,7 +62,7 @@ class NodeRun : public Tenant, protected CommittedListener {
     kinds_.push_back(std::make_unique<Kind>(std::forward<Args>(args)...));
     return static_cast<Kind&>(*kinds_.back());
   }
-  // Adds the kind that changes the membership.
+  // Adds the kinds that change the membership, and that finalize an upgrade.
   void add_operators();
 
   // `config` is that of this member, and `level` is what its process supports (upgrades.h).

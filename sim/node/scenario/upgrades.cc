@@ -88,6 +88,7 @@ void Upgrades::on_committed(const base::Entry& entry, const Roster& roster, base
   const std::string_view command = command_of(entry);
   if (command.empty()) return;
   const auto [needed, raised, target] = levels_.use_of(command);
+  const bool must_allow_old_build = is_founded_ && !is_finalized_ && !forbids_old_build_;
   lockstep::FeatureLevel features;
   if (const auto raise = message_of(entry, node::kRaiseLevelCommand); raise && node::parse(features, *raise)) {
     forbids_old_build_ = forbids_old_build_ || features.level() > size_or(plan_, kOldLevelSize, 0);
@@ -104,6 +105,8 @@ void Upgrades::on_committed(const base::Entry& entry, const Roster& roster, base
   } else if (needed > level_) {
     findings_.safety(kName, entry_text(entry.id) + " needs a feature level that the cluster does not have");
   }
+  if (must_allow_old_build && forbids_old_build_)
+    findings_.safety(kName, entry_text(entry.id) + " makes the upgrade irreversible before an operator has finalized it");
   for (const auto& [machine, understood] : understood_) {
     if (needed <= understood || late_founders_.contains(machine)) continue;
     const bool may_be_outside = !serving_.contains(machine) || !is_member(roster, machine);

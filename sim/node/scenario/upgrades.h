@@ -59,6 +59,8 @@ class Upgrades {
   // Whether the process has rightly stopped, and must be upgraded.
   bool is_too_old(std::uint32_t machine, const base::Error& error) const;
   void set_serving(std::uint32_t machine, bool is_serving);
+  // While it is false, a running cluster must stay where the old build can run.
+  void set_finalized(bool is_finalized) { is_finalized_ = is_finalized; }
   void on_committed(const base::Entry& entry, const Roster& roster, base::Duration now);
   // Call it at the end of the run. A cluster whose members all support the newest level must have reached it.
   void check_finished(const Roster& roster, base::Duration now) const;
@@ -77,6 +79,7 @@ class Upgrades {
   bool forbids_old_build_ = false;                     // the committed log
   bool is_founded_ = false;                            // a member has published itself
   std::set<std::uint32_t> late_founders_;              // until their next start
+  bool is_finalized_ = true;
   std::set<std::uint32_t> serving_;
   std::optional<raft::Configuration> configuration_;  // nullopt: the initial one
   base::Duration changed_at_{};                       // when that was committed

@@ -1,0 +1,109 @@
+#include "sim/node/scenario/finalizers.h"
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/api/upgrade.pb.h"
+#include "core/node/parse.h"
+#include "sim/addresses.h"
+#include "sim/alarms.h"
+#include "sim/node/client/caller.h"
+#include "sim/node/sizes/check_sizes.h"
+#include "sim/node/sizes/sizes.h"
+
+namespace sim::inline lockstep_internal {
+
+namespace {
+
+constexpr std::string_view kFinalizeAllLine = "finalize all";
+constexpr std::string_view kFinalizeFirstLine = "finalize first";
+constexpr base::Duration kFinalizerInterval = std::chrono::seconds(1);
+constexpr base::Duration kFinalizerStaysAfterFaults = std::chrono::seconds(25);
+
+// The operator's dealings with one machine.
+class MemberFinalizer {
+ public:
+  MemberFinalizer(io::sim::Node& node, const Plan& plan, std::uint32_t machine, base::Duration first, std::function<void()> on_finalizing)
+      : node_(node),
+        until_(plan.faults_until + kFinalizerStaysAfterFaults),
+        on_finalizing_(std::move(on_finalizing)),
+        alarms_(node.world().clock),
+        caller_(node.world(), {{client_address(machine)}, plan.faults_until, {}, "finalize-server", "finalize-next-server"},
+                kFinalizerInterval) {
+    alarms_.after(first - now(), [this] { poll(); });
+  }
+
+ private:
+  base::Duration now() const { return node_.host().now().since_start(); }
+  void poll_later() {
+    if (now() < until_) alarms_.after(kFinalizerInterval, [this] { poll(); });
+  }
+
+  void poll() {
+    caller_.ask("/lockstep.Upgrades/Status", {}, [this](const rpc::Status& status, std::string_view bytes) {
+      lockstep::UpgradeStatus own;
+      if (status.code != rpc::StatusCode::ok || !node::parse(own, bytes) || !own.awaits_operator()) return poll_later();
+      lockstep::FinalizeRequest request;
+      request.set_supported_level(own.supported_level());
+      request.set_schema_hash(own.schema_hash());
+      on_finalizing_();
+      caller_.ask("/lockstep.Upgrades/Finalize", request.SerializeAsString(),
+                  [this](const rpc::Status& /*status*/, std::string_view /*bytes*/) { poll_later(); });
+    });
+  }
+
+  io::sim::Node& node_;
+  const base::Duration until_;
+  const std::function<void()> on_finalizing_;
+  Alarms alarms_;
+  Caller caller_;
+};
+
+struct Finalizer final : io::sim::Program {
+  std::deque<MemberFinalizer> members;
+};
+
+}  // namespace
+
+void draw_finalizer(io::sim::Decisions& decisions, Plan& plan) {
+  if (size_or(plan, kOldLevelSize, 0) == 0 || decisions.below("plan-finalizes", {}, 2) == 0) return;
+  // Otherwise the first machine may leave the cluster, and its setting with it.
+  const bool stays_member = plan.spares == 0 && size_or(plan, kSelfRepairSize, 0) != 2;
+  const bool is_first_only = stays_member && decisions.below("plan-finalizes-first", {}, 2) == 0;
+  const base::Duration upgrade_at = std::chrono::milliseconds(size_or(plan, kUpgradeAtSize, 0));
+  const base::Duration at = upgrade_at + decisions.between("plan-finalize-at", {}, {}, std::chrono::seconds(15));
+  append_client({{plan.clients, 0, at, std::string(is_first_only ? kFinalizeFirstLine : kFinalizeAllLine)}}, plan);
+}
+
+base::Result<bool> Finalizers::take(const Operation& line) {
+  if (line.what != kFinalizeAllLine && line.what != kFinalizeFirstLine) return false;
+  if (line_) return base::fail(base::Code::invalid, "a plan may have only one line `finalize`");
+  line_ = line;
+  upgrades_.set_finalized(false);
+  return true;
+}
+
+std::unique_ptr<io::sim::Program> Finalizers::start(io::sim::Node& node, ClientSetting /*setting*/) {
+  const auto on_finalizing = [this] {
+    ++finalized_count_;
+    upgrades_.set_finalized(true);
+  };
+  auto program = std::make_unique<Finalizer>();
+  for (std::uint32_t machine = 0; machine < machines_of(plan_); ++machine)
+    program->members.emplace_back(node, plan_, machine, line_->at, on_finalizing);
+  return program;
+}
+
+void Finalizers::configure(node::Config& config) const {
+  config.finalizes_manually = line_ && (line_->what == kFinalizeAllLine || starting_machine_ == 0);
+}
+
+void Finalizers::add_counts(std::map<std::string, std::uint64_t>& counts) const {
+  if (finalized_count_ > 0) counts["members_finalized"] = finalized_count_;
+}
+
+}  // namespace sim
