@@ -14,11 +14,11 @@ fi
 seconds=$(($1 * 60))
 shift
 
-# Each simulator, and its share of the time in percent. Together they use every feature of the framework; only profiles_sim drops tables.
+# Each simulator, and its share of the time in percent. Together they use every feature of the framework.
 simulators=(apps/lockstep/lockstep property_tests/service/features_sim property_tests/service/accounts_sim apps/examples/queue/jobs_sim
             apps/examples/orders/orders_sim property_tests/service/keys_sim property_tests/evolution/profiles_sim
-            property_tests/service/reminders_sim)
-shares=(44 9 10 5 6 7 9 10)
+            property_tests/service/reminders_sim apps/examples/profiles/people_sim)
+shares=(42 8 9 5 6 7 7 9 7)
 
 require_packages "${packages_build[@]}" libcurl4-openssl-dev
 configure build g++

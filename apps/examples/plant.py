@@ -28,6 +28,7 @@ BUGS = {
 
 QUEUE, BANK = 'apps/examples/queue/queue.h', 'apps/examples/bank/bank.cc'
 ORDERS = 'apps/examples/orders/orders.h'
+MIGRATION = 'lockstep/migration.cc'
 KEYS, METHODS = 'core/service/state/idempotency_keys.cc', 'core/service/request/methods.cc'
 SCHEDULER = 'core/service/state/scheduler.cc'
 # The file, the correct text, and a text that is wrong only if `BUG` is true.
@@ -157,10 +158,31 @@ SWITCHED = {
     'profiles-edit-overwrites': ('core/service/state/edits.cc', 'if (row_digest(',
                                  'if (!BUG && row_digest('),
     # An edit leaves the index entries of the rows that it erases.
-    'last-profiles-edit-skips-index': ('core/service/state/edits.cc', 'follow_in_indexes(table, row.key(), std',
-                                       'if (!BUG) follow_in_indexes(table, row.key(), std'),
+    'last-profiles-edit-skips-index': ('core/service/state/edits.cc', 'follow(table, row.key(), std', 'if (!BUG) follow(table, row.key(), std'),
     # The next version begins while a hook's task is still running.
     'totals-version-overtakes-task': ('core/service/leader/versions.cc', 'return has_data && ', 'return !BUG && has_data && '),
+    # The next version begins while a declared migration is still running.
+    'stock-version-overtakes-migration': ('core/service/leader/versions.cc', 'return !machine.declared_schema().is_abandoned(',
+                                          'return !(BUG && fill.is_migration) && !machine.declared_schema().is_abandoned('),
+    # A copy keeps the rows of an erased source row.
+    'stock-copy-misses-erasure': (MIGRATION, 'if (rows_.interruption || before == after)', 'if (rows_.interruption || (BUG && !value) || before == after)'),
+    # Of two rows that get one key, the later one wins.
+    'stock-copy-overwrites': (MIGRATION, 'if (rows_.contains(own_.target, key))', 'if (!BUG && rows_.contains(own_.target, key))'),
+    # A rewrite converts a row that a handler has put in its new form.
+    'stock-rewrite-converts-twice': (MIGRATION, 'else if (has_old_form(key))', 'else if (!BUG && has_old_form(key))'),
+    # A handler reads a row in its old form.
+    'stock-rewrite-shows-old-row': (MIGRATION, 'if (rewrite->is_rewrite && rewrite.is_running() &&', 'if (!BUG && rewrite->is_rewrite && rewrite.is_running() &&'),
+    # A member serves with another function for a copy that has begun.
+    'stock-copy-not-sampled': ('core/service/state/migrations.cc', 'if (*stored != copied_value)', 'if (!BUG && *stored != copied_value)'),
+    # A member accepts a build whose hook would never run.
+    'stock-late-hook-accepted': ('core/service/evolution/comparison.cc', 'if (version > stored_.version || stored_.hooks',
+                                 'if (BUG || version > stored_.version || stored_.hooks'),
+    # A member that waits to be finalized lets the leader raise the version.
+    'stock-finalization-ignored': ('core/service/leader/schema_monitor.cc', 'set_schema_hash(holds_version(context) ?',
+                                   'set_schema_hash(!BUG && holds_version(context) ?'),
+    # A restored cluster passes its versions as a new one does, and runs all hooks before any task.
+    'totals-restore-overtakes-task': ('core/service/leader/versions.cc', 'machine.is_founded() || context.is_restored))',
+                                      'machine.is_founded() || (!BUG && context.is_restored)))'),
     # A timer or a task that throws is gone.
     'reminders-failed-timer-is-lost': (SCHEDULER, 'if (work.kind == WorkKind::timer) entry.rows.park(place);',
                                        'if (BUG && work.kind == WorkKind::timer && is_failure(place.reason)) return;\n'
@@ -298,6 +320,7 @@ MAIN = '''int main(int argc, char** argv) {
                                         : bug.starts_with("last-profiles-") ? service::testing::LastProfilesSimulation().workload()
                                         : bug.starts_with("profiles-") ? service::testing::ProfilesSimulation().workload()
                                         : bug.starts_with("totals-")   ? service::testing::TotalsSimulation().workload()
+                                        : bug.starts_with("stock-")    ? service::testing::StockSimulation().workload()
                                         : bug.starts_with("accounts-") ? service::testing::AccountsSimulation().workload()
                                         : bug.starts_with("reminders-") ? service::testing::RemindersSimulation().workload()
                                         : bug.starts_with("keys-") ? service::testing::KeysSimulation().workload()
@@ -338,7 +361,8 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
                                          'property_tests/service/accounts_simulation.h', 'property_tests/service/reminders_simulation.h',
-                                         'property_tests/evolution/profiles_simulation.h', 'property_tests/evolution/totals_simulation.h')]
+                                         'property_tests/evolution/profiles_simulation.h', 'property_tests/evolution/totals_simulation.h',
+                                         'property_tests/evolution/stock_simulation.h')]
     texts = {path: joinable_text(path) for path in sources}
     for file, variable in VARIABLES.items():
         texts[root / file] = planted(variable, root / file, texts[root / file], '\n};', f' {variable}\n}};')

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 from typing import Any
 
-from profiles_cluster import LOCKSTEP, ProfilesCluster, run
+from profiles_cluster import LOCKSTEP, ProfilesCluster, run, wait_until
 
 
 class FinalizeTest(unittest.TestCase):
@@ -48,6 +48,18 @@ class FinalizeTest(unittest.TestCase):
         self.assertEqual(cluster.call('Get', count=7)['value'], 'written by version 3')
         self.assertFalse(json.loads(self.tool('upgrade', 'status', '--json').stdout)['is_pending'])
         self.assertIn('run a later build', cluster.refusal('m0', '1'))
+
+    def test_an_operator_lets_the_next_version_begin_despite_a_task(self) -> None:
+        cluster = self.cluster
+        cluster.call('Put', count=7, value='never ends')
+        cluster.deploy('3')
+        self.assertIn('follows the work', self.tool('upgrade', 'finalize').stdout)
+        wait_until(lambda: 'waits for the tasks copies' in self.tool('doctor').stdout, 'the wait')
+        self.assertEqual(self.tool('upgrade', 'ignore-tasks', 'copies').returncode, 2)
+        self.assertIn('no version waits', self.tool('upgrade', 'ignore-tasks', 'others', '--accept-data-loss').stderr)
+        self.assertEqual(self.tool('upgrade', 'ignore-tasks', 'copies', '--accept-data-loss').returncode, 0)
+        wait_until(lambda: 'waits for the tasks copies' not in self.tool('doctor').stdout, 'the end of the wait')
+        self.assertIn('waits until users can be dropped', self.tool('doctor').stdout)
 
 
 if __name__ == '__main__':

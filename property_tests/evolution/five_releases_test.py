@@ -1,12 +1,11 @@
 #!/usr/bin/python3
-"""One service goes through five releases on real members, as docs/changing-a-service.md describes.
+"""One service goes through five releases on real members, with a migration that is made of a hook and a task.
 
 usage: five_releases_test.py PROFILESD LOCKSTEP PROFILES_SIM
 """
 import contextlib
 import itertools
 import json
-import re
 import sys
 import tempfile
 import threading
@@ -146,12 +145,6 @@ class ReleasesTest(unittest.TestCase):
             self.assertRegex(check(cluster.build('4')), f'(?s)^exit 1.*{problem}\n  last read: {{"table":"users","key":617}}')
         cluster.call('Put', count=617, value='never ends')
         self.assertRegex(check(cluster.build('4'), '--time-limit=500ms'), '(?s)^exit 1.*has not ended')
-
-    def test_the_manual_quotes_this_service(self) -> None:
-        source = (HERE / 'profiles.h').read_text() + (HERE / 'last_profiles.h').read_text()
-        blocks = re.findall(r'```cpp\n(.*?)```', (HERE.parents[1] / 'docs/changing-a-service.md').read_text(), re.S)
-        self.assertTrue(blocks)
-        self.assertEqual([line for line in ''.join(blocks).splitlines() if line.split('//')[0].strip() not in source], [])
 
 
 if __name__ == '__main__':

@@ -8,7 +8,7 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'service'))
 from rig import ROOT, ServiceCluster, messages_of, run, wait_until  # noqa: E402
 
-__all__ = ['LOCKSTEP', 'Row', 'ProfilesCluster', 'run', 'wait_until']
+__all__ = ['LOCKSTEP', 'ROOT', 'Row', 'ProfilesCluster', 'messages_of', 'run', 'wait_until']
 PROFILESD, LOCKSTEP = (Path(argument).resolve() for argument in sys.argv[1:3])
 Row = messages_of(ROOT / 'core/service/features.proto').Row
 
@@ -56,11 +56,11 @@ class ProfilesCluster(ServiceCluster):  # type: ignore[misc]
         subprocess.run([LOCKSTEP, 'snapshot', 'save', path, '--endpoints', self.client_url('m0')], check=True, capture_output=True)
         return path
 
-    def restore(self, backup: Path) -> None:
+    def restore(self, backup: Path, *flags: str) -> None:
         """Leaves all members stopped."""
         members = ','.join(f'{name}={self.peer_url(name)}' for name in self.names)
         for name in self.names:
             self.kill(name)
             shutil.rmtree(self.folder / name)
             subprocess.run([LOCKSTEP, 'snapshot', 'restore', backup, '--name', name, '--data-dir', self.folder / name, '--initial-cluster',
-                            members, '--initial-advertise-peer-urls', self.peer_url(name)], check=True, capture_output=True)
+                            members, '--initial-advertise-peer-urls', self.peer_url(name), *flags], check=True, capture_output=True)
