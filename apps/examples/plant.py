@@ -110,8 +110,8 @@ SWITCHED = {
     'accounts-lagging-lacks-method': ('core/service/request/methods.cc', '  begin_waiting();',
                                       '  BUG ? on_read_allowed() : begin_waiting();'),
     # A held copy delivers its outbox.
-    'accounts-held-copy-delivers': ('core/service/leader/outbox_sender.cc', 'machine.work().holds_work() ||',
-                                    '(!BUG && machine.work().holds_work()) ||'),
+    'accounts-held-copy-delivers': ('core/service/leader/outbox_sender.cc', 'machine.work().holds_outboxes() ||',
+                                    '(!BUG && machine.work().holds_outboxes()) ||'),
     # A stream resumes in a restored cluster.
     'accounts-stream-crosses-restore': ('core/service/client/stream_client.cc', 'if (!history_.empty())',
                                         'if (!BUG && !history_.empty())'),
@@ -195,7 +195,7 @@ SWITCHED = {
     # The leader does not ask for room before a tick.
     'reminders-ticks-ignore-limits': ('core/service/leader/ticker.cc', 'const bool may_grow = context_', 'const bool may_grow = BUG || context_'),
     # A restore ignores the backup's feature level.
-    'reminders-restore-loses-level': ('core/service/backup/backup_file.cc', '.level = level}', '.level = BUG ? level_ : level}'),
+    'reminders-restore-loses-level': ('core/service/backup/backup_file.cc', '.level = level,', '.level = BUG ? level_ : level,'),
     # A command is never too old for its key.
     'reminders-old-command-runs': ('core/service/request/methods.cc', 'command.number = is_stored ?',
                                    'command.number = BUG ? std::uint64_t{1} << 40U : is_stored ?'),
@@ -240,10 +240,10 @@ SWITCHED = {
     # A row whose index key changes keeps its old entry.
     'features-old-entry-stays': ('lockstep/index.cc', 'if (before) rows.erase(', 'if (before && !(BUG && after)) rows.erase('),
     # Each step that fills an index begins one row too late.
-    'features-fill-skips-row': ('lockstep/index.cc', 'duplicates, *key}', 'duplicates, BUG ? *key + \'\\0\' : *key}'),
+    'features-fill-skips-row': ('lockstep/index.cc', 'duplicates, *key)', 'duplicates, BUG ? *key + \'\\0\' : *key)'),
     # A unique index admits duplicates.
-    'features-not-unique': ('lockstep/index.cc', 'if (index.is_unique && require_complete(',
-                            'if (!BUG && index.is_unique && require_complete('),
+    'features-not-unique': ('lockstep/index.cc', 'if (index.is_unique && uniqueness',
+                            'if (!BUG && index.is_unique && uniqueness'),
     # An upgrade runs the handlers of the earlier versions again.
     'features-hook-runs-again': ('core/service/state/version_keeper.cc', 'if (hook.version <= before) continue;',
                                  'if (!BUG && hook.version <= before) continue;'),
