@@ -162,8 +162,7 @@ SWITCHED = {
     # The next version begins while a hook's task is still running.
     'totals-version-overtakes-task': ('core/service/leader/versions.cc', 'return has_data && ', 'return !BUG && has_data && '),
     # The next version begins while a declared migration is still running.
-    'stock-version-overtakes-migration': ('core/service/leader/versions.cc', 'return !machine.declared_schema().is_abandoned(',
-                                          'return !(BUG && fill.is_migration) && !machine.declared_schema().is_abandoned('),
+    'stock-version-overtakes-migration': ('core/service/state/state.cc', 'true, !declared_.', 'true, !BUG && !declared_.'),
     # A copy keeps the rows of an erased source row.
     'stock-copy-misses-erasure': (MIGRATION, 'if (rows_.interruption || before == after)', 'if (rows_.interruption || (BUG && !value) || before == after)'),
     # Of two rows that get one key, the later one wins.
@@ -183,6 +182,9 @@ SWITCHED = {
     # A restored cluster passes its versions as a new one does, and runs all hooks before any task.
     'totals-restore-overtakes-task': ('core/service/leader/versions.cc', 'machine.is_founded() || context.is_restored))',
                                       'machine.is_founded() || (!BUG && context.is_restored)))'),
+    # A restored cluster runs the hooks of several versions in one entry.
+    'totals-restore-skips-version': ('core/service/leader/versions.cc', 'definition.hooks) stop_at(hook.version);',
+                                     'definition.hooks) if (!BUG || machine.is_founded()) stop_at(hook.version);'),
     # A timer or a task that throws is gone.
     'reminders-failed-timer-is-lost': (SCHEDULER, 'if (work.kind == WorkKind::timer) entry.rows.park(place);',
                                        'if (BUG && work.kind == WorkKind::timer && is_failure(place.reason)) return;\n'

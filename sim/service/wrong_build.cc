@@ -68,8 +68,9 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
       must_refuse_ = true;
       break;
     case Kind::index:
-      // Within a handler it would be the kind `write`.
+      // Within a handler it would be the kind `write`. A wrong index would hide a wrong copy, so a service with copies keeps its indexes.
       for (lockstep::detail::IndexDefinition& index : definition.indexes) {
+        if (!definition.migrations.empty()) break;
         index.prefix_of = [this, &definition, right = index.prefix_of](std::string_view value) -> std::optional<std::string> {
           if (definition.rows != nullptr) return right(value);
           must_refuse_ = true;

@@ -20,10 +20,7 @@ std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definitio
 
 bool has_failed_hook(const Machine& machine) { return std::ranges::count(machine.work().failed(), WorkKind::hook, &FailedWork::kind) > 0; }
 
-bool awaits_fill(const Machine& machine) {
-  const auto is_needed = [&machine](const Fill& fill) { return !machine.declared_schema().is_abandoned(fill.name); };
-  return std::ranges::any_of(machine.state().incomplete_fills(), is_needed);
-}
+bool awaits_fill(const Machine& machine) { return std::ranges::any_of(machine.state().incomplete_fills(), &Fill::is_needed); }
 
 // `has_data` is false in a new cluster, whose tasks run only once it serves. Waiting is safe at any feature level, so the member's own decides.
 bool must_wait(const Machine& machine, bool has_data) {

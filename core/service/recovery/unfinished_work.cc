@@ -47,7 +47,8 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
   const Tables& tables = machine.tables();
   const bool is_upgrading = machine.rules().stores_schema && machine.is_founded() && !has_own_schema(machine) && !holds_version(context);
   // A migration has an item of its own, which says what the version waits for.
-  if (is_upgrading && std::ranges::none_of(machine.state().incomplete_fills(), &Fill::is_migration)) {
+  const auto is_awaited = [](const Fill& fill) { return fill.is_migration && fill.is_needed; };
+  if (is_upgrading && std::ranges::none_of(machine.state().incomplete_fills(), is_awaited)) {
     const lockstep::detail::Definition& definition = machine.schema().definition();
     const std::optional<StoredSchema> next =
         definition.drops.empty() && definition.migrations.empty() ? std::nullopt : planned_schema(machine);
@@ -96,6 +97,7 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   else if (machine.header().is_held) add_unfinished(all, "held", "", 1, "a restore holds all timers, tasks and outboxes");
 
   for (const Fill& fill : machine.state().incomplete_fills()) {
+    if (!fill.is_needed) continue;
     const std::string name(fill.name);
     const auto has_failed = [&](const Deadline& first) { return first.table == tables.name(fill.task) && is_failure(first.reason); };
     const bool is_running = tables.size(fill.task) > 0 && std::ranges::none_of(parked, has_failed);

@@ -33,7 +33,8 @@ std::vector<Fill> State::incomplete_fills() const {
     if (is_active && !is_complete(index.state)) incomplete.push_back({definition().tables[index.entries].name, index.fill});
   }
   for (const lockstep::detail::MigrationDefinition& migration : definition().migrations) {
-    if (has_effect(migration) && !is_complete(migration.state)) incomplete.push_back({migration.name, migration.fill, true});
+    if (has_effect(migration) && !is_complete(migration.state))
+      incomplete.push_back({migration.name, migration.fill, true, !declared_.is_abandoned(migration.name)});
   }
   return incomplete;
 }

@@ -39,6 +39,7 @@ struct Fill {
   std::string_view name;
   TableId task = 0;
   bool is_migration = false;
+  bool is_needed = true;  // false for a copy that this build abandons, for which nothing waits but the readers of its target
 };
 
 class State {
