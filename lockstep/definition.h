@@ -151,14 +151,22 @@ using EncodedRows = std::vector<std::pair<std::string, std::string>>;  // keys a
 // Appends what the author's function makes of one row. Returns false if the row does not have the table's types.
 using Conversion = std::function<bool(std::string_view key, std::string_view value, FieldOrder order, EncodedRows& out)>;
 
+// What a build may change about a migration that has begun. It takes effect through the log, once all members have that build.
+struct MigrationOptions {
+  std::size_t fallback_count = 0;  // of or_else()
+  bool keeps_indexes = false;
+  friend bool operator==(const MigrationOptions&, const MigrationOptions&) = default;
+};
+
 // A copy or a rewrite (migration.cc).
 struct MigrationDefinition {
   std::string name;
   std::uint32_t since = 1;
   bool is_rewrite = false;
-  Conversion convert;
-  std::uint32_t until = kNoVersion;  // as the author has declared it; see end_version()
-  bool keeps_indexes = false;
+  std::vector<Conversion> functions = {};  // each is for the rows for which those before it throw
+  std::uint32_t until = kNoVersion;        // as the author has declared it; see end_version()
+  MigrationOptions declared = {};
+  MigrationOptions agreed = {};  // those of the stored schema; the caller of a handler sets them
   TableId source = 0;
   TableId target = 0;  // of a rewrite, its source
   TableId state = 0;   // see fill.h
@@ -247,6 +255,7 @@ inline constexpr std::string_view kIndexActiveRow = "active";
 inline constexpr std::string_view kFillProgressRow = "fill";
 inline constexpr std::string_view kFillCompleteRow = "complete";
 inline constexpr std::string_view kRewrittenRowPrefix = "row ";  // a key follows
+inline constexpr std::string_view kSampleRowPrefix = "sample ";  // likewise
 // The first version in which the migration has no effect any more, or kNoVersion.
 std::uint32_t end_version(const Definition& definition, const MigrationDefinition& migration);
 // Returns the hooks in the order in which they run: by version, and within one the indexes, the migrations, and then the author's.

@@ -74,7 +74,7 @@ void fill_some(const Definition& definition, const IndexDefinition& index, Write
   std::optional<std::string> key = rest.next(rows, index.table, std::nullopt);
   for (std::size_t count = 0, bytes = 0; key && count < row_count && bytes < kFillBytesMax; ++count) {
     const std::string_view value = read_row(rows, index.table, *key).value_or("");
-    bytes += value.size();
+    bytes += value.size() + (definition.fills_whole_indexes ? key->size() : 0);
     Outcome outcome;
     const std::optional<std::string> prefix = stored_prefix(index, value, &outcome);
     if (const Error* const error = std::get_if<Error>(&outcome); error != nullptr && definition.fills_whole_indexes) {

@@ -1,6 +1,7 @@
-// lockstep/migration.h: what Service::migrate_by_copy() and Service::migrate_in_place() are made of. Nothing here is public API.
+// lockstep/migration.h: the options of the migrations that Service::migrate_by_copy() and Service::migrate_in_place() declare.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -42,11 +43,22 @@ struct MigrationCounts {
 struct MigrationProgress {
   MigrationCounts counts;
   std::uint64_t step_rows = 1;  // the size of the next step
-  std::string next_key;         // the fill has visited exactly the keys before this one, unless it is complete
+  std::uint64_t sample_count = 0;
+  std::string next_key;  // the fill has visited exactly the keys before this one, unless it is complete
 };
 
 // Takes the value of kFillProgressRow or of kFillCompleteRow. Returns nullopt if it is malformed.
 std::optional<MigrationProgress> decode_progress(std::string_view value);
+
+// Appends what the first function that does not throw makes of the row, of those up to this fallback. Returns the last exception as an
+// error, or an error with the code `data_loss` if the row does not have the table's types. It needs no running handler.
+std::optional<Error> convert_row(const MigrationDefinition& migration, std::size_t fallback_count, std::string_view key,
+                                 std::string_view value, FieldOrder order, EncodedRows& out);
+// Takes the source key and the value of a row with kSampleRowPrefix. Returns whether this build's functions do what the sample says.
+bool matches_sample(const MigrationDefinition& migration, std::string_view key, std::string_view sample, FieldOrder order);
+
+// The error of a handler ends with this if a function of or_else() is not in effect yet.
+inline constexpr std::string_view kAwaitsFallbackText = "; its or_else() takes effect once all members have it, and are finalized";
 
 // --- erasing the types of the author's function -------------------------------------------------------
 
@@ -139,3 +151,67 @@ Conversion rewrite_conversion(Function convert) {
 }
 
 }  // namespace lockstep::detail
+
+namespace lockstep {
+
+// The options of a copy.
+template <typename Source, typename Target>
+class DeclaredCopy {
+ public:
+  template <typename Function>
+  DeclaredCopy(detail::MigrationDefinition& copy, Function convert) : copy_(copy) {
+    or_else(std::move(convert));
+  }
+
+  // Ends the copy at this version, although its source stays. From then on the two tables are independent.
+  DeclaredCopy& until(std::uint32_t version) {
+    copy_.until = version;
+    return *this;
+  }
+  // Adds a function for the rows for which the earlier ones throw. That needs no new version, and takes effect once all members have it.
+  template <typename Function>
+  DeclaredCopy& or_else(Function convert) {
+    constexpr bool kConverts = detail::is_copy_function<Source, Target, Function>();
+    static_assert(kConverts,
+                  "a copy's function must be `static std::pair<NewKey, NewValue> name(const Key& key, const Value& value)`, with exactly "
+                  "the target's types; it may also return a std::optional or a std::vector of such pairs");
+    copy_.declared.fallback_count = copy_.functions.size();
+    if constexpr (kConverts) copy_.functions.push_back(detail::copy_conversion<Source, Target>(std::move(convert)));
+    return *this;
+  }
+
+ private:
+  detail::MigrationDefinition& copy_;
+};
+
+// The options of a rewrite.
+template <typename Key, typename Mapped>
+class DeclaredRewrite {
+ public:
+  template <typename Function>
+  DeclaredRewrite(detail::MigrationDefinition& rewrite, Function convert) : rewrite_(rewrite) {
+    or_else(std::move(convert));
+  }
+
+  // Declares that no row gets another key in any index, so that no handler waits for the migration. A row for which that is untrue stops
+  // the migration. A later build may remove this call.
+  DeclaredRewrite& keeps_indexes() {
+    rewrite_.declared.keeps_indexes = true;
+    return *this;
+  }
+  // Adds a function for the rows for which the earlier ones throw. That needs no new version, and takes effect once all members have it.
+  template <typename Function>
+  DeclaredRewrite& or_else(Function convert) {
+    constexpr bool kConverts = detail::is_rewrite_function<Key, Mapped, Function>();
+    static_assert(kConverts,
+                  "a rewrite's function must be `static Value name(const Key& key, Value value)`, with exactly the table's types");
+    rewrite_.declared.fallback_count = rewrite_.functions.size();
+    if constexpr (kConverts) rewrite_.functions.push_back(detail::rewrite_conversion<Key, Mapped>(std::move(convert)));
+    return *this;
+  }
+
+ private:
+  detail::MigrationDefinition& rewrite_;
+};
+
+}  // namespace lockstep

@@ -105,37 +105,6 @@ class Service {
     detail::Drop& drop_;
   };
 
-  // The options of one copy, which migrate_by_copy() returns.
-  class CopyOptions {
-   public:
-    explicit CopyOptions(detail::MigrationDefinition& copy) : copy_(copy) {}
-
-    // Ends the copy at this version, although its source stays. From then on the two tables are independent.
-    CopyOptions& until(std::uint32_t version) {
-      copy_.until = version;
-      return *this;
-    }
-
-   private:
-    detail::MigrationDefinition& copy_;
-  };
-
-  // The options of one rewrite, which migrate_in_place() returns.
-  class RewriteOptions {
-   public:
-    explicit RewriteOptions(detail::MigrationDefinition& rewrite) : rewrite_(rewrite) {}
-
-    // Declares that the function changes no row's key in any index, so that no handler waits for the migration. A row for which that is
-    // untrue stops the migration.
-    RewriteOptions& keeps_indexes() {
-      rewrite_.keeps_indexes = true;
-      return *this;
-    }
-
-   private:
-    detail::MigrationDefinition& rewrite_;
-  };
-
   // `name` is the service's name in the .proto file, with its package. Data directories and backups record it.
   //
   // Raise `version` whenever a release adds a method or an index, or changes what a write handler does, and keep the old behaviour while
@@ -188,7 +157,7 @@ class Service {
   // visits every row in paced steps. The cluster leaves that version only when it has finished. If `convert` throws, or gives two rows one
   // key, the migration stops at that row, and `lockstep doctor` names it.
   //
-  // `convert` is a static function or a lambda. It cannot use tables, and its result for a row must never change.
+  // `convert` is a static function or a lambda. It cannot use tables, and it must never change: add or_else() instead (migration.h).
 
   // Keeps `target`, a new table, equal to the converted rows of `source`, until a version drops either. Handlers keep writing to `source`.
   // They cannot change `target` before the copy ends, and those that read it wait until it is complete.
@@ -196,31 +165,23 @@ class Service {
   // Both are a Table or a Set. `convert` takes a key and a value, or the key of a Set. It returns the target's row, as a std::pair or the
   // key of a Set. It may also return a std::optional to omit rows, or a std::vector to split them.
   template <typename Source, typename Target, typename Function>
-  CopyOptions migrate_by_copy(std::string name, Since first, const Source& source, Target& target, Function convert) {
+  DeclaredCopy<Source, Target> migrate_by_copy(std::string name, Since first, const Source& source, Target& target, Function convert) {
     static_assert(detail::MigratedTable<Source>::value && detail::MigratedTable<Target>::value,
                   "a copy needs a Table or a Set on each side");
-    constexpr bool kConverts = detail::is_copy_function<Source, Target, Function>();
-    static_assert(kConverts,
-                  "a copy's function must be `static std::pair<NewKey, NewValue> name(const Key& key, const Value& value)`, with exactly "
-                  "the target's types; it may also return a std::optional or a std::vector of such pairs");
-    detail::MigrationDefinition copy{std::move(name), first.version, false, {}};
-    if constexpr (kConverts) copy.convert = detail::copy_conversion<Source, Target>(std::move(convert));
-    return CopyOptions(detail::add_migration(definition_, std::move(copy), detail::TableAccess::object_of(source),
-                                             detail::TableAccess::object_of(target)));
+    detail::MigrationDefinition& copy =
+        detail::add_migration(definition_, {std::move(name), first.version, false}, detail::TableAccess::object_of(source),
+                              detail::TableAccess::object_of(target));
+    return DeclaredCopy<Source, Target>(copy, std::move(convert));
   }
 
   // Replaces each value of `table` once, with `convert(key, value)`. From the version `first` on, handlers see and put only new values,
   // however far the migration has come. Without keeps_indexes(), a handler waits for it if it reads an index of the table, or puts a row
   // into a table with a unique index.
   template <typename Key, typename Mapped, typename Function>
-  RewriteOptions migrate_in_place(std::string name, Since first, Table<Key, Mapped>& table, Function convert) {
-    constexpr bool kConverts = detail::is_rewrite_function<Key, Mapped, Function>();
-    static_assert(kConverts,
-                  "a rewrite's function must be `static Value name(const Key& key, Value value)`, with exactly the table's types");
-    detail::MigrationDefinition rewrite{std::move(name), first.version, true, {}};
-    if constexpr (kConverts) rewrite.convert = detail::rewrite_conversion<Key, Mapped>(std::move(convert));
+  DeclaredRewrite<Key, Mapped> migrate_in_place(std::string name, Since first, Table<Key, Mapped>& table, Function convert) {
     const void* const object = detail::TableAccess::object_of(table);
-    return RewriteOptions(detail::add_migration(definition_, std::move(rewrite), object, object));
+    detail::MigrationDefinition& rewrite = detail::add_migration(definition_, {std::move(name), first.version, true}, object, object);
+    return DeclaredRewrite<Key, Mapped>(rewrite, std::move(convert));
   }
 
   // Adds a condition that the tables must meet after every write. `holds` is a const member function that returns a bool, and may take

@@ -47,7 +47,8 @@ base::Result<int> run_schema(const std::string& program, const service::Schema& 
   for (const service::BreakingChange& one : changes) std::printf("%s\n  remedy: %s\n", one.change.c_str(), one.remedy.c_str());
   if (!changes.empty()) {
     return report_error(program, "this build does not fit " + path + "; if no data with that schema must be kept, replace the file with " +
-                                     "the output of `" + program + " schema`");
+                                     "the output of `" + program +
+                                     " schema`. If no cluster has reached the file's version, take a member's file crashes/schema-1");
   }
 
   const std::vector<service::BreakingChange> doubts = doubtful_changes(*released, build);

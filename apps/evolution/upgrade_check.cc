@@ -75,7 +75,7 @@ class UpgradeCheck final : private service::WorkObserver {
     done = decode_rows();
     // A migration could hide that a function has changed, or drop its index.
     if (done) done = compare_indexes();
-    if (done) done = compare_copies();
+    if (done) done = compare_migrations();
     if (done) done = upgrade();
     if (done && handler_count_ > 0) done = compare_indexes();
     if (done) done = find_duplicates();
@@ -162,17 +162,21 @@ class UpgradeCheck final : private service::WorkObserver {
     return {};
   }
 
-  // A backup may have a copy that an earlier build has begun.
-  base::Status compare_copies() {
+  // A backup may have a migration that an earlier build has begun.
+  base::Status compare_migrations() {
     std::map<service::TableId, std::uint64_t> expected_counts;  // by target
     const std::uint64_t problems_before = problem_count_;
     for (const service::MigrationDefinition& copy : definition_.migrations) {
+      const base::Result<std::string> sampled = service::fault_in_samples(machine_, copy);
+      if (!sampled) return base::fail(sampled.error());
+      if (!sampled->empty()) add_problem(service::changed_function_text(copy, *sampled));
+
       base::Result<service::CopyComparison> comparison = service::CopyComparison::begin(machine_, copy);
       if (!comparison) return base::fail(comparison.error());
       if (!comparison->is_in_use()) continue;
       base::Status checked = check_rows("comparing " + copy.name, copy.source, [&](const std::string& key) -> base::Result<std::string> {
         base::Result<std::string> fault = comparison->fault_at(key);
-        return !fault || fault->empty() ? fault : "the migration \"" + copy.name + "\" does not match its function: " + *fault;
+        return !fault || fault->empty() ? fault : service::changed_function_text(copy, *fault);
       });
       if (!checked) return checked;
       expected_counts[copy.target] += comparison->expected_count();

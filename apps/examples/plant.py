@@ -164,7 +164,7 @@ SWITCHED = {
     # The next version begins while a declared migration is still running.
     'stock-version-overtakes-migration': ('core/service/state/state.cc', 'true, !declared_.', 'true, !BUG && !declared_.'),
     # A copy keeps the rows of an erased source row.
-    'stock-copy-misses-erasure': (MIGRATION, 'if (rows_.interruption || before == after)', 'if (rows_.interruption || (BUG && !value) || before == after)'),
+    'stock-copy-misses-erasure': (MIGRATION, 'if (rows_.interruption) return;', 'if (rows_.interruption || (BUG && !value)) return;'),
     # Of two rows that get one key, the later one wins.
     'stock-copy-overwrites': (MIGRATION, 'if (rows_.contains(own_.target, key))', 'if (!BUG && rows_.contains(own_.target, key))'),
     # A rewrite converts a row that a handler has put in its new form.
@@ -173,6 +173,9 @@ SWITCHED = {
     'stock-rewrite-shows-old-row': (MIGRATION, 'if (rewrite->is_rewrite && rewrite.is_running() &&', 'if (!BUG && rewrite->is_rewrite && rewrite.is_running() &&'),
     # A member serves with another function for a copy that has begun.
     'stock-copy-not-sampled': ('core/service/state/migrations.cc', 'if (*stored != copied_value)', 'if (!BUG && *stored != copied_value)'),
+    # A member uses a function of or_else() before the others have it.
+    'stock-fallback-not-agreed': (MIGRATION, 'convert_row(own_, own_.agreed.fallback_count,',
+                                  'convert_row(own_, (BUG ? own_.declared : own_.agreed).fallback_count,'),
     # A member accepts a build whose hook would never run.
     'stock-late-hook-accepted': ('core/service/evolution/comparison.cc', 'if (version > stored_.version || stored_.hooks',
                                  'if (BUG || version > stored_.version || stored_.hooks'),

@@ -24,7 +24,7 @@ struct Rules {
   bool stores_schema;
   bool has_idempotency_keys;
   bool parks_failed_work;    // it stays in its table, and exceptions count like crashes
-  bool fills_whole_indexes;  // a fill fails at a row for which the index's function throws, and does not omit it
+  bool fills_whole_indexes;  // a fill fails at a row for which the index's function throws, and counts the bytes of keys
   bool hides_exceptions;     // a stored response lacks the exception's text
   bool expires_commands;     // a call whose key may have been erased on its way has no effect
   bool stores_level;         // in the header, which a backup has

@@ -167,6 +167,11 @@ std::string check_drops(const Definition& definition) {
   return {};
 }
 
+// As StoredSchema::is_abandoned().
+bool may_stay_incomplete(const Definition& definition, const MigrationDefinition& copy) {
+  return definition.tables[copy.target].dropped_since == copy.since + 1 && definition.tables[copy.source].dropped_since > copy.since + 1;
+}
+
 // The versions in which two migrations change or read one table must not overlap, unless a copy continues from a finished one.
 std::string check_neighbours(const Definition& definition, const MigrationDefinition& own, const MigrationDefinition& other) {
   const std::string which = "the migration \"" + other.name + "\"";
@@ -178,7 +183,8 @@ std::string check_neighbours(const Definition& definition, const MigrationDefini
   }
   if (other.is_rewrite) return {};
   if (other.target == own.source && own.since <= other.since) return "needs a later version than " + which + ", which fills its source";
-  return other.target == own.target && other.since != own.since ? "needs the version of " + which + ", which has the same target" : "";
+  if (other.target != own.target || (other.since == own.since && other_end == end_version(definition, own))) return {};
+  return "must begin and end in the same versions as " + which + ", which has the same target";
 }
 
 std::string check_migration(const Definition& definition, const MigrationDefinition& migration) {
@@ -193,6 +199,15 @@ std::string check_migration(const Definition& definition, const MigrationDefinit
   }
   if (std::ranges::count(definition.drops, migration.name, &lockstep::detail::Drop::name) > 0)
     return "cannot be dropped; a copy ends with until(), or with a drop of one of its tables";
+
+  const auto keeps_the_rows = [&](const MigrationDefinition& copy) {
+    return !copy.is_rewrite && copy.source == migration.source && !may_stay_incomplete(definition, copy);
+  };
+  const lockstep::detail::TableDefinition& source = definition.tables[migration.source];
+  if (may_stay_incomplete(definition, migration) && source.dropped_since != lockstep::detail::kNoVersion &&
+      std::ranges::none_of(definition.migrations, keeps_the_rows)) {
+    return "is abandoned, so drop(\"" + source.name + "\") would erase rows that nothing has copied; remove that drop, or add another copy";
+  }
 
   for (const std::size_t position : definition.tables[migration.source].indexes) {
     const lockstep::detail::IndexDefinition& index = definition.indexes[position];

@@ -32,9 +32,9 @@ class Stock : public lockstep::Service {
     gauge("stock_total", "The amount of all goods. It reads a row.", [this] { return total_.get(); });
     add_invariant("the total has all goods", &Stock::has_right_total);
 
-    migrate_in_place("exclaim", lockstep::since(2), shelf_, exclaimed);
+    migrate_in_place("exclaim", lockstep::since(2), shelf_, exclaimed_if_small).or_else(exclaimed);
     migrate_by_copy("from_shelf", lockstep::since(3), shelf_, items_, unless_empty).until(5);
-    migrate_by_copy("from_cellar", lockstep::since(3), cellar_, items_, in_halves);
+    migrate_by_copy("from_cellar", lockstep::since(3), cellar_, items_, in_halves_if_small).or_else(in_halves);
     migrate_by_copy("collides", lockstep::since(3), shelf_, owners_, [](std::uint32_t key, const Row& /*row*/) { return key / 2; });
     drop("owners", lockstep::since(4));
     migrate_by_copy("list", lockstep::since(4), items_, listed_, [](std::uint32_t key, const Row& /*row*/) { return key; }).until(5);
@@ -58,6 +58,15 @@ class Stock : public lockstep::Service {
     halves[0].second.set_position(amount / 2);
     halves[1].second.set_position(amount - amount / 2);
     return halves;
+  }
+  // These two throw for the largest amount.
+  static Row exclaimed_if_small(std::uint32_t key, Row row) {
+    static_cast<void>(std::stoi(row.position() < 5 ? "0" : "large"));
+    return exclaimed(key, std::move(row));
+  }
+  static std::vector<Item> in_halves_if_small(std::uint32_t key, std::uint64_t amount) {
+    static_cast<void>(std::stoi(amount < 5 ? "0" : "large"));
+    return in_halves(key, amount);
   }
   static Row in_grams(std::uint32_t /*key*/, Row row) {
     row.set_position(1000 * row.position());

@@ -246,7 +246,7 @@ TEST_CASE("a schema with a history and a header with tasks are those of feature 
 TEST_CASE("migrations and a hold of the outboxes have the bytes of feature level 21") {
   using service::TableKind;
   service::StoredSchema schema{.service = "jobs.Queue", .version = 3, .format = service::SchemaFormat::with_history};
-  schema.tables["cents"] = {.kind = TableKind::rewrite, .table = "jobs", .since = 3, .dropped_since = 4};
+  schema.tables["cents"] = {.kind = TableKind::rewrite, .table = "jobs", .since = 3, .dropped_since = 4, .options = {1, true}};
   schema.tables["keys"] = {.kind = TableKind::copy, .table = "old", .since = 2, .target = "jobs"};
   schema.tables["left"] = {.kind = TableKind::value, .value = ".Job", .is_optional = true, .is_removed = true};
   schema.messages[".Job"][9] = {.name = "tries", .type = "int32", .label = "optional", .default_value = "3", .is_extension = true};
@@ -259,7 +259,7 @@ TEST_CASE("migrations and a hold of the outboxes have the bytes of feature level
   pieces.add("schema", to_text(schema));
   pieces.add("header", encode(header));
   pieces.add("release", service::encode({service::CommandKind::release_timers}));
-  pieces.add("progress", lockstep::detail::encode(std::tuple(1U, 2U, 3U, 4U, std::string("key"))));
+  pieces.add("progress", lockstep::detail::encode(std::tuple(1U, 2U, 3U, 4U, 5U, std::string("key"))));
   check_golden("service-migrations.txt", pieces.text());
 
   auto golden = Pieces::read(read_golden("service-migrations.txt"));

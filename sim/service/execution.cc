@@ -11,6 +11,7 @@
 
 #include "lockstep/cursor.h"
 #include "lockstep/encoding.h"
+#include "lockstep/migration.h"
 #include "lockstep/text.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -120,6 +121,8 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
   at.now = moment.now;
   at.index = moment.index;
   at.wall_time += moment.wall_time;
+  for (lockstep::detail::MigrationDefinition& migration : definition.migrations)
+    migration.agreed = moment.agreed.contains(migration.name) ? moment.agreed.at(migration.name) : migration.declared;
   bool has_returned = false;
   MemoryTransaction transaction(definition, tables, moment, may_write, out);
   transaction.at = &at;
@@ -154,6 +157,8 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
     const bool is_misuse = error->code == lockstep::Code::internal &&
                            (error->message.starts_with("lockstep: ") || error->message.starts_with(lockstep::detail::kExceptionText));
     failed.has_thrown = !has_returned && error->message.find(kSimulatedException) != std::string::npos;
+    // The previous release had that bug, and this one fixes it.
+    if (error->message.ends_with(lockstep::detail::kAwaitsFallbackText)) failed.has_thrown = true;
     if ((!has_returned || is_misuse) && !failed.has_thrown && failed.bug.empty()) failed.bug = error->message;
   }
   return failed;

@@ -34,8 +34,9 @@ struct Moment {
   std::uint32_t version = 1;
   lockstep::Time now = {};
   lockstep::Duration wall_time{};
-  std::uint64_t origin = 0;                                   // lockstep::detail::Effects::origin
-  std::set<std::pair<std::string, std::string>> failed = {};  // the tables and keys of the timers and tasks that have failed
+  std::uint64_t origin = 0;                                               // lockstep::detail::Effects::origin
+  std::set<std::pair<std::string, std::string>> failed = {};              // the tables and keys of the timers and tasks that have failed
+  std::map<std::string, lockstep::detail::MigrationOptions> agreed = {};  // the stored schema's, by migration
 
   // The report of a crash uses these fields.
   base::LogIndex entry = {};  // the last one that the reference has reached

@@ -58,6 +58,12 @@ class ServiceMember final : public MemberSetup {
     std::unique_ptr<lockstep::Service> service = workload_.make_previous ? workload_.make_previous() : nullptr;
     if (service == nullptr || lockstep::detail::definition_of(*service).version < version_) service = workload_.make_service();
     Definition& definition = lockstep::detail::definition_of(*service);
+    // A release adds or_else() as a fix, so its earlier versions lacked that.
+    for (lockstep::detail::MigrationDefinition& migration : definition.migrations) {
+      if (definition.version == version_ || migration.since > version_) continue;
+      migration.functions.resize(1);
+      migration.declared.fallback_count = 0;
+    }
     definition.version = version_;
     std::erase_if(definition.methods, [this](const lockstep::detail::Method& method) { return method.since > version_; });
     definition.session_timeout = settings_.session_timeout.value_or(definition.session_timeout);

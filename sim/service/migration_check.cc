@@ -25,18 +25,14 @@ const Table& rows_of(const Definition& definition, const Tables& tables, lockste
 
 bool is_visited(const Table& state, const std::string& key) {
   if (state.contains("complete")) return true;
-  std::tuple<std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t, std::string> progress;
+  std::tuple<std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t, std::string> progress;
   return state.contains("fill") && lockstep::detail::decode(state.at("fill"), progress) && key < std::get<std::string>(progress);
 }
 
 // A function that fails is reported when the fill reaches that row.
 EncodedRows converted(const MigrationDefinition& migration, const std::string& key, const std::string& value) {
   EncodedRows rows;
-  static_cast<void>(lockstep::detail::catch_exceptions([&] {
-    const lockstep::detail::OutsideHandlers no_tables;
-    migration.convert(key, value, lockstep::detail::FieldOrder::by_number, rows);
-    return lockstep::detail::Outcome();
-  }));
+  static_cast<void>(convert_row(migration, migration.declared.fallback_count, key, value, lockstep::detail::FieldOrder::by_number, rows));
   return rows;
 }
 
@@ -54,12 +50,6 @@ std::string check_copies(const Definition& definition, const Tables& tables, std
           return "a copy has given two rows one key (" + row_name(definition, target, row.first) + ")";
       }
     }
-  }
-  // The rows of a copy that has ended stay in a target which another one still fills.
-  for (const MigrationDefinition& copy : definition.migrations) {
-    if (copy.is_rewrite || version < end_version(definition, copy)) continue;
-    const std::string& target = definition.tables[copy.target].name;
-    std::erase_if(found[target], [&](const auto& row) { return !expected[target].contains(row.first); });
   }
   const std::string difference = difference_text(definition, found, expected);
   return difference.empty() ? "" : "the target of a copy differs from its converted source (" + difference + ")";
@@ -110,10 +100,10 @@ std::string check_migrations(lockstep::Service& service, Tables& tables, const M
     const Table stored = rows_of(definition, tables, rewrite.source);
     Table& rows = seen[name];
     for (const auto& row : stored) {
-      execute_reader(service, tables, moment, [&](const lockstep::Read& /*at*/) {
-        rows[row.first];  // a read that fails leaves it empty
+      const Execution read = execute_reader(service, tables, moment, [&](const lockstep::Read& /*at*/) {
         rows[row.first] = read_migrated_row(definition, rewrite.source, row.first).value_or("");
       });
+      if (read.answer.code != 0) rows[row.first] = find_row(rewritten, name, row.first).value_or("");
     }
   }
   const std::string difference = difference_text(definition, seen, rewritten);

@@ -475,8 +475,8 @@ bool Reference::holds(const Check& check) {
   const Execution execution =
       execute_reader(*service_, tables_, moment, [&](const lockstep::Read& at) { result = check.holds(*service_, at, fakes_); });
   if (!execution.bug.empty()) report(kInvariants, "the predicate \"" + check.name + "\" failed: " + execution.bug);
-  // It has read an index or a copy that is not complete, so its result says nothing.
-  return execution.waits_for ? check.kind == Check::Kind::always : result;
+  // It has read an index or a copy that is not complete, or a row that awaits or_else(), so its result says nothing.
+  return execution.waits_for || execution.has_thrown ? check.kind == Check::Kind::always : result;
 }
 
 std::set<std::uint32_t> version_stops(const Definition& definition, std::uint32_t from, std::uint32_t to) {

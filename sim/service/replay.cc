@@ -113,8 +113,10 @@ void Replay::apply_crash_command(const ::service::CrashCommand& command) {
     effect_.problem = "confirms an error that the handler of an earlier entry has not had";
   }
   if (command.kind == CommandKind::count_crash) count_crash(command, static_cast<Role>(command.step), command.request);
-  if (command.kind != CommandKind::enable) return;
-  const std::string handler(command.handler);
+  if (command.kind == CommandKind::enable) forget_crashes(std::string(command.handler));
+}
+
+void Replay::forget_crashes(const std::string& handler) {
   for (const auto& [id, crash] : crashes_[handler]) {
     for (const std::string& key : crash.rows) effect_.changes.push_back({"$crashes", key, std::nullopt});
   }

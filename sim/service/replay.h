@@ -196,6 +196,7 @@ class Replay {
   void set_version(const ::service::Command& command);
   void take_result(const ::service::Command& command);
   void apply_crash_command(const ::service::CrashCommand& command);
+  void forget_crashes(const std::string& handler);
   bool is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key = {});
   // The default asks about any role or request.
   bool is_refused(const std::string& handler, Role role = Role::unknown, std::optional<std::uint64_t> request = {}) const;

@@ -82,6 +82,12 @@ bool Replay::store_schema(const ::service::Command& command) {
 
   if (schema_) effect_.changes.push_back({"$schema", to_text(*schema_), std::nullopt});
   effect_.changes.push_back({"$schema", text, std::string()});
+  for (const auto& [name, table] : next->tables) {
+    if (!table.is_migration()) continue;
+    auto& options = reference_.moment.agreed.try_emplace(name, table.options).first->second;
+    const bool has_effect = table.since <= version_ && schema_ && !schema_->is_dropped(name);
+    if (std::exchange(options, table.options) != table.options && has_effect) forget_crashes("$" + name + ".fill");
+  }
   schema_ = std::move(*next);
   ++reference_.moment.index;
   return true;

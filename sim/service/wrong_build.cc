@@ -78,7 +78,8 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
         };
       }
       for (lockstep::detail::MigrationDefinition& copy : definition.migrations) {
-        copy.convert = [this, &definition, right = copy.convert](std::string_view key, std::string_view value, auto order, auto& rows) {
+        copy.functions.front() = [this, &definition, right = copy.functions.front()](std::string_view key, std::string_view value,
+                                                                                     auto order, auto& rows) {
           if (definition.rows != nullptr) return right(key, value, order, rows);
           must_refuse_ = true;
           rows.emplace_back(kWrongBuildKey, "");

@@ -99,6 +99,7 @@ foreach bug, oracle : {
   'stock-rewrite-converts-twice': 'migrations',
   'stock-rewrite-shows-old-row': 'migrations',
   'stock-copy-not-sampled': 'builds',
+  'stock-fallback-not-agreed': 'linearizability',
   'stock-late-hook-accepted': 'builds',
   'stock-finalization-ignored': 'level',
   'last-profiles-edit-skips-index': 'store',

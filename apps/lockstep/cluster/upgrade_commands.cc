@@ -104,8 +104,9 @@ std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
   }
 
   const bool is_held = std::ranges::any_of(all, [](const MemberUpgrade& one) { return one.status && one.status->awaits_operator(); });
-  std::string text =
-      "The upgrade will raise " + joined(rises, " and ") + ". Until then you can roll back to " + rollback_text(*newest) + ".\n";
+  const std::string rollback = newest->is_under_way() ? "It has begun, so members refuse a build that lacks its tables or methods"
+                                                      : "Until then you can roll back to " + rollback_text(*newest);
+  std::string text = "The upgrade will raise " + joined(rises, " and ") + ". " + rollback + ".\n";
   if (!obstacle.empty()) text += "It cannot be finalized yet: " + obstacle + ".\n";
   if (newest->awaits_work()) text += "The version waits for unfinished work; see `lockstep crashes list`.\n";
   return text +

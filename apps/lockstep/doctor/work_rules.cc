@@ -25,7 +25,7 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
         .cause = Cause::work_in_progress,
         .what = "The service's next version waits for the tasks " + name,
         .todo = "Let them finish. If they never end, and that version does not need their result, run `lockstep upgrade ignore-tasks " +
-                shell_word(name) + "`"};
+                shell_word(name) + " --accept-data-loss`"};
   }
   if (kind == "drop" || kind == "migrating") {
     return Finding{
@@ -52,11 +52,6 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
     return Finding{.cause = Cause::index_wrong,
                    .what = "The index " + name + " does not match its table, so it may miss rows or admit duplicates",
                    .todo = "Let the next version add an index with a new name, and drop() this one. `upgrade check` lists the rows"};
-  }
-  if (kind == "wrong-copy") {
-    return Finding{.cause = Cause::index_wrong,
-                   .what = "The target of the migration " + name + " does not match what this build's function makes of its source",
-                   .todo = "Restore the function. To change it, let the next version drop() the target, and add a copy with a new name"};
   }
   if (kind != "unchecked") return std::nullopt;
   return Finding{.cause = Cause::check_skipped,
@@ -96,10 +91,12 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
             .todo = "Wait. The next version begins when it has finished"};
   }
   if (kind == "migration") {
-    return {.cause = Cause::work_stuck,
-            .what = "The migration " + name + " has stopped, so the service's version cannot rise",
-            .todo = deploy + ", which resumes it. Or change that row with a write or with `edit`, and resume it yourself",
-            .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
+    return {
+        .cause = Cause::work_stuck,
+        .what = "The migration " + name + " has stopped, so the service's version cannot rise, and handlers that need it wait",
+        .todo =
+            "If its function throws, keep that, add or_else() for such rows, and deploy the build. Or change that row with `edit`, and resume it",
+        .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
   }
   if (kind == "hook") {
     return {.cause = Cause::work_stuck,

@@ -55,7 +55,8 @@ class ClientComparison {
       return field.label == "repeated" || field.label == "packed" || field.label == "map";
     };
     const bool are_messages = is_message_type(before.type) && is_message_type(after.type);
-    const bool has_other_type = !are_messages && before.type != after.type && !is_wider_field(before.type, after.type);
+    const bool has_other_type = !are_messages && before.type != after.type;
+    if (is_wider_field(before.type, after.type)) return "has 64 bits, so JSON has it as a string, and older clients cut its large values";
     if (has_other_type || is_list(before) != is_list(after)) return "has another type";
     if (!has_same_names(before, after)) return "has another name in JSON";
     for (const auto& [name, value] : before.values) {

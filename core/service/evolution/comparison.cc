@@ -22,14 +22,14 @@ std::string shown_field(const StoredField& field) {
          field.name + "`" + (field.oneof.empty() ? "" : " in the oneof " + field.oneof);
 }
 
-// Whether the field with this number has the name that another field had. A later field may take the name of one that it has replaced.
+// Whether the name of the field with this number has come from another number, or its old one has gone to another. A later field may take the name of one that it has replaced.
 bool has_moved(const StoredMessage& before, const StoredMessage& after, int number) {
   const auto find_name = [](const StoredMessage& fields, const std::string& name) {
     return std::ranges::find_if(fields, [&name](const auto& field) { return field.second.name == name; });
   };
   const auto old = find_name(before, after.at(number).name);
-  if (old == before.end()) return false;
-  return old->first > number || after.contains(old->first) || find_name(after, before.at(number).name) != after.end();
+  if (find_name(after, before.at(number).name) != after.end()) return true;
+  return old != before.end() && (old->first > number || after.contains(old->first));
 }
 
 class SchemaComparison {
@@ -91,6 +91,20 @@ class SchemaComparison {
           missing != stored_.hooks.end() ? "if it is the one that has run as " + missing->first + ", keep that name; otherwise " : "";
       add("would never run, because the data has reached version " + std::to_string(version) + " without it",
           if_renamed + "give it the version " + next_version() + with_next_version());
+    }
+
+    for (const auto& [name, version] : stored_.hooks) {
+      if (version > stored_.version || build_.hooks.contains(name)) continue;
+      subject_ = "the hook " + name;
+      const std::size_t comma = name.find(',');
+      const auto has_its_name = [&, own = name](const auto& other) {
+        return comma != std::string::npos && other.first.ends_with(own.substr(comma)) && !stored_.hooks.contains(other.first);
+      };
+      if (const auto moved = std::ranges::find_if(build_.hooks, has_its_name); moved != build_.hooks.end()) {
+        add("has run, and would run again as " + moved->first, "keep its version; if that is a new hook, give it another name");
+      } else if (version > build_.oldest_version) {
+        add("is missing, so an earlier backup would never get its changes", "keep it until oldest_version() has reached its version");
+      }
     }
   }
 
@@ -179,6 +193,14 @@ class SchemaComparison {
       if (!value.is_removed) removed.erase(value.number);
     }
 
+    const auto is_kept = [&before](const auto& value) { return before.contains(value.first) && !before.at(value.first).is_removed; };
+    const auto current = std::ranges::find_if(before, [](const auto& value) { return !value.second.is_removed; });
+    const bool has_other_type = current != before.end() && !after.empty() && current->second.type != after.begin()->second.type;
+    if (compares_names_ && has_other_type && std::ranges::none_of(after, is_kept)) {
+      add("has changed " + which + " from " + current->second.type + " to " + after.begin()->second.type + ", which has other values",
+          "add a new field; to rename an enum and all of its values, use two releases");
+    }
+
     const auto compare_value = [&](const std::string& name, int number) {
       const std::string which_value = name + " in " + which;
       const auto known = before.find(name);
@@ -192,6 +214,16 @@ class SchemaComparison {
       }
     };
     for (const auto& [name, value] : after) compare_value(name, value.number);
+  }
+
+  // The parser takes an unknown number for an unknown field, so the row would seem to lack the field.
+  void compare_closed_enum(const StoredField& before, const StoredField& after, const std::string& build_type) {
+    for (const auto& [name, value] : before.values) {
+      const auto has_its_number = [number = value.number](const auto& own) { return own.second.number == number; };
+      if (value.is_removed || std::ranges::any_of(after.values, has_its_number)) continue;
+      add("no longer has the value " + name + " for the field " + after.name + " of " + shown_type(build_type) + ", which rows may have",
+          "keep it, because the enum is closed");
+    }
   }
 
   // The stored values stay at their numbers, so a field would read those of another.
@@ -213,7 +245,9 @@ class SchemaComparison {
     // If one of the two names is in both schemas, this is no renamed message.
     const std::string old_name = "." + shown_type(stored_type);
     const bool is_another = old_name != build_type && (stored_.messages.contains(build_type) || build_.messages.contains(old_name));
-    if (is_another && (has_renamed_field || (!has_same_field && !fields.empty()))) {
+    const auto is_well_known = [](const std::string& type) { return type.starts_with(".google.protobuf."); };
+    const bool has_other_meaning = old_name != build_type && is_well_known(old_name) && is_well_known(build_type);
+    if (has_other_meaning || (is_another && (has_renamed_field || (!has_same_field && !fields.empty())))) {
       add("has changed the message " + shown_type(stored_type) + " to " + shown_type(build_type) + ", which has other fields",
           std::string("keep the message, or ") + kReplace);
     }
@@ -273,6 +307,7 @@ class SchemaComparison {
             "raise the service's version to " + next_version());
       } else {
         compare_enums("the field " + after.name + " of " + shown_type(build_type), before.values, after.values);
+        if (compares_names_ && before.type == "closed-enum") compare_closed_enum(before, after, build_type);
       }
     }
   }

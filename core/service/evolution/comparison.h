@@ -46,6 +46,12 @@ base::Status check_fit(const StoredSchema& stored, const StoredSchema& build, Sc
 // The schema to store when all members run this build at this version. Requires: check_fit() accepts the build.
 StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build, std::uint32_t version);
 
+// The schema to store while all members run a build whose own schema must wait. That build's rows may have its new fields and enum values,
+// so no later build may give their numbers another meaning. All else stays, also the builds that may run.
+StoredSchema with_fields_of(StoredSchema stored, const StoredSchema& build);
+// The migrations in effect for which `next` has other options.
+std::vector<std::string> migrations_with_new_options(const StoredSchema& stored, const StoredSchema& next);
+
 // What is left of a schema that an operator replaces with that of a build which does not fit it: only the retired names.
 StoredSchema retired_part(StoredSchema stored);
 

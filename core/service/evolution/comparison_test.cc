@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/service/evolution/row_check.h"
+
 namespace service::inline lockstep_internal {
 
 namespace {
@@ -73,6 +75,16 @@ TEST_CASE("each breaking change is named with its remedy") {
       {"3; copy m table=a target=b since=2 dropped=3", "4; copy m table=a target=b since=2 dropped=4", "has ended in version 3"},
       {message + "field 1 a int32 optional default=3", message + "field 1 a int32 optional", "has changed the default"},
       {message + "field 9 a int32 optional extension", message + "field 9 a string optional extension", "has changed field 9"},
+      {"2; rewrite m since=2 dropped=3 fallbacks=1", "2; rewrite m since=2 dropped=3", "lacks a function of or_else()"},
+      {"2; hook on_version(2,a) version=2", "3", "an earlier backup would never get its changes"},
+      {"2; hook on_version(2,a) version=2", "3 oldest=2", ""},
+      {"2; hook on_version(2,a) version=2", "3 oldest=2; hook on_version(3,a) version=3", "would run again"},
+      {message + "field 2 a string singular", message + "field 2 b string singular; field 3 a string singular", "has the values of a"},
+      {message + "field 1 a enum singular; enum PAID 1 of=Plan", message + "field 1 a enum singular; enum ADMIN 1 of=Role", "to Role"},
+      {message + "field 1 a enum singular; enum PAID 1 of=Plan", message + "field 1 a enum singular; enum PAID 1 of=Tariff", ""},
+      {message + "field 1 a closed-enum optional; enum A 0; enum B 1", message + "field 1 a closed-enum optional; enum A 0", "is closed"},
+      {"1; value v value=.google.protobuf.Timestamp; message .google.protobuf.Timestamp",
+       "1; value v value=.google.protobuf.Duration; message .google.protobuf.Duration", "keep the message"},
       {"1; write W", "2", ".until(2)"},
       {"2; write W", "2; write W until=2", "is retired without a new version"},
       {"2; write W until=2", "3", "add oldest_version(2)"},
@@ -96,7 +108,7 @@ TEST_CASE("each breaking change is named with its remedy") {
       {message + "field 1 a bool singular; field 2 b bool singular", message + "field 1 b bool singular", "the values of a"},
       {message + "field 1 a bool singular; field 2 b bool singular", message + "field 2 a bool singular; field 3 b bool singular",
        "the values of b"},
-      {"2; hook on_version(2) version=2", "3; hook on_version(3) version=3", ""},
+      {"2; hook on_version(2) version=2", "3; hook on_version(2) version=2; hook on_version(3) version=3", ""},
       {message + "field 1 a bool singular; field 2 b bool singular", message + "field 1 b bool singular; field 2 a bool singular",
        "the number 1, at which the data has the values of a"},
       {message + "field 1 a enum singular; enum X 1", message + "field 1 a enum singular; enum W 1; enum X 2",
@@ -120,7 +132,7 @@ TEST_CASE("within a version, a build that has run stays acceptable") {
   const StoredSchema stored = after_builds({narrow, "1; set a key=int64; set b", narrow});
   CHECK_EQ(stored.find("a")->key, "int64");
   CHECK_NE(refusal_of(stored, "1; set a key=int16; set b"), "");
-  CHECK_NE(refusal_of(stored, "1; set a key=int64"), "");
+  CHECK_NE(refusal_of(after_builds({narrow, "1; set a key=int64; set b"}), "1; set a key=int64"), "");
   CHECK_NE(refusal_of(after_builds({"1", "1; write W"}), "1"), "");
 }
 
@@ -197,6 +209,37 @@ TEST_CASE("a damaged schema is refused") {
     CHECK_FALSE(parse_schema(start + rest).has_value());
   }
   CHECK(parse_schema("# a comment\n\n" + start + "\tset  a # another\nend").has_value());
+}
+
+TEST_CASE("the fields of a build that has served without its schema keep their meaning") {
+  const std::string message = "; table t value=.M; message .M; field 1 id int32 singular";
+  const std::string added = "2" + message + "; field 2 inner .N optional; message .N; field 1 state enum singular; enum HOLD 1";
+  const StoredSchema stored = with_fields_of(after_builds({"1" + message}), schema_from(added));
+  REQUIRE(parse_schema(to_text(stored)).has_value());
+  CHECK_EQ(to_text(with_fields_of(stored, schema_from(added))), to_text(stored));
+  CHECK_EQ(refusal_of(stored, "1" + message), "");
+  CHECK_EQ(refusal_of(stored, added), "");
+  CHECK_NE(refusal_of(stored, "2" + message + "; field 2 other .N optional; message .N"), "");
+  CHECK_NE(refusal_of(stored, added.substr(0, added.size() - 1) + "2"), "");
+}
+
+TEST_CASE("a new table inherits the removed fields of another table with its message") {
+  const std::string kept = "; field 1 id int32 singular";
+  const StoredSchema stored =
+      after_builds({"1; table a value=.M; message .M" + kept + "; field 5 secret string singular", "1; table a value=.M; message .M" + kept,
+                    "2; table a value=.N dropped=2; table b value=.N; message .N" + kept});
+  CHECK_NE(refusal_of(stored, "3 oldest=2; table b value=.N; message .N" + kept + "; field 5 nickname string singular"), "");
+}
+
+TEST_CASE("a number that needs a wider field than the stored one is refused while an upgrade is pending") {
+  const StoredSchema stored =
+      schema_from("1; table t value=.M; write W request=.M; message .M; field 1 a int32 singular; field 2 b uint32 packed");
+  const RowCheck check(stored, {"t"}, true);
+  CHECK_EQ(check.fault_in(0, "\x08\xff\xff\xff\xff\x07\x12\x05\xff\xff\xff\xff\x0f"), "");
+  CHECK_EQ(check.fault_in(0, "\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"), "");  // -1
+  CHECK(check.fault_in_request("W", "\x08\x80\x80\x80\x80\x08").starts_with("its field a needs more than"));
+  CHECK(check.fault_in(0, "\x12\x06\x01\x80\x80\x80\x80\x10").starts_with("its field b needs more than"));
+  CHECK_EQ(RowCheck(stored, {"t"}).fault_in(0, "\x08\x80\x80\x80\x80\x08"), "");
 }
 
 TEST_CASE("a later build may lack a table only after the cluster has rolled back from the build that added it") {

@@ -41,7 +41,8 @@ std::string declared_label(const google::protobuf::FieldDescriptor& field) {
 
 StoredEnum declared_values(const google::protobuf::EnumDescriptor* type) {
   StoredEnum values;
-  for (int i = 0; type != nullptr && i < type->value_count(); ++i) values[std::string(type->value(i)->name())] = {type->value(i)->number()};
+  for (int i = 0; type != nullptr && i < type->value_count(); ++i)
+    values[std::string(type->value(i)->name())] = {type->value(i)->number(), false, std::string(type->full_name())};
   return values;
 }
 
@@ -57,12 +58,23 @@ void declare_enums(const Shape& shape, const std::string& part, StoredTable& tab
   declare_enums(shape, part, position, table);
 }
 
-// A word of a schema has no spaces, and a JSON name may.
+std::string default_json_name(std::string_view field) {
+  std::string name;
+  for (std::size_t i = 0; i < field.size(); ++i) {
+    const bool begins_word = i > 0 && field[i - 1] == '_' && field[i] >= 'a' && field[i] <= 'z';
+    if (field[i] != '_') name += begins_word ? static_cast<char>(field[i] - 'a' + 'A') : field[i];
+  }
+  return name;
+}
+
+// A word of a schema has only printable ASCII, and a JSON name may have anything.
 std::string declared_json_name(const google::protobuf::FieldDescriptor& field) {
-  const std::string_view name = field.json_name();
-  if (!field.has_json_name() || name == field.camelcase_name()) return {};
+  if (field.json_name() == default_json_name(field.name())) return {};
   std::string word;
-  for (const char letter : name) word += letter > ' ' && letter <= '~' ? letter : '?';
+  for (const char letter : field.json_name()) {
+    if (letter > ' ' && letter <= '~') word += letter;
+    else word += "%" + std::to_string(static_cast<unsigned char>(letter));
+  }
   return word;
 }
 
@@ -190,7 +202,8 @@ StoredSchema declared_schema(const Schema& schema) {
                                        .table = definition.tables[migration.source].name,
                                        .since = migration.since,
                                        .dropped_since = end_version(definition, migration),
-                                       .target = migration.is_rewrite ? "" : definition.tables[migration.target].name};
+                                       .target = migration.is_rewrite ? "" : definition.tables[migration.target].name,
+                                       .options = migration.declared};
   }
   for (const lockstep::detail::Drop& drop : definition.drops) {
     StoredTable& table = declared.tables[drop.name];

@@ -1,9 +1,11 @@
-// Defines merge_schemas() (comparison.h).
+// Defines the functions of comparison.h that make a schema from two others.
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/assert.h"
 #include "core/service/evolution/comparison.h"
@@ -77,6 +79,46 @@ Item item_or_empty(const std::map<std::string, Item, std::less<>>& items, const 
   return found != items.end() ? found->second : Item();
 }
 
+// Returns the stored type of a table whose values have this message in the build, or an empty string.
+std::string stored_type_like(const StoredSchema& stored, const StoredSchema& build, const std::string& type) {
+  for (const auto& [name, table] : build.tables) {
+    const std::string before = item_or_empty(stored.tables, name).value;
+    if (table.value == type && is_message_type(before) && reads_type(stored, before, build, type)) return before;
+  }
+  return {};
+}
+
+// Adds a build's fields and enum values to the stored messages, as removed ones.
+class FieldCollector {
+ public:
+  FieldCollector(const StoredSchema& build, StoredSchema& schema) : build_(build), schema_(schema) {}
+
+  void collect(const std::string& stored_type, const std::string& build_type) {
+    if (!is_message_type(stored_type) || !is_message_type(build_type) || !seen_.emplace(stored_type, build_type).second) return;
+    for (const auto& [number, field] : build_.messages.at(build_type)) {
+      const auto [stored, is_new] = schema_.messages[stored_type].try_emplace(number, field);
+      if (is_new) stored->second.is_removed = true;
+      stored->second.values = merge_enums(field.values, std::move(stored->second.values));
+      if (is_new && is_message_type(field.type)) stored->second.type = add_message(field.type);
+      collect(stored->second.type, field.type);
+    }
+  }
+
+ private:
+  // A stored message of that name may be another one.
+  std::string add_message(const std::string& build_type) {
+    const auto [name, is_new] = added_.try_emplace(build_type, build_type);
+    for (int copy = 2; is_new && !schema_.messages.try_emplace(name->second).second; ++copy)
+      name->second = build_type + "~" + std::to_string(copy);
+    return name->second;
+  }
+
+  const StoredSchema& build_;
+  StoredSchema& schema_;
+  std::set<std::pair<std::string, std::string>> seen_;
+  std::map<std::string, std::string> added_;  // the stored name of each of the build's messages
+};
+
 // The caller must undo `is_removed` for a table that has rows.
 void mark_optional_tables(const StoredSchema& stored, const StoredSchema& build, StoredSchema& merged) {
   for (auto& [name, table] : merged.tables) {
@@ -87,6 +129,29 @@ void mark_optional_tables(const StoredSchema& stored, const StoredSchema& build,
 }
 
 }  // namespace
+
+StoredSchema with_fields_of(StoredSchema stored, const StoredSchema& build) {
+  FieldCollector fields(build, stored);
+  for (auto& [name, table] : stored.tables) {
+    const StoredTable own = item_or_empty(build.tables, name);
+    fields.collect(table.value, own.value);
+    for (const auto& [place, values] : own.enums) {
+      if (table.enums.contains(place)) table.enums[place] = merge_enums(values, table.enums[place]);
+    }
+  }
+  for (const auto& [name, method] : stored.writes) fields.collect(method.request, item_or_empty(build.writes, name).request);
+  return stored;
+}
+
+std::vector<std::string> migrations_with_new_options(const StoredSchema& stored, const StoredSchema& next) {
+  std::vector<std::string> names;
+  for (const auto& [name, before] : stored.tables) {
+    const StoredTable* const after = next.find(name);
+    const bool has_effect = before.is_migration() && before.since <= stored.version && !stored.is_dropped(name);
+    if (has_effect && after != nullptr && after->options != before.options) names.push_back(name);
+  }
+  return names;
+}
 
 StoredSchema retired_part(StoredSchema stored) {
   std::erase_if(stored.tables, [&stored](const auto& table) { return table.second.dropped_since > stored.version; });
@@ -119,7 +184,8 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
     const StoredTable after = item_or_empty(build.tables, name);
     if (after.kind == TableKind::unknown) table = before;
     table.key = types.merge(before.key, after.key);
-    table.value = types.merge(before.value, after.value);
+    // A copy's function may pass on the fields that the build has removed.
+    table.value = types.merge(before.value.empty() ? stored_type_like(stored, build, after.value) : before.value, after.value);
     table.response = types.merge(before.response, after.response);
     for (const auto& [place, values] : before.enums) {
       if (after.kind != TableKind::unknown) table.enums[place] = merge_enums(values, table.enums[place]);
@@ -150,7 +216,8 @@ StoredSchema merge_schemas(const StoredSchema& stored, const StoredSchema& build
   // An earlier build would stop at the first call of a write method that it lacks.
   const std::uint64_t hash = build.hash();
   const bool has_new_write = merged.writes.size() > stored.writes.size();
-  const bool has_same_rules = version == stored.version && merged.format == stored.format;
+  const bool has_same_rules =
+      version == stored.version && merged.format == stored.format && migrations_with_new_options(stored, merged).empty();
   for (const StoredBuild& earlier : stored.builds) {
     if (has_same_rules && earlier.hash != hash && !has_new_write) merged.builds.push_back(earlier);
   }

@@ -30,6 +30,8 @@ std::optional<BreakingChange> change_of_begun(const StoredSchema& stored, const 
     return BreakingChange{"has begun in version " + std::to_string(before.since) + ", but this build declares something else by that name",
                           "keep it as it was, and give the new one another name and a new version"};
   }
+  if (after->options.fallback_count < before.options.fallback_count)
+    return BreakingChange{"lacks a function of or_else() that is in effect", "keep each of those until the migration can be deleted"};
   if (has_ended && after->dropped_since != before.dropped_since)
     return BreakingChange{"has ended in version " + end, "keep its until(), and the drops of its tables"};
   if (!has_ended && after->dropped_since <= stored.version) return BreakingChange{"ends without a new version", "end it in a later one"};

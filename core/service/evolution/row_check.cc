@@ -16,9 +16,14 @@ namespace {
 constexpr int kStoredDepthMax = 100;  // protobuf's parser reads this many levels below the top one
 constexpr int kNamedDepthMax = 8;
 
+std::string with_subject(const std::string& fault) {
+  if (fault.empty()) return {};
+  return fault.starts_with('.') ? "its field " + fault.substr(1) : "it" + fault;
+}
+
 }  // namespace
 
-RowCheck::RowCheck(const StoredSchema& schema, const std::vector<std::string>& table_names) {
+RowCheck::RowCheck(const StoredSchema& schema, const std::vector<std::string>& table_names, bool checks_widths) {
   std::map<std::string_view, std::size_t> positions;
   for (const auto& [type, fields] : schema.messages) positions.emplace(type, positions.size());
   const auto position_of = [&](std::string_view type) { return is_message_type(type) ? std::optional(positions.at(type)) : std::nullopt; };
@@ -28,8 +33,14 @@ RowCheck::RowCheck(const StoredSchema& schema, const std::vector<std::string>& t
     for (const auto& [number, stored] : fields) {
       Field field{number, stored.name, position_of(stored.type), stored.is_group, stored.type == "string", stored.label == "required"};
       message.has_required = message.has_required || field.is_required;
-      if (field.message || field.is_text || field.is_required) message.fields.push_back(std::move(field));
+      field.is_packed = stored.label == "packed";
+      if (checks_widths && stored.type == "int32") field.width = Width::signed32;
+      if (checks_widths && (stored.type == "uint32" || stored.type == "sint32")) field.width = Width::unsigned32;
+      if (field.message || field.is_text || field.is_required || field.width != Width::any) message.fields.push_back(std::move(field));
     }
+  }
+  for (const auto& [name, method] : schema.writes) {
+    if (checks_widths && is_message_type(method.request)) requests_.emplace(name, positions.at(method.request));
   }
   for (const std::string& name : table_names) {
     const StoredTable* const table = schema.find(name);
@@ -40,9 +51,19 @@ RowCheck::RowCheck(const StoredSchema& schema, const std::vector<std::string>& t
 std::string RowCheck::fault_in(TableId table, std::string_view value) const {
   if (table >= tables_.size() || !tables_[table].message) return {};
   if (std::string delivery_key; tables_[table].is_outbox) lockstep::detail::Encoding<std::string>::take(value, delivery_key, false);
-  const std::string fault = fault_in(messages_[*tables_[table].message], value, 0);
-  if (fault.empty()) return {};
-  return fault.starts_with('.') ? "its field " + fault.substr(1) : "it" + fault;
+  return with_subject(fault_in(messages_[*tables_[table].message], value, 0));
+}
+
+std::string RowCheck::fault_in_request(std::string_view method, std::string_view request) const {
+  const auto found = requests_.find(method);
+  return found != requests_.end() ? with_subject(fault_in(messages_[found->second], request, 0)) : "";
+}
+
+bool RowCheck::fits(Width width, std::string_view varints) {
+  while (const std::optional<std::uint64_t> number = base::take_varint(varints)) {
+    if (width == Width::signed32 ? !std::in_range<std::int32_t>(static_cast<std::int64_t>(*number)) : *number > UINT32_MAX) return false;
+  }
+  return true;
 }
 
 // The result begins with the path of the field, in which a dot precedes each name.
@@ -56,6 +77,12 @@ std::string RowCheck::fault_in(const Message& message, std::string_view bytes, i
     const auto field = std::ranges::lower_bound(message.fields, wire.number, {}, &Field::number);
     if (field == message.fields.end() || field->number != wire.number) continue;
     if (field->is_required) present.insert(wire.number);
+    if (field->width != Width::any && (wire.type == WireType::varint || (wire.type == WireType::bytes && field->is_packed))) {
+      std::string_view numbers = wire.type == WireType::bytes ? wire.contents : wire.whole;
+      if (wire.type == WireType::varint) static_cast<void>(base::take_varint(numbers));  // the tag
+      if (!fits(field->width, numbers))
+        return "." + field->name + " needs more than the 32 bits that it has until the upgrade has finished";
+    }
 
     // With another wire type, the parser keeps it as an unknown field.
     if (wire.type != (field->is_group ? WireType::start_group : WireType::bytes)) continue;

@@ -1,9 +1,13 @@
 // core/service/evolution/row_check.h: finds out whether protobuf could parse a row again.
 //
 // The verdict is part of the replicated rules. It depends only on the stored schema and the bytes, and never on this build's messages.
+// Only a build of a later version can make a number that is too wide for its stored type, so the others need not look for one.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,12 +22,15 @@ class RowCheck {
   // Accepts every row.
   RowCheck() = default;
   // A table's ID is its position in `table_names`.
-  RowCheck(const StoredSchema& schema, const std::vector<std::string>& table_names);
+  RowCheck(const StoredSchema& schema, const std::vector<std::string>& table_names, bool checks_widths = false);
 
   // Returns an empty string if the row can be read, and otherwise a reason such as "its field owner.name is not UTF-8".
   std::string fault_in(TableId table, std::string_view value) const;
+  // Likewise for the request of a write, which the builds of the cluster's version must read as this one does. It needs `checks_widths`.
+  std::string fault_in_request(std::string_view method, std::string_view request) const;
 
  private:
+  enum class Width : std::uint8_t { any, signed32, unsigned32 };
   struct Field {
     int number = 0;
     std::string name;
@@ -31,6 +38,8 @@ class RowCheck {
     bool is_group = false;
     bool is_text = false;
     bool is_required = false;
+    bool is_packed = false;
+    Width width = Width::any;
   };
   struct Message {
     std::vector<Field> fields;  // only those that can make it unreadable, in the order of their numbers
@@ -41,10 +50,12 @@ class RowCheck {
     bool is_outbox = false;
   };
 
+  static bool fits(Width width, std::string_view varints);
   std::string fault_in(const Message& message, std::string_view bytes, int depth) const;
 
   std::vector<Message> messages_;
   std::vector<Table> tables_;
+  std::map<std::string, std::size_t, std::less<>> requests_;  // the position in `messages_`, by method
 };
 
 }  // namespace service

@@ -24,7 +24,8 @@ std::string attribute(std::string_view name, std::uint64_t value, std::uint64_t 
 std::string enum_lines(const StoredEnum& values, const std::string& place = {}) {
   std::string lines;
   for (const auto& [name, value] : values) {
-    lines += (place.empty() ? "    enum " : "  enum ") + name + " " + std::to_string(value.number) + attribute("place", place);
+    lines += (place.empty() ? "    enum " : "  enum ") + name + " " + std::to_string(value.number) + attribute("of", value.type) +
+             attribute("place", place);
     lines += value.is_removed ? " removed\n" : "\n";
   }
   return lines;
@@ -40,6 +41,7 @@ std::string table_line(const std::string& name, const StoredTable& table) {
   line += attribute("key", table.key) + attribute("value", table.value) + attribute("response", table.response);
   line += attribute("table", table.table) + attribute("target", table.target) + attribute("since", table.since, 1);
   line += std::string(table.is_unique ? " unique" : "") + (table.is_optional ? " optional" : "") + (table.is_removed ? " removed" : "");
+  line += attribute("fallbacks", table.options.fallback_count, 0) + (table.options.keeps_indexes ? " keeps-indexes" : "");
   line += attribute("dropped", table.dropped_since, kNoVersion) + (table.discards_work ? " discard" : "");
   for (const std::string& tasks : table.unrelated_tasks) line += attribute("despite", tasks);
   line += "\n";
@@ -100,6 +102,7 @@ StoredTable read_table(TableKind kind, SchemaLine& line) {
                     .dropped_since = line.number("dropped=", kNoVersion),
                     .discards_work = line.flag("discard"),
                     .target = line.text("target="),
+                    .options = {line.number<std::size_t>("fallbacks=", 0), line.flag("keeps-indexes")},
                     .is_optional = line.flag("optional"),
                     .is_removed = line.flag("removed")};
   for (std::string tasks; !(tasks = line.text("despite=")).empty();) table.unrelated_tasks.insert(tasks);
@@ -128,7 +131,7 @@ bool read_field(SchemaLine& line, OpenLines& open) {
 
 bool read_enum_value(SchemaLine& line, const OpenLines& open) {
   const std::string name = line.required_word();
-  const StoredEnumValue value{line.number("", 0), line.flag("removed")};
+  const StoredEnumValue value{line.number("", 0), line.flag("removed"), line.text("of=")};
   const std::string place = line.text("place=");
   if (place.empty()) return open.field != nullptr && open.field->values.emplace(name, value).second;
   return open.table != nullptr && open.table->enums[place].emplace(name, value).second;

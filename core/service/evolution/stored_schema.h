@@ -30,6 +30,7 @@ enum class SchemaFormat : std::uint8_t { first = 1, with_history = 2 };
 struct StoredEnumValue {
   int number = 0;
   bool is_removed = false;  // the last build lacks this name
+  std::string type = {};    // the enum's full name
 };
 using StoredEnum = std::map<std::string, StoredEnumValue>;  // by name
 
@@ -67,6 +68,7 @@ struct StoredTable {
   // (2) The enums of .proto files that are not fields, by their places, such as `key1` for the second element of the key.
   std::map<std::string, StoredEnum> enums = {};
   std::string target = {};  // set only for a copy
+  lockstep::detail::MigrationOptions options = {};
 
   bool is_optional = false;  // (2) it was added without a version, so the cluster can roll back to a build that lacks it
   bool is_removed = false;   // (2) the cluster has done so while the table was empty, so later builds may lack it too

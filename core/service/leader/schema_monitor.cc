@@ -23,22 +23,27 @@ lockstep::SchemaReport schema_report(const CallContext& context) {
 
 bool SchemaMonitor::is_reached() const {
   const Machine& machine = context_.machine;
-  return !machine.is_founded() || !machine.rules().stores_schema || has_own_schema(machine) || holds_version(context_);
+  if (!machine.is_founded() || !machine.rules().stores_schema || has_own_schema(machine)) return true;
+  return holds_version(context_) && !schema_with_own_fields(machine);
 }
 
 std::optional<std::string> SchemaMonitor::next(const std::vector<std::optional<std::string>>& answers) {
   const Machine& machine = context_.machine;
   std::uint32_t allowed_level = schema_report(context_).allowed_level();
+  bool is_held = holds_version(context_);
   for (const std::optional<std::string>& answer : answers) {
     lockstep::SchemaReport report;
-    if (!answer || !node::parse(report, *answer) || report.schema_hash() != machine.declared_hash()) return std::nullopt;
+    if (!answer || !node::parse(report, *answer)) return std::nullopt;
+    if (report.schema_hash() == ~machine.declared_hash()) is_held = true;
+    else if (report.schema_hash() != machine.declared_hash()) return std::nullopt;
     allowed_level = std::min(allowed_level, report.allowed_level());
   }
   // The feature level rises first, so that the version's hooks and fills run by the newest rules.
   if (allowed_level > node::to_number(machine.members().level())) return std::nullopt;
 
-  const std::optional<StoredSchema> schema = next_schema(machine);
-  if (!schema || drop_obstacle(machine, *schema)) return std::nullopt;
+  std::optional<StoredSchema> schema = is_held ? std::nullopt : next_schema(machine);
+  if (!schema || drop_obstacle(machine, *schema)) schema = schema_with_own_fields(machine);
+  if (!schema) return std::nullopt;
   version_before_ = machine.header().version;
   return schema_command(machine, *schema);
 }

@@ -87,6 +87,11 @@ std::optional<std::uint32_t> next_version(const CallContext& context, std::uint3
   return drop_obstacle(machine, schema_at(machine, version)) ? std::nullopt : std::optional(version);
 }
 
+// The cluster has taken the first of several steps to a build's version.
+bool is_under_way(const StoredSchema* stored) {
+  return stored != nullptr && !stored->builds.empty() && stored->builds.back().version > stored->version;
+}
+
 bool has_crashed(const Machine& machine, std::string_view handler) { return !machine.crash_tables().crashes_of(handler).crashes.empty(); }
 
 // A new cluster runs all hooks before any call. A restored one serves as soon as its upgrade must wait, as a running cluster does.
@@ -163,7 +168,24 @@ bool has_own_schema(const Machine& machine) {
 std::optional<StoredSchema> next_schema(const Machine& machine) {
   const bool is_ahead = machine.declared_schema().version > machine.header().version;
   const bool waits = is_ahead ? must_wait(machine, true) : machine.versions().is_frozen();
-  return waits ? std::nullopt : planned_schema(machine);
+  if (!waits) return planned_schema(machine);
+
+  // What the version waits for may be a migration that needs this build's options.
+  const StoredSchema* const stored = machine.state().binding_schema();
+  if (stored == nullptr || machine.versions().is_frozen() || machine.versions().too_old_version() != 0) return std::nullopt;
+  if (migrations_with_new_options(*stored, machine.declared_schema()).empty()) return std::nullopt;
+  return schema_at(machine, stored->version);
+}
+
+std::optional<StoredSchema> schema_with_own_fields(const Machine& machine) {
+  const StoredSchema* const stored = machine.state().binding_schema();
+  if (stored == nullptr || stored->format != SchemaFormat::with_history || has_own_schema(machine)) return std::nullopt;
+  if (machine.versions().is_frozen() || machine.versions().too_old_version() != 0 || !check_fit(*stored, machine.declared_schema()))
+    return std::nullopt;
+  StoredSchema next = with_fields_of(*stored, machine.declared_schema());
+  if (next.hash() == stored->hash()) return std::nullopt;
+  ++next.generation;
+  return next;
 }
 
 std::optional<StoredSchema> planned_schema(const Machine& machine) {
@@ -199,10 +221,8 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
 
 bool holds_version(const CallContext& context) {
   const StoredSchema* const stored = context.machine.stored_schema();
-  const std::uint32_t target = context.machine.declared_schema().version;
-  const bool is_under_way =
-      stored != nullptr && stored->version < target && !stored->builds.empty() && stored->builds.back().version == target;
-  return context.awaits_finalization() && !is_under_way;
+  const bool is_finalized = is_under_way(stored) && stored->builds.back().hash == context.machine.declared_hash(stored->format);
+  return context.awaits_finalization() && !is_finalized;
 }
 
 void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& status) {
@@ -213,6 +233,7 @@ void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& statu
   status.set_lacks_schema(!has_own_schema(machine));
   if (!status.lacks_schema()) return;
 
+  status.set_is_under_way(is_under_way(machine.stored_schema()));
   status.set_awaits_operator(status.awaits_operator() || holds_version(context));
   const std::optional<StoredSchema> next = next_schema(machine);
   status.set_awaits_work(machine.rules().stores_schema && (!next || drop_obstacle(machine, *next)));

@@ -25,7 +25,7 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
 
 void log_version(const CallContext& context);
 
-// This member keeps a running cluster from taking its version or its schema. Once the first of several steps is taken, it no longer does.
+// This member keeps a running cluster from taking its version or its schema. Once the first of several steps to its build is taken, it no longer does.
 bool holds_version(const CallContext& context);
 void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& status);
 
@@ -40,8 +40,10 @@ StoredSchema schema_at(const Machine& machine, std::uint32_t version);
 bool has_own_schema(const Machine& machine);
 // That of the next step towards this. nullopt if there is none.
 std::optional<StoredSchema> planned_schema(const Machine& machine);
-// Likewise, but also nullopt if the step must wait for anything but a drop.
+// Likewise, but also nullopt if the step must wait for anything but a drop. Meanwhile it stores only new options of a migration.
 std::optional<StoredSchema> next_schema(const Machine& machine);
+// The schema to store while this build serves without a step. nullopt if the stored one knows all of its fields.
+std::optional<StoredSchema> schema_with_own_fields(const Machine& machine);
 std::optional<DropObstacle> drop_obstacle(const Machine& machine, const StoredSchema& next);
 std::string schema_command(const Machine& machine, const StoredSchema& next);
 

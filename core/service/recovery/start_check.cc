@@ -75,22 +75,25 @@ bool StartCheck::sample_indexes() {
   return true;
 }
 
-bool StartCheck::sample_copies() {
+bool StartCheck::sample_migrations() {
   Machine& machine = context_.machine;
   const lockstep::detail::Definition& definition = machine.schema().definition();
   const std::size_t first_part = 2 * definition.indexes.size();
   io::Slice slice(context_.loop.budget());
   for (; part_ < first_part + definition.migrations.size(); ++part_, sampled_count_ = 0) {
-    const MigrationDefinition& copy = definition.migrations[part_ - first_part];
-    base::Result<CopyComparison> comparison = CopyComparison::begin(machine, copy);
+    const MigrationDefinition& migration = definition.migrations[part_ - first_part];
+    const auto note = [&](const base::Result<std::string>& fault) {
+      if (fault && !fault->empty()) changed_migration_ = changed_function_text(migration, base::to_valid_utf8(*fault));
+    };
+    base::Result<CopyComparison> comparison = CopyComparison::begin(machine, migration);
     for (; comparison && comparison->is_in_use(); ++sampled_count_) {
       if (!slice.take(io::Work::slice)) return false;
-      const std::optional<std::string> key = sampled_key(machine.tables(), copy.source, sampled_count_, last_key_);
+      const std::optional<std::string> key = sampled_key(machine.tables(), migration.source, sampled_count_, last_key_);
       if (!key) break;
       last_key_ = *key;
-      const std::string fault = comparison->fault_at(*key, kSampledRowBytesMax).value_or("");
-      if (!fault.empty()) context_.index_faults.emplace(copy.name, base::to_valid_utf8(fault));
+      note(comparison->fault_at(*key, kSampledRowBytesMax));
     }
+    note(fault_in_samples(machine, migration));
   }
   return true;
 }
@@ -111,13 +114,12 @@ void StartCheck::on_timer() {
     return retry_after(poll_interval);
 
   if (!check.has_passed()) {
-    if (!check.skipped().indexes && !(sample_indexes() && sample_copies())) return retry_after({});
+    if (!check.skipped().indexes && !(sample_indexes() && sample_migrations())) return retry_after({});
+    // Unlike an index, no migration can have been wrong before this check existed, and a wrong one may destroy its input.
+    if (!changed_migration_.empty()) return context_.failure.on_read_failed({base::Code::invalid, changed_migration_});
     for (const auto& [index, fault] : context_.index_faults) {
-      const bool is_copy = context_.machine.declared_schema().find(index)->is_migration();
-      std::string text = (is_copy ? "the migration \"" : "the index \"") + index + "\" does not match its function in this build: ";
-      text +=
-          fault + (is_copy ? "; keep the function with which it has begun, and let the next version drop() its target and add another copy"
-                           : "; keep the function with which it was filled, or add an index with a new name and drop() this one");
+      std::string text = "the index \"" + index + "\" does not match its function in this build: ";
+      text += fault + "; keep the function with which it was filled, or add an index with a new name and drop() this one";
       if (check.must_match_indexes()) {
         return context_.failure.on_read_failed(
             {base::Code::invalid, text + ". To run with wrong entries, pass --unsafe-skip-index-check once"});

@@ -1,4 +1,4 @@
-// core/service/recovery/start_check.h: drives a starting member's BuildCheck (state/build_check.h), and samples its indexes and copies.
+// core/service/recovery/start_check.h: drives a starting member's BuildCheck (state/build_check.h), and samples its indexes and migrations.
 //
 //   waiting (for the replay or a snapshot) -> sampling -> passed -> over
 //                                                      -> the member stops
@@ -30,7 +30,7 @@ class StartCheck final : private io::Timer {
   void on_timer() override;
   void retry_after(base::Duration delay) { context_.world.clock.arm(*this, context_.world.clock.now() + delay); }
   bool sample_indexes();
-  bool sample_copies();
+  bool sample_migrations();
   bool is_about_to_upgrade() const;
 
   CallContext& context_;
@@ -41,6 +41,7 @@ class StartCheck final : private io::Timer {
   std::size_t part_ = 0;
   std::uint64_t sampled_count_ = 0;  // in that part
   std::string last_key_;
+  std::string changed_migration_;  // the message for one that does not match its function
   base::Instant serves_by_;
 };
 

@@ -31,7 +31,8 @@ std::string_view cause_text(FailureCause cause) {
   switch (cause) {
     case FailureCause::error: break;
     case FailureCause::crash: return "its handler has crashed";
-    case FailureCause::wait: return "it waits for an index or for an earlier hook";
+    case FailureCause::wait:
+      return "it waits for an index, a migration or an earlier hook; if the next version abandons that migration, discard the hook";
   }
   return "its handler has failed, and the members have logged the error";
 }
@@ -65,7 +66,7 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
   for (TableId table = 0; table < tables.table_count(); ++table) {
     const std::string& name = tables.name(table);
     if (is_internal_table(name)) continue;
-    if (machine.is_dropped(name)) add_unfinished(all, "erasing", name, tables.size(table), "it is dropped");
+    if (machine.is_dropped(name)) add_unfinished(all, "erasing", name, machine.header().is_held ? 0 : tables.size(table), "it is dropped");
     else if (machine.declared_schema().find(name) == nullptr)
       add_unfinished(all, "undeclared", name, tables.size(table), "this build lacks it");
   }
@@ -76,8 +77,7 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
     add_unfinished(all, "wrong-index", index, 1, "it was added without a new version, so writes ignore it; give it since() a new one");
   }
   for (const auto& [index, fault] : context.index_faults) {
-    const bool is_copy = machine.declared_schema().find(index)->is_migration();
-    if (!machine.is_dropped(index)) add_unfinished(all, is_copy ? "wrong-copy" : "wrong-index", index, 1, fault);
+    if (!machine.is_dropped(index)) add_unfinished(all, "wrong-index", index, 1, fault);
   }
   const SkippedChecks& skipped = context.machine.build_check().skipped();
   if (skipped.schema) add_unfinished(all, "unchecked", "schema", 1, "a flag turns this check off");
@@ -137,7 +137,12 @@ base::Status explain_migration(Machine& machine, UnfinishedWork& work) {
       *std::ranges::find(machine.schema().definition().migrations, work.name(), &MigrationDefinition::name);
   const base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, migration);
   if (!progress) return base::fail(progress.error());
-  const base::Result<std::string> why = work.kind() == "migration" ? why_stopped(machine, migration) : "it is running";
+  const bool waits_for_space = std::ranges::any_of(first_parked(machine.schema(), machine.tables()), [&](const Deadline& first) {
+    return first.table == machine.tables().name(migration.fill) && first.reason == kParkedWhileFull;
+  });
+  const base::Result<std::string> why = work.kind() == "migration" ? why_stopped(machine, migration)
+                                        : waits_for_space          ? "it waits for space"
+                                                                   : "it is running";
   if (!why) return base::fail(why.error());
 
   work.set_reason(base::to_valid_utf8(*why) + " (" + to_text(progress->value_or(MigrationProgress()).counts) + "; \"" +

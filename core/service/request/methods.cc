@@ -194,8 +194,12 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
     command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
   }
   std::string bytes = encode(command);
+  const std::size_t header_size = bytes.size();
   // Without unknown fields, protobuf's order is that of the numbers.
   lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
+  const std::string fault =
+      context_.machine.state().store().row_check().fault_in_request(method.name, std::string_view(bytes).substr(header_size));
+  if (!fault.empty()) return call.fail(failure(rpc::StatusCode::invalid_argument, "earlier builds could not read this request: " + fault));
   writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.retry_id(), method.may_wait, key_lifetime);
 }
 

@@ -60,6 +60,7 @@ base::Result<Outcome> HandlerRunner::run(EntryContext& entry, const RunningHandl
   ASSERT(!watched_);
   lockstep::Write at(effects_);
   describe(at, entry, which.caller);
+  state_.set_migration_options();
   const auto call = [&] { return handler(at); };
   const auto run_if_allowed = [&]() -> Outcome {
     if (std::optional<Outcome> refused = refusal(entry, which)) return std::move(*refused);

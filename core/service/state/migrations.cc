@@ -18,6 +18,15 @@ std::string migrated_row_text(const Machine& machine, TableId table, std::string
   return own.name + "[" + own.key_text(key) + "]";
 }
 
+lockstep::detail::FieldOrder field_order_of(const Machine& machine) {
+  return machine.rules().has_canonical_bytes ? lockstep::detail::FieldOrder::by_number : lockstep::detail::FieldOrder::unknown_last;
+}
+
+RunningHandler function_for(const Machine& machine, const MigrationDefinition& migration, std::string_view key) {
+  return {
+      .kind = "migration", .name = migration.name, .key = key, .key_text = machine.schema().definition().tables[migration.source].key_text};
+}
+
 }  // namespace
 
 base::Result<std::optional<MigrationProgress>> progress_of(Machine& machine, const MigrationDefinition& migration) {
@@ -55,6 +64,30 @@ base::Result<std::string> why_stopped(Machine& machine, const MigrationDefinitio
               : "");
 }
 
+base::Result<std::string> fault_in_samples(Machine& machine, const MigrationDefinition& migration) {
+  using lockstep::detail::kSampleRowPrefix;
+  using lockstep::detail::Seek;
+  if (!machine.state().has_effect(migration)) return "";
+  const Tables& tables = machine.tables();
+  auto row = tables.seek(migration.state, kSampleRowPrefix, Seek::at_or_after);
+  for (; row && row->starts_with(kSampleRowPrefix); row = tables.seek(migration.state, *row, Seek::after)) {
+    const std::string key = row->substr(kSampleRowPrefix.size());
+    const base::Result<std::optional<std::string_view>> sample = machine.row(migration.state, *row);
+    if (!sample) return base::fail(sample.error());
+    const WatchedHandler watched(machine.handlers().watch().get(), function_for(machine, migration, key));
+    if (!matches_sample(migration, key, sample->value_or(""), field_order_of(machine)))
+      return "it has done something else with the row " + migrated_row_text(machine, migration.source, key);
+  }
+  return "";
+}
+
+std::string changed_function_text(const MigrationDefinition& migration, const std::string& fault) {
+  const std::string remedy = migration.is_rewrite ? "correct its results with a rewrite in the next version"
+                                                  : "let the next version drop() its target and add another copy";
+  return "the migration \"" + migration.name + "\" does not match its function in this build: " + fault +
+         "; keep the function with which it has begun. Give rows for which that throws to or_else(), or " + remedy;
+}
+
 base::Result<CopyComparison> CopyComparison::begin(Machine& machine, const MigrationDefinition& copy) {
   CopyComparison comparison(machine, copy);
   base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, copy);
@@ -71,21 +104,14 @@ base::Result<std::string> CopyComparison::fault_at(const std::string& key, std::
   const base::Result<std::optional<std::string_view>> value = machine_->row(copy_->source, key);
   if (!value) return base::fail(value.error());
 
-  const lockstep::detail::Definition& definition = machine_->schema().definition();
-  const auto order =
-      machine_->rules().has_canonical_bytes ? lockstep::detail::FieldOrder::by_number : lockstep::detail::FieldOrder::unknown_last;
   lockstep::detail::EncodedRows expected;
+  std::optional<lockstep::Error> error;
   {
-    const WatchedHandler watched(
-        machine_->handlers().watch().get(),
-        {.kind = "migration", .name = copy_->name, .key = key, .key_text = definition.tables[copy_->source].key_text});
-    // After a rollback, a number may be too wide for this build. That says nothing about its function.
-    const lockstep::Result<std::string> converted = lockstep::detail::run_outside_handlers([&] {
-      copy_->convert(key, value->value_or(""), order, expected);
-      return std::string();
-    });
-    if (!converted) return "the function throws for the row " + migrated_row_text(*machine_, copy_->source, key);
+    const WatchedHandler watched(machine_->handlers().watch().get(), function_for(*machine_, *copy_, key));
+    error = convert_row(*copy_, copy_->declared.fallback_count, key, value->value_or(""), field_order_of(*machine_), expected);
   }
+  // After a rollback, a number may be too wide for this build. That says nothing about its function.
+  if (error && error->code != lockstep::Code::data_loss) return "it throws for the row " + migrated_row_text(*machine_, copy_->source, key);
 
   expected_count_ += expected.size();
   for (const auto& [copied_key, copied_value] : expected) {

@@ -24,6 +24,11 @@ std::string to_text(const lockstep::detail::MigrationCounts& counts);
 // Names the row at which a step has failed. No member stores the error, so this one tries the step again, unless that has crashed.
 base::Result<std::string> why_stopped(Machine& machine, const MigrationDefinition& migration);
 
+// Returns what this build's functions do differently with a row that the migration has kept as a sample, or an empty string.
+base::Result<std::string> fault_in_samples(Machine& machine, const MigrationDefinition& migration);
+// The message for such a fault, or for one of a CopyComparison, with its remedy.
+std::string changed_function_text(const MigrationDefinition& migration, const std::string& fault);
+
 // Compares the target of a copy with what this build's function makes of the source.
 class CopyComparison {
  public:

@@ -7,9 +7,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
+#include "core/api/upgrade.pb.h"
 #include "core/node/level_list.h"
 #include "core/service/crash/crashes.pb.h"
 #include "core/service/state/edits.h"
@@ -27,6 +29,7 @@ struct Migrating : lockstep::Service {
   explicit Migrating(std::uint32_t version) : Service("features.Rows", version) {
     reads_may_throw();
     method("Put", &Migrating::put);
+    method("Erase", &Migrating::take);
     method("Load", &Migrating::load);
     method("Get", &Migrating::get);
     method("Send", &Migrating::send);
@@ -39,6 +42,11 @@ struct Migrating : lockstep::Service {
   Row put(lockstep::Write& /*at*/, const Row& request) {
     (request.owner().empty() ? old : added.at(request.owner())).put(request.key(), request);
     return {};
+  }
+  Row take(lockstep::Write& /*at*/, const Row& request) {
+    Row taken = old.get(request.key()).value_or(Row());
+    old.erase(request.key());
+    return taken;
   }
   Row load(lockstep::Write& /*at*/, const Row& request) {
     for (std::uint32_t i = 0; i < request.count(); ++i) old.put(std::to_string(10'000 + i), row({}, "v" + std::to_string(i)));
@@ -106,6 +114,13 @@ struct MigratingCluster : FeaturesCluster {
     members[0]->options.config.build += "+";
     restart(0, release(version, declare));
     return settled_version();
+  }
+  std::string refusal_of(std::uint32_t version, const Declare& declare) {
+    members[0]->crash();
+    members[0]->make_service = release(version, declare);
+    members[0]->start();
+    wait_until([this] { return members[0]->failure || members[0]->is_ready; });
+    return members[0]->failure.value_or(base::Error()).detail;
   }
   std::string get_in(const std::string& table, const std::string& key) { return run(0, "Get", row(key, {}, table)); }
   double rows_of(const std::string& table) { return metric(0, "lockstep_service_table_rows{table=\"" + table + "\"}"); }
@@ -186,15 +201,72 @@ TEST_CASE_FIXTURE(MigratingCluster, "a row that cannot be copied keeps the sourc
   CHECK_EQ(rows_of("old"), 0);
 }
 
-TEST_CASE_FIXTURE(MigratingCluster, "a changed function of a copy that has begun is noticed") {
-  for (const char* const key : {"a", "b"}) put(0, row(key, "same"));
-  REQUIRE_EQ(deploy(3, copy_and_drop), 2);
-  const auto with_both = [](const std::string& key, const Row& one) { return Keyed(one.value() + key, one); };
+TEST_CASE_FIXTURE(MigratingCluster, "a member refuses a changed function of a migration that has begun") {
+  REQUIRE_EQ(run(0, "Load", counted("", 600)), "");
+  put(0, row("10400", "odd"));
+  const auto rewrite = [](const std::string& suffix, bool throws) -> Declare {
+    return [=](Migrating& s) {
+      s.migrate_in_place("loud", since(2), s.old, [=](const std::string& key, const Row& one) {
+        return throws && one.value() == "odd" ? exclaimed(key, one) : row({}, one.value() + suffix);
+      });
+    };
+  };
+  const auto copy = [](const std::string& omitted, const std::string& suffix) -> Declare {
+    return [=](Migrating& s) {
+      s.migrate_by_copy("keys", since(2), s.old, s.add_table("new"), [=](const std::string& key, const Row& one) {
+        return key == omitted ? std::nullopt : std::optional(Keyed(key + suffix, one));
+      });
+    };
+  };
+  Declare first = rewrite("!", true);
+  Declare second;
+  SUBCASE("a rewrite with other results") { second = rewrite("?", true); }
+  SUBCASE("a rewrite that no longer throws") { second = rewrite("!", false); }
+  SUBCASE("a copy with other keys") { std::tie(first, second) = std::pair(copy("", "a"), copy("", "b")); }
+  SUBCASE("a copy that no longer omits one row") { std::tie(first, second) = std::pair(copy("10333", ""), copy("", "")); }
+  REQUIRE_EQ(deploy(2, first), 2);
+  sim.run_for(30s);  // so that the next build need not apply it again
+  CHECK(has_text(refusal_of(2, second), "does not match its function in this build"));
+}
 
-  // The test's watch keeps no note of the previous build, so the member only warns.
-  REQUIRE_EQ(deploy(2, [&](Migrating& s) { s.migrate_by_copy("keys", since(2), s.old, s.add_table("new"), with_both); }), 2);
-  CHECK(has_text(reason_for("wrong-copy"), R"(has copied the row old["a"] in another way)"));
-  CHECK(has_text(run(0, "Put", row("a", "changed")), "its function has changed"));
+TEST_CASE("a fix takes effect on all members at once, while a client keeps writing the row at which a migration has stopped") {
+  const auto release = [](bool has_fix) {
+    return MigratingCluster::release(3, [has_fix](Migrating& s) {
+      auto rewrite = s.migrate_in_place("loud", since(2), s.old, exclaimed);
+      if (has_fix) rewrite.or_else([](const std::string& /*key*/, const Row& /*one*/) { return row({}, "fixed"); });
+    });
+  };
+  FeaturesCluster cluster(3, MigratingCluster::release(1, [](Migrating& /*service*/) {}));
+  cluster.start();
+  cluster.put(0, row("a", "odd"));
+  for (std::size_t member = 0; member < 3; ++member) cluster.restart(member, release(false));
+  for (std::size_t member = 0; member < 3; ++member) {
+    cluster.sim.run_for(5s);
+    REQUIRE_EQ(cluster.metric(0, "lockstep_service_version"), 2);
+    for (std::size_t other = 0; other < 3; ++other) CHECK(cluster.run(other, "Erase", row("a")).starts_with("INTERNAL"));
+    cluster.restart(member, release(true));
+  }
+  cluster.sim.run_for(10s);
+  for (std::size_t member = 0; member < 3; ++member) {
+    CHECK_EQ(cluster.metric(member, "lockstep_service_version"), 3);
+    CHECK_EQ(cluster.get(member, "a"), "fixed");
+  }
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "another build of the same version needs its own finalization") {
+  put(0, row("a", "odd"));
+  members[0]->options.config.finalizes_manually = true;
+  REQUIRE_EQ(deploy(3, copy_and_drop), 1);
+  const auto status = call<lockstep::UpgradeStatus>(0, "/lockstep.Upgrades/Status", lockstep::UpgradeStatusRequest());
+  lockstep::FinalizeRequest request;
+  request.set_supported_level(status->supported_level());
+  request.set_schema_hash(status->schema_hash());
+  REQUIRE(static_cast<bool>(call<lockstep::UpgradeStatus>(0, "/lockstep.Upgrades/Finalize", request)));
+  REQUIRE_EQ(settled_version(), 2);
+
+  put(0, row("a", "even"));
+  CHECK_EQ(deploy(3, [](Migrating& s) { copy_and_drop(s), s.add_table("other"); }), 2);
+  CHECK_EQ(deploy(3, copy_and_drop), 3);
 }
 
 TEST_CASE_FIXTURE(MigratingCluster, "a copy that cannot finish is abandoned with its target") {
@@ -245,7 +317,7 @@ TEST_CASE_FIXTURE(MigratingCluster, "a rewrite may exchange the keys of a unique
   }
   SUBCASE("join") {
     CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("y", "y")); }), 2);
-    CHECK(has_text(reason_for("migration"), R"(old["b"], because it gives two rows the same key in the index "by_name")"));
+    CHECK(has_text(reason_for("migration"), R"(old["a"], because it gives two rows the same key in the index "by_name")"));
     const auto reader = open(0, "Get", row({}, {}, {}, "y"));
     sim.run_for(1s);
     CHECK_FALSE(reader->end.has_value());
@@ -253,6 +325,9 @@ TEST_CASE_FIXTURE(MigratingCluster, "a rewrite may exchange the keys of a unique
   SUBCASE("promise") {
     CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("x", "z")).keeps_indexes(); }), 2);
     CHECK(has_text(reason_for("migration"), "has keeps_indexes(), but changes a key"));
+    put(0, row("c", "third", {}, "z"));
+    CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("x", "z")); }), 2);
+    CHECK(has_text(reason_for("migration"), "gives two rows the same key"));
   }
 }
 
@@ -300,11 +375,7 @@ TEST_CASE_FIXTURE(MigratingCluster, "a later release may lack a table that a rol
     put(0, row("k", "v", "left"));
     sim.run_for(30s);  // so that the next build need not apply it again
     REQUIRE_EQ(deploy(1, nothing), 1);
-    members[0]->crash();
-    members[0]->make_service = release(2, nothing);
-    members[0]->start();
-    wait_until([this] { return members[0]->failure.has_value(); });
-    CHECK(has_text(members[0]->failure->detail, "\"left\" is missing"));
+    CHECK(has_text(refusal_of(2, nothing), "\"left\" is missing"));
   }
 }
 
@@ -325,6 +396,8 @@ TEST_CASE("a wrong declaration of a migration gets a message that says what to c
       {[&](Migrating& s) { copy(s, "m", 2, "a", "b"), s.drop("m", since(3)); }, "cannot be dropped"},
       {[&](Migrating& s) { copy(s, "m", 2, "a", "b"), copy(s, "n", 2, "b", "a"); }, "which fills its source"},
       {[&](Migrating& s) { copy(s, "m", 2, "a", "c"), copy(s, "n", 3, "b", "c"); }, "which has the same target"},
+      {[&](Migrating& s) { copy(s, "m", 2, "a", "c").until(3), copy(s, "n", 2, "b", "c"); }, "which has the same target"},
+      {[&](Migrating& s) { copy(s, "m", 2, "a", "b"), s.drop("b", since(3)), s.drop("a", since(4)); }, "nothing has copied"},
       {[&](Migrating& s) { copy(s, "m", 2, "old", "a"), rewrite(s, "n", 3); }, "does not use its table"},
       {[&](Migrating& s) { copy(s, "m", 2, "a", "old").until(4), rewrite(s, "n", 3); }, "does not use its table"},
       {[&](Migrating& s) { rewrite(s, "m", 2), rewrite(s, "n", 2); }, "does not use its table"},

@@ -25,6 +25,13 @@ bool State::has_effect(const lockstep::detail::MigrationDefinition& migration) c
   return migration.since <= header().version && header().version < end_version(definition(), migration);
 }
 
+void State::set_migration_options() const {
+  for (lockstep::detail::MigrationDefinition& migration : schema_.definition().migrations) {
+    const StoredTable* const stored = binding_schema() != nullptr ? binding_schema()->find(migration.name) : nullptr;
+    migration.agreed = stored != nullptr ? stored->options : migration.declared;
+  }
+}
+
 std::vector<Fill> State::incomplete_fills() const {
   const auto is_complete = [this](TableId state) { return tables().contains(state, lockstep::detail::kFillCompleteRow); };
   std::vector<Fill> incomplete;

@@ -75,6 +75,8 @@ class State {
   bool is_retired(std::string_view method) const;
   // The cluster has reached the migration's version, and not its end.
   bool has_effect(const lockstep::detail::MigrationDefinition& migration) const;
+  // Gives each migration the options that its handlers must follow now.
+  void set_migration_options() const;
   // The indexes and the migrations that have begun, but are not complete.
   std::vector<Fill> incomplete_fills() const;
 

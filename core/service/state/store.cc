@@ -66,7 +66,7 @@ void Store::use_schema(std::optional<StoredSchema> stored) {
   }
   std::vector<std::string> names;
   for (TableId table = 0; table < tables_.table_count(); ++table) names.push_back(tables_.name(table));
-  row_check_ = RowCheck(*stored_, names);
+  row_check_ = RowCheck(*stored_, names, schema_.definition().version > stored_->version);
 }
 
 void Store::write_header() {

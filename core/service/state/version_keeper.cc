@@ -96,6 +96,11 @@ bool VersionKeeper::store_schema(EntryContext& entry) {
   if (const std::optional<std::string> old = state_.tables().seek(table, {}, lockstep::detail::Seek::last)) entry.rows.erase(table, *old);
   entry.rows.put(table, text, {});
   ASSERT(state_.tables().size(table) == 1);
+  // The new options are the remedy for a migration that has stopped.
+  if (const StoredSchema* const before = state_.store().stored_schema()) {
+    for (const std::string& name : migrations_with_new_options(*before, next))
+      state_.crash_tables().forget_crashes(entry.rows, "$" + name + ".fill");
+  }
   handlers_.commit();  // a hook that fails must not take the schema with it
 
   for (const auto& [name, stored] : next.tables) {

@@ -29,7 +29,6 @@ function describeWork({kind, name}, count, metrics) {
     case 'dropped-in-use': return [`A handler uses ${name}, which is dropped`, 'Run a build that tests `at.version` first.'];
     case 'undeclared': return [`The service does not declare the table ${name}`, 'Declare it again, or drop it.'];
     case 'wrong-index': return [`The index ${name} does not match its table`, see];
-    case 'wrong-copy': return [`The target of the migration ${name} does not match its source`, see];
     case 'unchecked': return [`This member runs with --unsafe-skip-${name}-check`, 'Remove that flag.'];
     default: return [`The service has unfinished work of the kind ${kind}`, see];
   }
