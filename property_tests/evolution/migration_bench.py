@@ -5,6 +5,7 @@ usage: migration_bench.py PEOPLED LOCKSTEP ROWS MEMBERS
 
 With several members, the leader is killed when half of the rows are copied, and starts again at once.
 """
+import functools
 import re
 import statistics
 import sys
@@ -22,32 +23,37 @@ HOUR = 3600
 
 
 class Writer(threading.Thread):
-    """Overwrites random profiles at one member. A latency counts from the time at which the write was due."""
+    """Overwrites random profiles at one member, without waiting for responses. A latency counts from the time at which the write was due."""
 
     def __init__(self, cluster: PeopleCluster, member: str) -> None:
         super().__init__()
         self.channel = cluster.channel(member)
         self.latencies: list[float] = []
+        self.failures: list[float] = []
+        self.sent_count = 0
         self.is_over = threading.Event()
         self.start()
 
     def run(self) -> None:
+        put = self.channel.unary_unary('/people.Profiles/Put')
         began = time.monotonic()
         while not self.is_over.is_set():
-            due = began + len(self.latencies) / 200
+            due = began + self.sent_count / 200
             time.sleep(max(0.0, due - time.monotonic()))
-            request = people.PutRequest(profiles=[people.Profile(id=len(self.latencies) * 104_729 % ROWS, name='new', team='blue')])
-            try:
-                self.channel.unary_unary('/people.Profiles/Put')(request.SerializeToString(), timeout=1)
-            except grpc.RpcError:
-                continue
-            self.latencies.append(1000 * (time.monotonic() - due))
+            request = people.PutRequest(profiles=[people.Profile(id=self.sent_count * 104_729 % ROWS, name='new', team='blue')])
+            put.future(request.SerializeToString(), timeout=10).add_done_callback(functools.partial(self.on_ended, due))
+            self.sent_count += 1
+
+    def on_ended(self, due: float, call: grpc.Future) -> None:
+        (self.failures if call.exception() else self.latencies).append(1000 * (time.monotonic() - due))
 
     def finish(self, what: str) -> None:
         self.is_over.set()
         self.join()
+        wait_until(lambda: len(self.latencies) + len(self.failures) == self.sent_count, 'the last responses')
         percentiles = statistics.quantiles(self.latencies, n=100)
-        print(f'writes {what}: p50 {percentiles[49]:.1f} ms, p99 {percentiles[98]:.1f} ms, max {max(self.latencies):.0f} ms', flush=True)
+        print(f'writes {what}: p50 {percentiles[49]:.1f} ms, p99 {percentiles[98]:.1f} ms, max {max(self.latencies):.0f} ms;',
+              f'{len(self.failures)} of {self.sent_count} failed', flush=True)
 
 
 def anonymous_mib(cluster: PeopleCluster, member: str) -> int:

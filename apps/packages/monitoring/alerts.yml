@@ -74,7 +74,7 @@ groups:
           summary: 'Clients of {{ $labels.instance }} are waiting for memory'
           description: Look for clients that request large ranges or read their responses slowly, or raise --memory-limit.
       - alert: LockstepUnfinishedWork
-        expr: max by (job, kind, name) (lockstep_service_unfinished_work{job="lockstep",kind!~"filling|retrying|upgrade|migrating|erasing|undeclared"}) > 0
+        expr: max by (job, kind, name) (lockstep_service_unfinished_work{job="lockstep",kind!~"filling|converting|retrying|upgrade|migrating|erasing|undeclared"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
