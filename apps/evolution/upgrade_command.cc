@@ -144,7 +144,8 @@ runs::Command upgrade_check_command(const archive::Application& application, con
       .summary = "run the upgrade to this build on a copy of a backup",
       .description =
           "Compares the schemas, decodes every row, runs the hooks, migrations and tasks to their end, compares each index with its table, "
-          "and checks the service's invariants. The simulator's program also checks those of the simulation. The command changes no cluster and delivers nothing. It needs a "
+          "and checks the service's invariants. The simulator's program also checks those of the simulation. "
+          "The command changes no cluster and delivers nothing. It needs a "
           "member's memory, and disk space for the upgraded store in TMPDIR (default: /var/tmp).",
       .flags = {{"time-limit", "TIME", "fail if the check takes longer, as it does with a task that never ends", "1h"}},
       .example = "upgrade check backup.db",

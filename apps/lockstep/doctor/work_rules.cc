@@ -91,12 +91,12 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
             .todo = "Wait. The next version begins when it has finished"};
   }
   if (kind == "migration") {
-    return {
-        .cause = Cause::work_stuck,
-        .what = "The migration " + name + " has stopped, so the service's version cannot rise, and handlers that need it wait",
-        .todo =
-            "If its function throws, keep that, add or_else() for such rows, and deploy the build. Or change that row with `edit`, and resume it",
-        .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
+    return {.cause = Cause::work_stuck,
+            .what = "The migration " + name + " has stopped, so the service's version cannot rise, and handlers that need it wait",
+            .todo =
+                "If its function throws, keep that, add or_else() for such rows, and deploy the build. Or change "
+                "that row with `edit`, and resume it",
+            .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
   }
   if (kind == "hook") {
     return {.cause = Cause::work_stuck,

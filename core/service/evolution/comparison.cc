@@ -22,7 +22,8 @@ std::string shown_field(const StoredField& field) {
          field.name + "`" + (field.oneof.empty() ? "" : " in the oneof " + field.oneof);
 }
 
-// Whether the name of the field with this number has come from another number, or its old one has gone to another. A later field may take the name of one that it has replaced.
+// Whether the name of the field with this number has come from another number, or its old name has gone to another. A later field may take
+// the name of one that it has replaced.
 bool has_moved(const StoredMessage& before, const StoredMessage& after, int number) {
   const auto find_name = [](const StoredMessage& fields, const std::string& name) {
     return std::ranges::find_if(fields, [&name](const auto& field) { return field.second.name == name; });

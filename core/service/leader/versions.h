@@ -1,9 +1,9 @@
 // core/service/leader/versions.h: the leader raises the service's version, and finishes what each version has begun.
 //
 // The version rises to the next one that has hooks, and only when all that the current one has begun is finished: its hooks, its fills and
-// migrations, and the tasks that its hooks have started. So each hook finds the state that it would find in a series of upgrades. Only a new cluster runs
-// all hooks before any task. The version does not rise during a CORRUPT alarm. From feature level 18 on, each step stores its schema, and
-// waits until the tables that it drops have no obstacle (state/drops.h).
+// migrations, and the tasks that its hooks have started. So each hook finds the state that it would find in a series of upgrades. Only a
+// new cluster runs all hooks before any task. The version does not rise during a CORRUPT alarm. From feature level 18 on, each step stores
+// its schema, and waits until the tables that it drops have no obstacle (state/drops.h).
 //
 // A fill or a hook that has crashed runs again once its crashes are forgotten: with another build, or when the operator enables it.
 #pragma once
@@ -25,7 +25,8 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
 
 void log_version(const CallContext& context);
 
-// This member keeps a running cluster from taking its version or its schema. Once the first of several steps to its build is taken, it no longer does.
+// This member keeps a running cluster from taking its version or its schema. Once the first of several steps to its build is taken,
+// it no longer does.
 bool holds_version(const CallContext& context);
 void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& status);
 

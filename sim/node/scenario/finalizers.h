@@ -1,4 +1,4 @@
-// sim/node/scenario/finalizers.h: members that keep an upgrade open, and the operator that finalizes it (core/node/cluster/upgrade_service.h).
+// sim/node/scenario/finalizers.h: members that keep an upgrade open, and the operator that finalizes it.
 //
 //   finalize all     every member has --upgrade-finalization=manual
 //   finalize first   only the first one has
