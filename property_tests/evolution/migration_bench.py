@@ -23,7 +23,7 @@ HOUR = 3600
 
 
 class Writer(threading.Thread):
-    """Overwrites random profiles at one member, without waiting for responses. A latency counts from the time at which the write was due."""
+    """Overwrites random profiles at one member, without waiting for responses. A latency counts from when the write was due."""
 
     def __init__(self, cluster: PeopleCluster, member: str) -> None:
         super().__init__()

@@ -82,7 +82,7 @@ Item item_or_empty(const std::map<std::string, Item, std::less<>>& items, const 
 // Returns the stored type of a table whose values have this message in the build, or an empty string.
 std::string stored_type_like(const StoredSchema& stored, const StoredSchema& build, const std::string& type) {
   for (const auto& [name, table] : build.tables) {
-    const std::string before = item_or_empty(stored.tables, name).value;
+    std::string before = item_or_empty(stored.tables, name).value;
     if (table.value == type && is_message_type(before) && reads_type(stored, before, build, type)) return before;
   }
   return {};

@@ -49,7 +49,7 @@ NumberRows moved(std::uint64_t key, std::uint64_t value) {
 std::uint64_t rewritten(std::uint64_t key, std::uint64_t value) { return 3 * value + key % 4; }
 constexpr std::uint64_t kSumKey = 1000;
 
-Numbers after_change(Change change, Numbers rows) {
+Numbers after_change(Change change, const Numbers& rows) {
   Numbers next;
   std::uint64_t sum = 0;
   for (const auto& [key, value] : rows) {
