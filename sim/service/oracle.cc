@@ -464,7 +464,9 @@ void ServiceOracle::at_end(base::Duration now) {
   if (!neglected.empty() && !is_excused && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
   const std::string unfinished = has_had_space && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
   if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
-  const base::LogIndex dropped = replay_.erasing_since();
+  // Founders with different builds pass their versions without a schema, and the leader erases nothing until it has one.
+  const bool awaits_schema = !replay_.schema() && !plan_.speaks_later.empty();
+  const base::LogIndex dropped = awaits_schema ? base::LogIndex() : replay_.erasing_since();
   const bool is_erasure_late = has_settled && dropped != base::LogIndex() && log_[dropped.value() - 1].at < settled_at;
   if (is_erasure_late) stall_ = {WorkOracle::kName, "the rows of a dropped table are never erased", {.index = dropped}};
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);

@@ -80,7 +80,7 @@ bool Replay::store_schema(const ::service::Command& command) {
   if (next->generation != (schema_ ? schema_->generation : 0) + 1 || command.number < version_ || does_drop_wait(command.number))
     return false;
 
-  if (!schema_ && erasing_since() == base::LogIndex()) dropped_at_ = entry_.index;
+  if (!schema_) dropped_at_ = entry_.index;
   if (schema_) effect_.changes.push_back({"$schema", to_text(*schema_), std::nullopt});
   effect_.changes.push_back({"$schema", text, std::string()});
   for (const auto& [name, table] : next->tables) {
@@ -101,13 +101,8 @@ void Replay::drop_tables() {
   }
 }
 
-// Founders with different builds pass their migrations without a schema, and the leader erases nothing until it has one.
 base::LogIndex Replay::erasing_since() const {
-  const auto is_done = [this](const auto& table) {
-    const std::string_view name = ::service::declared_name(table.first);
-    return table.second.empty() || (!schema_ && std::ranges::count(definition_.migrations, name, &MigrationDefinition::name) > 0);
-  };
-  return std::ranges::all_of(dropped_, is_done) ? base::LogIndex() : dropped_at_;
+  return std::ranges::all_of(dropped_, [](const auto& table) { return table.second.empty(); }) ? base::LogIndex() : dropped_at_;
 }
 
 void Replay::erase_dropped(const std::string& table, std::uint64_t count) {
