@@ -95,10 +95,12 @@ class Edit {
                                    ? "(the row of line " + std::to_string(line.number) + ", which has more than 1 MiB)"
                                    : dumped_row(line, current.digest().empty() ? std::nullopt : std::optional(current.value()));
     const std::string after = dumped_row(line, line.value);
-    if (before == after) return {};
     if (line.has_expectation && before != dumped_row(line, line.expected)) {
-      return refuse("the row is not what the line expects: " + (before.empty() ? "it does not exist" : before));
+      base::Status unexpected = refuse("the row is not what the line expects: " + (before.empty() ? "it does not exist" : before));
+      if (before != after) return unexpected;
+      if (expectations_) expectations_ = unexpected;
     }
+    if (before == after) return {};
     if (const std::string why = line.value ? why_not_put(line, current.value()) : ""; !why.empty()) return refuse(why);
 
     lockstep::EditRequest::Row& row = *request_.add_rows();
@@ -118,6 +120,9 @@ class Edit {
 
   // Prints the preview, and applies it if the flags say so.
   base::Status finish(EditClient& client, const runs::Flags& flags) {
+    // A row may equal its line by chance. Only if all do can the file have been applied before.
+    if (!expectations_ && !request_.rows().empty()) return expectations_;
+
     const std::string id = base::hex(base::hash64(request_.SerializeAsString()));
     const std::string count = std::to_string(request_.rows_size()) + (request_.rows_size() == 1 ? " row" : " rows");
     const std::string how = "run the command again with --apply --preview " + id;
@@ -159,6 +164,7 @@ class Edit {
   lockstep::EditRequest request_;
   std::string preview_;
   bool needs_preview_ = false;
+  base::Status expectations_;  // the first one that fails for a row which already equals its line
 };
 
 base::Result<int> run_edit(const std::string& program, const service::Schema& schema, const runs::Flags& flags) {

@@ -56,6 +56,15 @@ class EditTest(unittest.TestCase):
         self.edit('{"table":"count","value":5,"expect":1}', '--apply')
         wait_until(lambda: run(cluster.program, 'archive', 'list', archive).stdout.count('(edit)') == 2, 'both edits in the archive')
 
+    def test_a_row_that_equals_its_line_by_chance_fails_its_expectation(self) -> None:
+        cluster = self.start('--enable-edit')
+        cluster.call('Put', count=7)
+        count, notified = '{"table":"count","value":1,"expect":0}\n', '{"table":"notified","key":7,"expect":null}\n'
+        self.assertIn('line 1: the row is not what the line expects', self.edit(count + notified, '--apply', code=1))
+        self.assertEqual(self.dump('notified'), '')
+        self.edit(notified, '--apply')
+        self.assertIn('all rows are already as the file has them', self.edit(count + notified, '--apply'))
+
     def test_pending_work_can_only_be_erased(self) -> None:
         cluster = self.start('--enable-edit')
         cluster.call('Send', value='undeliverable')
