@@ -14,7 +14,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Writes are rejected because of a {{ $labels.alarm_type }} alarm'
-          description: 'For NOSPACE, compact and then run lockstep alarm disarm. For CORRUPT, replace the member that lockstep status shows.'
+          description: 'For NOSPACE, compact the key-value store or erase rows of the service, and then run lockstep alarm disarm. For CORRUPT, replace the member that lockstep status shows.'
       - alert: LockstepMemberDown
         expr: up{job="lockstep"} == 0
         for: 1m
@@ -73,6 +73,26 @@ groups:
         annotations:
           summary: 'Clients of {{ $labels.instance }} are waiting for memory'
           description: Look for clients that request large ranges or read their responses slowly, or raise --memory-limit.
+      - alert: LockstepKeyMemoryNearlyFull
+        expr: lockstep_key_memory_bytes{job="lockstep"} / lockstep_key_memory_max_bytes{job="lockstep"} > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The keys of {{ $labels.instance }} use {{ $value | humanizePercentage }} of their memory'
+          description: Erase rows, or raise --memory-limit. At the limit the member raises NOSPACE.
+      - alert: LockstepEntryBlocksMember
+        expr: lockstep_service_blocked_entry{job="lockstep"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} applies no entries, because a handler has crashed in one'
+          description: Run `lockstep crashes list`, which names the handler and says what the member waits for.
+      - alert: LockstepHandlerDisabled
+        expr: max by (job, method) (lockstep_service_disabled_method{job="lockstep"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'The handler {{ $labels.method }} is disabled, because it has crashed or failed twice'
+          description: The members' logs have the cause. Deploy a fixed build, or run `lockstep crashes enable`.
       - alert: LockstepUnfinishedWork
         expr: max by (job, kind, name) (lockstep_service_unfinished_work{job="lockstep",kind!~"filling|converting|retrying|upgrade|migrating|erasing|undeclared"}) > 0
         for: 5m
