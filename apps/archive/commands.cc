@@ -37,12 +37,21 @@ bool print_history(const History& history) {
   return !faults.empty();
 }
 
+void print_how_to_remove(const History& history) {
+  const std::string base = to_text(history.bases.front().name);
+  const std::string number = base.substr(base.find('-'), base.rfind('-') - base.find('-'));
+  print("  The next history does not continue this one, so its last point never expires. To remove it, delete base" + number +
+        "-* and log" + number + "-*.");
+}
+
 base::Result<int> show_status(Session& session) {
   const base::Result<const History*> chosen = choose_history(session.archive(), session.histories(), session.named_history());
   if (!chosen && session.named_history()) return base::fail(chosen.error());
   bool has_fault = false;
   for (const History& history : session.histories()) {
-    if (!session.named_history() || &history == *chosen) has_fault = print_history(history) || has_fault;
+    if (session.named_history() && &history != *chosen) continue;
+    has_fault = print_history(history) || has_fault;
+    if (is_abandoned(session.histories(), history)) print_how_to_remove(history);
   }
   if (!chosen) session.warn(chosen.error().detail);
   return has_fault ? 1 : 0;

@@ -90,6 +90,13 @@ std::string history_text(const History& history) {
          node::wall_time_text(history.end_time()) + ")";
 }
 
+bool is_abandoned(const std::vector<History>& histories, const History& history) {
+  ASSERT(&history >= &histories.front() && &history <= &histories.back());
+  if (history.bases.empty() || &history == &histories.back()) return false;
+  const History& next = *std::next(&history);
+  return archive_of(next.number) == archive_of(history.number) && (next.source.went_back() || !is_continued_by(history, next));
+}
+
 base::Result<const History*> choose_history(io::Disk& archive, const std::vector<History>& histories, std::optional<std::uint64_t> named) {
   ASSERT(!histories.empty());
   if (named) {

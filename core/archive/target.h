@@ -26,6 +26,10 @@ struct Target {
 // `2 (etcd, cluster cdf818194e3a8c32, lineage 5b1c09e2; up to index 7 at 2026-03-01T12:00:00Z)`
 std::string history_text(const History& history);
 
+// Whether the history may have writes that the next one of its archive lacks: the cluster was restored, founded anew, or went back.
+// Requires: `history` is an element of `histories`, which is a whole catalog.
+bool is_abandoned(const std::vector<History>& histories, const History& history);
+
 // Returns the one that is named, or else the newest. Requires: `histories` is a whole catalog.
 base::Result<const History*> choose_history(io::Disk& archive, const std::vector<History>& histories, std::optional<std::uint64_t> named);
 

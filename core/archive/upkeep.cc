@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/archive/target.h"
 #include "core/base/assert.h"
 
 namespace archive::inline lockstep_internal {
@@ -17,6 +18,7 @@ bool is_superseded_by(const FileName& base, const FileName& name) {
 bool has_files_before(const FileName& base, const std::vector<History>& histories) {
   const auto is_superseded = [&base](const File& file) { return is_superseded_by(base, file.name); };
   return std::any_of(histories.begin(), histories.end(), [&](const History& one) {
+    if (one.number != base.history && is_abandoned(histories, one)) return false;
     return std::any_of(one.bases.begin(), one.bases.end(), is_superseded) || std::any_of(one.logs.begin(), one.logs.end(), is_superseded);
   });
 }
@@ -64,6 +66,11 @@ void Upkeep::begin(const std::vector<History>& histories, const History& current
   unread_.clear();
   reader_.reset();
   oldest_needed_.reset();
+  abandoned_.clear();
+  for (const History& history : histories) {
+    if (is_abandoned(histories, history)) abandoned_.insert(history.number);
+  }
+
   const File* const oldest = retention_ != base::Duration() ? newest_expired_base(histories, current, now) : nullptr;
   if (oldest != nullptr && has_files_before(oldest->name, histories)) unread_.push_back(oldest_needed_.emplace(oldest->name));
 
@@ -121,6 +128,7 @@ base::Status Upkeep::remove_before(const FileName& kept) {
   // The bases go first, so that a crash leaves no base whose log seems to be missing.
   for (const bool are_bases : {true, false}) {
     for (auto name = names->begin(); name != names->end(); ++name) {
+      if (name->history != kept.history && abandoned_.contains(name->history)) continue;
       // The open file before a gap has only the times of a quiet period.
       const auto next = std::next(name);
       const bool is_left_open = name->kind == FileName::Kind::open_log && name->history == kept.history && next != names->end() &&

@@ -5,6 +5,7 @@
 // Invariants:
 //   - A file is removed only after a later base of the same archive has been read and found whole.
 //   - That base has been in the archive for the whole retention, in running time (log.proto). No jump of the wall clock makes it older.
+//   - The last point of an abandoned history (target.h) stays, because it may be the only copy of its writes.
 //
 // A crash between two removals leaves log files without a base, which the next pass removes.
 #pragma once
@@ -13,6 +14,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -54,6 +56,7 @@ class Upkeep {
   std::deque<FileName> unread_;
   std::optional<FileReader> reader_;       // reads the first file in `unread_`
   std::optional<FileName> oldest_needed_;  // likewise, while older files wait for their removal
+  std::set<std::uint32_t> abandoned_;      // the numbers of the histories that no later base replaces
   std::map<std::string, std::string> damage_;
 };
 

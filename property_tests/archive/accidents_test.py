@@ -3,6 +3,7 @@
 
 usage: accidents_test.py LOCKSTEPD LOCKSTEP [TEST...]
 """
+import re
 import shutil
 import sys
 import unittest
@@ -28,6 +29,9 @@ class AccidentsTest(ArchiveCase):
         archiver.finish()
         self.assertRegex(self.restore('--latest', code=1), '(?s)began empty.*--history.*\n  1 .*\n  2 ')
         self.assertIn('began empty', command(LOCKSTEP, 'archive', 'verify', self.archive, code=1))
+        status = command(LOCKSTEP, 'archive', 'status', self.archive)
+        named = re.findall(r'never expires. To remove it, delete (base\S+) and', status)
+        self.assertEqual([list(self.archive.glob(one)) for one in named], [sorted(self.archive.glob('base-*'))[:1]])
         self.assertRegex(self.restore('--latest', '--history=1'), '(?s)also has --history 2.*revision 2.*from history 1')
         self.assertIn(', revision 2.', self.restore('--time', quiet_time))
 

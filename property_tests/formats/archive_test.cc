@@ -101,7 +101,7 @@ TEST_CASE("a base from another archive makes no file expire") {
       {"of the same history number", 0xff, 0xcd, 1, 12, false},
       {"of another cluster", 0xff, 0xcd, 2, 12, false},
       {"from before the end of our history", 0xab, 0xff, 2, 5, false},
-      {"the first of our own next history", 0xab, 0xff, 2, 12, true},
+      {"the first of our own next history", 0xab, 0xcd, 2, 12, true},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);
@@ -119,6 +119,33 @@ TEST_CASE("a base from another archive makes no file expire") {
     REQUIRE(reopen_later(writer));
     CHECK_FALSE(disk.exists("base-001-00000000000010").value());
     CHECK_EQ(disk.exists("base-001-00000000000020").value(), !c.replaces_ours);
+  }
+}
+
+TEST_CASE("the last point of a history stays if the next one does not continue it, while the next one's files expire") {
+  for (const bool went_back : {false, true}) {
+    CAPTURE(went_back);
+    io::sim::Simulation sim(1);
+    io::Disk& disk = sim.add_node("archiver").world().disk;
+    archive::Writer writer(disk, {.retention = std::chrono::seconds(5)});
+    REQUIRE(writer.open({kArchiveBegin}));
+    REQUIRE(writer.begin_history(archive_source(0xab, 0xcd), 0));
+    archive_base(writer, 10, 0);
+    archive_entry(writer, 1);
+
+    archive::LogSource next = archive_source(0xab, went_back ? 0xcd : 0xff);
+    next.set_went_back(went_back);
+    REQUIRE(writer.begin_history(next, 0));
+    archive_base(writer, 2, 2);
+    archive_base(writer, 30, 3);
+    REQUIRE(reopen_later(writer));
+
+    const std::vector<archive::History> histories = archive::read_catalog(disk).value();
+    REQUIRE_EQ(histories.size(), 2);
+    CHECK_EQ(histories[0].extent_from(base::LogIndex(10)).last, base::LogIndex(11));
+    CHECK(disk.exists("base-001-00000000000010").value());
+    CHECK_FALSE(disk.exists("base-002-00000000000002").value());
+    CHECK(disk.exists("base-002-00000000000030").value());
   }
 }
 
