@@ -30,6 +30,8 @@ test('features_silent_voter', features_sim_exe, suite: 'sim',
 test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['replay', files('../../traces/service/pages-during-a-repair.trace.json')])
 test('features_one_sync', features_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-3200070810759-one-sync-counted-twice.trace.json')])
+test('features_refused_stream', features_sim_exe, suite: ['sim', 'slow'],
+  args: ['replay', files('../../traces/service/seed-4650393116193-stream-refused-in-turn.trace.json')])
 # Failures that were fixed (traces/README.md).
 foreach name, program : {
   'seed-16416023533094-tenth-kill-in-one-handler': jobs_sim_exe,

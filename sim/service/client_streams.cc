@@ -22,7 +22,7 @@ ClientStreams::Stream& ClientStreams::open(OperationName name, const Call& call)
   Stream& stream = streams_.emplace_back();
   stream.call = call;
   stream.call.member.reset();  // it resumes like any other
-  stream.id = oracle_.streams().on_opened(name, stream.call, now(), [&stream] { return stream.reader->is_refused(); });
+  stream.id = oracle_.streams().on_opened(name, stream.call, now(), [&stream] { return stream.reader->since_refused(); });
   const std::size_t window_bytes = size_or(plan_, kStreamWindowSize, ::service::StreamClient::Options().window_bytes);
   stream.reader.emplace(world_, std::move(members), oracle_.definition().name, call, window_bytes);
   return stream;

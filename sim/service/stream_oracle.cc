@@ -6,16 +6,17 @@
 
 namespace sim::service::inline lockstep_internal {
 
-StreamOracle::Id StreamOracle::on_opened(OperationName name, const Call& call, base::Duration now, std::function<bool()> is_refused) {
+StreamOracle::Id StreamOracle::on_opened(OperationName name, const Call& call, base::Duration now, SinceRefused since_refused) {
   ++counts_["streams_opened"];
   const PastState present{states_.last_index(), reference_.tables(), reference_.moment};
-  streams_.emplace(++opened_count_, Stream{name, StreamCheck(reference_, call), now, present, std::move(is_refused)});
+  streams_.emplace(++opened_count_, Stream{name, StreamCheck(reference_, call), now, present, std::move(since_refused)});
   return opened_count_;
 }
 
 void StreamOracle::excuse_refused(base::Duration now) {
   for (auto& [id, stream] : streams_) {
-    if (stream.is_refused() && findings_.exempt(Exemption::streams_with_memory_limit)) stream.opened_at = now;
+    const std::optional<base::Duration> since = stream.since_refused();
+    if (since && now - *since > stream.opened_at && findings_.exempt(Exemption::streams_with_memory_limit)) stream.opened_at = now - *since;
   }
 }
 

@@ -27,8 +27,9 @@ class StreamOracle {
   StreamOracle(const Definition& definition, Reference& reference, const PastStates& states, Findings& findings, Counts& counts)
       : definition_(definition), reference_(reference), states_(states), findings_(findings), counts_(counts) {}
 
-  Id on_opened(OperationName name, const Call& call, base::Duration now, std::function<bool()> is_refused);
-  // Restarts the time limit of each stream that no member serves now.
+  using SinceRefused = std::function<std::optional<base::Duration>()>;
+  Id on_opened(OperationName name, const Call& call, base::Duration now, SinceRefused since_refused);
+  // Counts the time limit of each stream from its last refusal.
   void excuse_refused(base::Duration now);
   void on_message(Id id, const std::string& message);
   // Call it when a stream ends with the status OK, or with an error that no fault explains.
@@ -50,7 +51,7 @@ class StreamOracle {
     StreamCheck check;
     base::Duration opened_at{};  // or when it was last refused
     PastState state;             // the earliest that can have given the last message
-    std::function<bool()> is_refused;
+    SinceRefused since_refused;
   };
 
   bool find_step(Stream& stream, const Answer& answer, bool is_end);

@@ -41,8 +41,12 @@ class StreamReader final : private io::Timer {
     clock_.arm(*this, begins_at_);
   }
 
-  // No member serves the stream now.
-  bool is_refused() const { return !client_.last_failure().empty(); }
+  // How long ago a member has last refused the stream; 0 if none has responded since. A member that is cut off responds to probes until
+  // it refuses the stream too.
+  std::optional<base::Duration> since_refused() const {
+    if (!client_.failed_at()) return std::nullopt;
+    return client_.last_failure().empty() ? clock_.now() - *client_.failed_at() : base::Duration();
+  }
 
  private:
   void on_ready() {

@@ -112,6 +112,7 @@ bool StreamClient::renew_metadata() {
 
 void StreamClient::retry(std::string_view failure) {
   last_failure_ = io::to_text(failover_.member()) + ": " + std::string(failure);
+  failed_at_ = world_.clock.now();
   channel_.reset();
   world_.clock.arm(*this, world_.clock.now() + failover_.on_failure());
 }

@@ -58,6 +58,8 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   std::optional<rpc::Status> status() const { return messages_.empty() ? status_ : std::nullopt; }
   // The result is empty while a member serves the stream.
   const std::string& last_failure() const { return last_failure_; }
+  // When an attempt has last failed, even if a member has responded since.
+  std::optional<base::Instant> failed_at() const { return failed_at_; }
 
  private:
   struct Probe final : rpc::ClientCall {
@@ -92,6 +94,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   std::size_t buffered_bytes_ = 0;
   std::optional<rpc::Status> status_;
   std::string last_failure_;
+  std::optional<base::Instant> failed_at_;
   Probe probe_{*this};
   std::unique_ptr<rpc::Channel> channel_;  // null while it pauses, and at the end
 };
