@@ -191,7 +191,7 @@ TEST_CASE_FIXTURE(MigratingCluster, "a row that cannot be copied keeps the sourc
   CHECK_EQ(rows_of("old"), 600);
 
   const auto reader = open(0, "Get", row("v599", {}, "new"));
-  put(0, row("10400", "mended"));
+  put(0, row("10400", "corrected"));
   CHECK(has_text(reason_for("migration"), "would succeed"));
   CHECK_FALSE(reader->end.has_value());
   resume("keys");
