@@ -13,11 +13,13 @@ struct Limits {
   std::uint64_t lease_revokes_per_scan = 500;  // limits the revocations of expired leases; scans run twice a second
   std::uint64_t lease_revokes_under_way = 16;  // proposed and not yet applied
   std::uint64_t lease_checkpoints_per_scan = 500;
-  std::uint64_t lease_pile_up = 1000;                 // from this many leases on, a new leader spreads out their expiry
-  std::uint64_t lease_expiries_per_second = 750;      // when spread out: three quarters of the revoke rate
-  std::uint64_t renewals_waiting_max = 256;           // per stream, at least 1; above it the stream is not read
-  std::uint64_t renewals_asked_max = 256;             // per stream and quorum round, at least 1
-  std::uint64_t renewals_untaken_bytes = 64U << 10U;  // a client with this much unread gets no more responses
+  std::uint64_t lease_pile_up = 1000;                  // from this many leases on, a new leader spreads out their expiry
+  std::uint64_t lease_expiries_per_second = 750;       // when spread out: three quarters of the revoke rate
+  std::uint64_t renewals_waiting_max = 256;            // per stream, at least 1; above it the stream is not read
+  std::uint64_t renewals_asked_max = 256;              // per stream and quorum round, at least 1
+  std::uint64_t renewals_untaken_bytes = 64U << 10U;   // a client with this much unread gets no more responses
+  std::uint64_t lease_keys_slice_bytes = 256U << 10U;  // of a lease's keys, copied in one turn; a longer list reserves memory
+  std::uint64_t lease_keys_joined_bytes = 64U << 10U;  // a shorter list of keys is sent in one buffer with the rest of its response
 
   // --- watchers ---
   std::uint64_t watch_told_at_once_bytes = 256U << 10U;  // a larger batch leaves the CPU caches before it is sent
@@ -25,16 +27,23 @@ struct Limits {
   // from the store instead.
   std::uint64_t watch_waiting_slices = 40;
   std::uint64_t watch_waiting_bytes = 16U << 20U;
+  // A response with prev_kv ends with the revision that reaches this size. A thousand small tombstones may have a gigabyte of previous
+  // values.
+  std::uint64_t watch_response_bytes = 8U << 20U;
+  std::uint64_t watch_fragment_bytes = UINT64_MAX;  // fragments are also limited by --max-request-bytes
+  std::uint64_t watch_shared_bytes = 4U << 10U;     // of events: copying fewer bytes is cheaper than sharing a buffer
 
   // --- transactions ---
-  std::uint64_t large_txn_fields = 500;        // above it a worker parses the request, and log entries take several turns
-  std::uint64_t large_txn_piece_bytes = 1024;  // parsed per step: a few hundred operations at worst
-  std::uint64_t large_txns_waiting = 64;       // for the worker. Each holds its bytes, and takes up to 0.5 s
+  std::uint64_t large_txn_fields = 500;              // above it a worker parses the request, and log entries take several turns
+  std::uint64_t large_txn_piece_bytes = 1024;        // parsed per step: a few hundred operations at worst
+  std::uint64_t large_txns_waiting = 64;             // for the worker. Each holds its bytes, and takes up to 0.5 s
+  std::uint64_t txn_unreserved_bytes = 256U << 10U;  // a larger response to a read-only transaction reserves memory
   // See state/response_limit.h. This limit decides the outcome of a log entry, so changing it needs a new feature level.
   std::uint64_t write_response_bytes = 64U << 20U;
 
   // --- users ---
-  std::uint64_t tokens_per_scan = 1000;  // checked for expiry in one turn; scans run every second
+  std::uint64_t tokens_per_scan = 1000;        // checked for expiry in one turn; scans run every second
+  std::uint64_t verified_tokens_max = 10'000;  // the cache of verified JWTs is emptied when it has this many
 
   // --- clients ---
   std::uint64_t observer_untaken_bytes = 64U << 10U;  // an election observer with this much unread gets no more responses

@@ -35,7 +35,7 @@ class Acceptor::Door final : public rpc::StreamHandler {
 };
 
 Acceptor::Acceptor(const io::World& world, const Options& options, rpc::Server& server, AcceptorOwner& owner)
-    : world_(world), options_(options), owner_(owner), self_(std::make_shared<Acceptor*>(this)), pool_(world.loop) {
+    : world_(world), options_(options), owner_(owner), self_(std::make_shared<Acceptor*>(this)), pool_(world.loop, options.tunnel_buffer_bytes) {
   for (const Lane lane : {Lane::control, Lane::appends, Lane::snapshots}) {
     server.add_stream(path_of(lane), std::make_shared<Door>(self_, lane));
   }

@@ -19,6 +19,8 @@ struct Options {
   // What a later version of this member would say besides, as the bytes of further fields of `Message`; others skip it (docs/formats/peer.md).
   std::string further_fields;
   std::size_t packet_bytes = 64U << 10U;        // what goes at once; a link that takes `silence_timeout` for this is as good as none
+  // A reverse connection (tunnel.h) buffers this much per direction, in addition to what its carrier has in flight. Not 0.
+  std::size_t tunnel_buffer_bytes = 256U << 10U;
 
   // What is asked of a snapshot's source at once, and how much of it may be under way, not yet taken by the other side's disk. A larger
   // piece goes alone.

@@ -35,7 +35,8 @@ class ReverseDialer::End final : public rpc::ClientCall, public TunnelCarrier {
  private:
   void on_message(std::string_view bytes) override {
     if (!std::exchange(is_used_, true)) {
-      auto tunnel = std::make_unique<Tunnel>(dialer_.world_.loop, io::to_text(address_) + " (reverse connection opened by this member)");
+      auto tunnel = std::make_unique<Tunnel>(dialer_.world_.loop, io::to_text(address_) + " (reverse connection opened by this member)",
+                                             dialer_.options_.tunnel_buffer_bytes);
       tunnel_ = tunnel.get();
       tunnel->connect(*this);
       tunnel->on_bytes(bytes);

@@ -73,7 +73,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
   Tunnel* tunnel_ = nullptr;  // null: not used yet
 };
 
-ReversePool::ReversePool(io::Loop& loop) : loop_(loop) {}
+ReversePool::ReversePool(io::Loop& loop, std::size_t tunnel_buffer_bytes) : loop_(loop), tunnel_buffer_bytes_(tunnel_buffer_bytes) {}
 
 ReversePool::~ReversePool() { drop_all(); }
 
@@ -91,7 +91,7 @@ rpc::StreamReceiver* ReversePool::accept(rpc::StreamCall& call, base::MemberId f
 }
 
 std::unique_ptr<io::Stream> ReversePool::connect(base::MemberId to, io::StreamHandler& handler) {
-  auto tunnel = std::make_unique<Tunnel>(loop_, "member " + base::to_text(to) + " (reverse connection)");
+  auto tunnel = std::make_unique<Tunnel>(loop_, "member " + base::to_text(to) + " (reverse connection)", tunnel_buffer_bytes_);
   tunnel->set_handler(handler);
   Maker& maker = makers_[to];
   if (maker.unused.empty()) {

@@ -19,7 +19,7 @@ namespace peer::inline lockstep_internal {
 
 class ReversePool final {
  public:
-  explicit ReversePool(io::Loop& loop);
+  ReversePool(io::Loop& loop, std::size_t tunnel_buffer_bytes);
   ~ReversePool();
   ReversePool(const ReversePool&) = delete;
   ReversePool& operator=(const ReversePool&) = delete;
@@ -40,6 +40,7 @@ class ReversePool final {
   };
 
   io::Loop& loop_;
+  const std::size_t tunnel_buffer_bytes_;
   std::map<std::uint64_t, std::unique_ptr<End>> ends_;  // by number
   std::map<base::MemberId, Maker> makers_;
   std::uint64_t next_number_ = 0;

@@ -11,8 +11,7 @@ namespace peer::inline lockstep_internal {
 
 namespace {
 
-constexpr std::size_t kCarriedBytesMax = 64U << 10U;     // per message
-constexpr std::size_t kTunnelBufferBytes = 256U << 10U;  // per direction, in addition to what the carrier has in flight
+constexpr std::size_t kMessagesPerBuffer = 4;
 
 }  // namespace
 
@@ -75,9 +74,10 @@ io::ReadResult Tunnel::read(std::span<std::byte> into) {
 std::size_t Tunnel::write(std::span<const std::byte> data) {
   if (carrier_ == nullptr) return 0;
   const std::size_t queued = carrier_->queued_bytes();
-  const std::size_t count = std::min(data.size(), kTunnelBufferBytes - std::min(queued, kTunnelBufferBytes));
+  const std::size_t count = std::min(data.size(), buffer_bytes_ - std::min(queued, buffer_bytes_));
   const std::string_view bytes(reinterpret_cast<const char*>(data.data()), count);
-  for (std::size_t i = 0; i < count; i += kCarriedBytesMax) carrier_->carry(bytes.substr(i, kCarriedBytesMax));
+  const std::size_t message_bytes = (buffer_bytes_ + kMessagesPerBuffer - 1) / kMessagesPerBuffer;
+  for (std::size_t i = 0; i < count; i += message_bytes) carrier_->carry(bytes.substr(i, message_bytes));
   if (count < data.size()) carrier_->want_room();
   return count;
 }
@@ -93,7 +93,7 @@ void Tunnel::pause_reading(bool paused) {
 
 // Applies backpressure to the remote side while the handler does not read.
 void Tunnel::hold_back() {
-  const bool is_full = unread_bytes() >= kTunnelBufferBytes;
+  const bool is_full = unread_bytes() >= buffer_bytes_;
   if (carrier_ == nullptr || is_full == is_held_back_) return;
   is_held_back_ = is_full;
   carrier_->pause_receiving(is_full);

@@ -35,7 +35,8 @@ class TunnelCarrier {
 class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private io::EndOfTurn {
  public:
   // Creates a tunnel that is not connected yet.
-  Tunnel(io::Loop& loop, std::string peer_text) : loop_(loop), peer_text_(std::move(peer_text)) {}
+  Tunnel(io::Loop& loop, std::string peer_text, std::size_t buffer_bytes)
+      : loop_(loop), peer_text_(std::move(peer_text)), buffer_bytes_(buffer_bytes) {}
   ~Tunnel() override;
 
   // Called by the carrier, which must outlive the tunnel or call on_lost().
@@ -62,6 +63,7 @@ class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private i
 
   io::Loop& loop_;
   const std::string peer_text_;
+  const std::size_t buffer_bytes_;  // Options::tunnel_buffer_bytes
   io::StreamHandler* handler_ = nullptr;
   TunnelCarrier* carrier_ = nullptr;  // null: not connected
   std::string input_;

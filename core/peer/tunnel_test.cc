@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/base/bytes.h"
+#include "core/peer/options.h"
 #include "io/sim/simulation.h"
 
 namespace peer::testing {
@@ -19,7 +20,9 @@ constexpr std::size_t kRoom = 256U << 10U;  // each way
 
 // The carrier and the handler of the tunnel.
 struct Ends final : TunnelCarrier, io::StreamHandler {
-  Ends() : loop(sim.add_node("m1").world().loop), tunnel(std::make_unique<Tunnel>(loop, "somebody")) { tunnel->set_handler(*this); }
+  Ends() : loop(sim.add_node("m1").world().loop), tunnel(std::make_unique<Tunnel>(loop, "somebody", Options().tunnel_buffer_bytes)) {
+    tunnel->set_handler(*this);
+  }
   void carry(std::string_view bytes) override { carried += bytes; }
   std::size_t queued_bytes() const override { return queued; }
   void want_room() override { wants_room = true; }

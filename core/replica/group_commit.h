@@ -16,27 +16,29 @@ namespace replica::inline lockstep_internal {
 
 class GroupCommit {
  public:
-  // A batch of this size is worth its sync, and waiting for more would keep the members from working in parallel.
-  static constexpr std::uint64_t kFullEntries = 16;
-  static constexpr std::uint64_t kFullBytes = 64U << 10U;
+  struct Options {
+    base::Duration interval_max{};  // with zero, no proposal waits
+    // A batch of this size is worth its sync, and waiting for more would keep the members from working in parallel.
+    std::uint64_t full_entries = 0;
+    std::uint64_t full_bytes = 0;
+  };
 
   struct Load {
     std::uint64_t uncommitted_entries = 0;
     std::uint64_t queued_entries = 0;
     std::uint64_t queued_bytes = 0;
-
-    bool is_full() const { return queued_entries >= kFullEntries || queued_bytes >= kFullBytes; }
   };
 
-  // With an interval of zero, no proposal waits.
-  explicit GroupCommit(base::Duration interval_max) : interval_max_(interval_max) {}
+  explicit GroupCommit(const Options& options) : options_(options) {}
+
+  bool is_full(const Load& load) const { return load.queued_entries >= options_.full_entries || load.queued_bytes >= options_.full_bytes; }
 
   // The leader calls this whenever its load may have changed. Returns the time until which the queued proposals wait, or nullopt if the
   // leader appends them now.
   std::optional<base::Instant> hold_until(const Load& load, base::Instant now);
 
  private:
-  const base::Duration interval_max_;
+  const Options options_;
   std::uint64_t in_flight_peak_ = 0;  // since the last batch
   base::Instant appended_at_;         // when the last batch was appended
   base::Instant deadline_;            // when the next batch is due

@@ -8,13 +8,13 @@ namespace replica::inline lockstep_internal {
 
 namespace {
 
-constexpr base::Duration kGroupInterval = std::chrono::milliseconds(1);
+constexpr GroupCommit::Options kGroupOptions{std::chrono::milliseconds(1), 16, 1000};
 
 base::Instant at_microsecond(int microseconds) { return base::Instant() + std::chrono::microseconds(microseconds); }
 
 // One proposal was appended at 0, and a second one has arrived before its commit.
 GroupCommit with_second_proposal() {
-  GroupCommit group(kGroupInterval);
+  GroupCommit group(kGroupOptions);
   REQUIRE(!group.hold_until({.queued_entries = 1}, at_microsecond(0)));
   REQUIRE(group.hold_until({.uncommitted_entries = 1, .queued_entries = 1}, at_microsecond(10)) == at_microsecond(1000));
   return group;
@@ -23,7 +23,7 @@ GroupCommit with_second_proposal() {
 }  // namespace
 
 TEST_CASE("a lone client never waits for a group commit") {
-  GroupCommit group(kGroupInterval);
+  GroupCommit group(kGroupOptions);
   for (int time = 0; time < 3000; time += 100) {
     CHECK(!group.hold_until({.queued_entries = 1}, at_microsecond(time)));
     CHECK(!group.hold_until({.uncommitted_entries = 1}, at_microsecond(time + 50)));
@@ -56,8 +56,8 @@ TEST_CASE("a group commit is shorter in a fast cluster") {
 }
 
 TEST_CASE("a full batch does not wait for a group commit") {
-  CHECK(!with_second_proposal().hold_until({1, GroupCommit::kFullEntries, 0}, at_microsecond(20)));
-  CHECK(!with_second_proposal().hold_until({1, 2, GroupCommit::kFullBytes}, at_microsecond(20)));
+  CHECK(!with_second_proposal().hold_until({1, kGroupOptions.full_entries, 0}, at_microsecond(20)));
+  CHECK(!with_second_proposal().hold_until({1, 2, kGroupOptions.full_bytes}, at_microsecond(20)));
 }
 
 }  // namespace replica

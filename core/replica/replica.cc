@@ -316,7 +316,7 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
     world_.observer.on_event(io::Forwarding{io::Forwarding::Step::received, from, first_command(*proposal)});
     if (is_running() && !proposal->items.empty() && options_.group_commit_interval > base::Duration()) {
       held_forwards_.emplace_back(from, std::move(*proposal));
-      if (forwarded_load().is_full()) release_forwards();  // the end of the turn must not get unbounded work
+      if (group_commit_.is_full(forwarded_load())) release_forwards();  // the end of the turn must not get unbounded work
       return wake();
     }
   }

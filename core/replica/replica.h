@@ -81,6 +81,8 @@ struct Options {
   std::size_t snapshots_max = 2;               // being read for others at a time
 
   base::Duration group_commit_interval{};  // the longest wait of a proposal for others (group_commit.h)
+  std::uint64_t group_commit_entries = 16;  // a batch of this size waits no longer
+  std::uint64_t group_commit_bytes = 64U << 10U;
 };
 
 class ReplicaListener {
@@ -311,7 +313,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   Proposals proposals_{options_.unapplied_entries_max};
   RateLimiter pace_;
   PaceTimer pace_timer_{*this};
-  GroupCommit group_commit_{options_.group_commit_interval};
+  GroupCommit group_commit_{{options_.group_commit_interval, options_.group_commit_entries, options_.group_commit_bytes}};
   PaceTimer group_commit_timer_{*this};
   // Forwarded proposals wait for a group commit as if they were still in the network, so a change of leader needs no special case.
   std::vector<std::pair<base::MemberId, raft::ForwardedProposal>> held_forwards_;

@@ -27,7 +27,6 @@ namespace {
 // A checkpoint that a reader kept from finishing is tried again after this long.
 constexpr base::Duration kIncompleteDelay = std::chrono::milliseconds(5);
 
-constexpr std::size_t kRecentValueMax = 16U << 10U;  // a longer one costs more to copy than it saves
 
 // A read that memory cannot answer ends its transaction with an error, and the next one begins another: that takes as long as so many rows.
 constexpr std::uint64_t kRowsOfRefusal = 8;
@@ -720,7 +719,7 @@ base::Result<std::optional<RowView>> Backend::Impl::read(Bucket bucket, std::uin
     budget().pay(io::Work::row_read, kRowsOfRefusal);
     cold_rows_.bring(*store_, id, *wait);
   }
-  if (may_be_recent && row && *row && (*row)->value.size() <= kRecentValueMax) recent_.keep(**row);
+  if (may_be_recent && row && *row && (*row)->value.size() <= options_.recent_value_bytes) recent_.keep(**row);
   return row;
 }
 

@@ -124,6 +124,7 @@ struct BackendOptions {
   std::uint64_t snapshot_wal_bytes_max = std::uint64_t{4} << 30U;
   std::uint64_t page_cache_bytes = 64U << 20U;  // of the reading connection; a quarter is for rows that were read lately (recent_rows.h),
   std::uint64_t recent_rows = 1U << 14U;        // which are so many at most
+  std::uint64_t recent_value_bytes = 16U << 10U;  // a longer value is not kept among them: it costs more to copy than it saves
   std::uint64_t cold_row_threads = 4;           // that fetch rows which are not in memory (cold_rows.h); not 0
   std::uint64_t freed_changes = 10'000;         // of a batch that is written: more are freed over several turns
   // The bulk of a `key` row is the part of its value that a start does not need. A large one is stored in a volume (volumes.h).
@@ -131,6 +132,9 @@ struct BackendOptions {
   BulkOf bulk_of = [](std::string_view value) { return value; };
   std::uint64_t bulk_bytes_min = 512;      // not 0
   std::uint64_t volume_bytes = 8U << 20U;  // in a small store; up to 64 times as much in a large one
+  std::uint64_t volume_buffer_bytes = 256U << 10U;  // appended to a volume with one write
+  // A store that is being filled syncs its volumes after this much. One sync of gigabytes would stall the WAL on the same disk.
+  std::uint64_t fill_unsynced_bytes = 4U << 20U;
   bool opens_with_bulks = true;            // false: open() reads no volume, and shows rows without their bulks
   // The whole database file is read again and again, so many bytes at a time with such pauses, and a rest behind its end (scrub.h). 0 bytes: never.
   std::uint64_t scrub_bytes = 0;

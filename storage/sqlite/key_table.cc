@@ -32,7 +32,11 @@ base::Error lost_row_error(std::uint64_t id) {
 }
 
 KeyTable::KeyTable(Store& store, Connection& connection, const BackendOptions& options)
-    : store_(store), connection_(connection), options_(options), volumes_(store, options.volume_bytes), values_(store, ReadsIn::job) {}
+    : store_(store),
+      connection_(connection),
+      options_(options),
+      volumes_(store, options.volume_bytes, options.volume_buffer_bytes),
+      values_(store, ReadsIn::job) {}
 
 base::Status KeyTable::prepare() {
   return connection_.prepare_all({{put_, put_sql(Bucket::key)},

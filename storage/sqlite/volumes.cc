@@ -14,7 +14,6 @@ namespace {
 // Volumes grow with the store, so that few files are open.
 constexpr std::uint64_t kVolumesPerStore = 16;
 constexpr std::uint64_t kVolumeGrowthMax = 64;
-constexpr std::size_t kVolumeBufferBytes = 256U << 10U;
 
 bool has_some_garbage(const Volume& volume) { return volume.bytes - volume.live_bytes > volume.bytes / 16; }
 
@@ -74,7 +73,7 @@ base::Status Volumes::append(Age age, std::uint64_t id, std::string_view bulk, B
   reference.size = bulk.size();
   add(id, reference);
   buffer_.append(bulk);
-  return buffer_.size() < kVolumeBufferBytes ? base::Status() : write_buffer();
+  return buffer_.size() < buffer_bytes_ ? base::Status() : write_buffer();
 }
 
 base::Status Volumes::begin_appending(Tip& tip) {

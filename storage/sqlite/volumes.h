@@ -54,7 +54,8 @@ class Volumes {
   // Values that survive a cleaning tend to stay long, so they do not share a volume with new ones.
   enum class Age : std::uint8_t { fresh, old };
 
-  Volumes(Store& store, std::uint64_t bytes_min) : store_(store), bytes_min_(bytes_min) {}
+  Volumes(Store& store, std::uint64_t bytes_min, std::uint64_t buffer_bytes)
+      : store_(store), bytes_min_(bytes_min), buffer_bytes_(buffer_bytes) {}
 
   // Counts a reference: each one at a start, before open().
   void add(std::uint64_t id, const BulkReference& reference);
@@ -102,6 +103,7 @@ class Volumes {
 
   Store& store_;
   const std::uint64_t bytes_min_;
+  const std::uint64_t buffer_bytes_;
   std::map<std::uint64_t, Volume> volumes_;  // by number
   std::map<std::uint64_t, Volume> committed_;
   std::uint64_t next_number_ = 1;

@@ -16,8 +16,6 @@ namespace {
 
 // Batches are a few megabytes; what they touch should stay in memory until they commit.
 constexpr std::uint64_t kWriterCacheBytes = 16U << 20U;
-// A store that is being filled syncs its volumes now and then. One sync of gigabytes would stall the WAL on the same disk.
-constexpr std::uint64_t kFilledUnsyncedBytesMax = 4U << 20U;
 
 std::int64_t as_signed(std::uint64_t value) { return static_cast<std::int64_t>(value); }
 std::uint64_t as_unsigned(std::int64_t value) { return static_cast<std::uint64_t>(value); }
@@ -308,7 +306,7 @@ base::Status Writer::fill(std::span<const RowView> rows) {
     done = put(row);
     if (!done) break;
   }
-  return commit(std::move(done), kFilledUnsyncedBytesMax);
+  return commit(std::move(done), fill_unsynced_bytes_);
 }
 
 base::Status Writer::finish_filling(const Meta& meta) {

@@ -96,7 +96,7 @@ class Writer {
 
  private:
   Writer(Store& store, Connection connection, const BackendOptions& options)
-      : connection_(std::move(connection)), keys_(store, connection_, options) {}
+      : fill_unsynced_bytes_(options.fill_unsynced_bytes), connection_(std::move(connection)), keys_(store, connection_, options) {}
   base::Status prepare();
   base::Status read_sizes();
   // Rolls back when `done` is an error. So many bytes of the volumes need not be durable yet.
@@ -109,6 +109,7 @@ class Writer {
   void roll_back();
 
   // Declared before its statements, which must go first.
+  const std::uint64_t fill_unsynced_bytes_;
   Connection connection_;
   Statement begin_, commit_, meta_read_, meta_write_, page_count_, free_count_;
   std::array<Statement, kBucketCount> put_, erase_, select_;  // but for `key`

@@ -12,7 +12,6 @@ namespace wal::inline lockstep_internal {
 namespace {
 constexpr std::size_t kSparesMax = 2;
 constexpr std::uint64_t kTightSegments = 8;  // a disk with room for fewer is nearly full
-constexpr std::size_t kRetiredAtOnce = 8;    // by one job, so that the next segment need not wait for hundreds of files to go
 }  // namespace
 
 Housekeeping::Housekeeping(const io::World& world, const Options& options, const Identity& identity,
@@ -88,7 +87,7 @@ void Housekeeping::submit_retire() {
   retiring_.to_spare.clear();
   retiring_.to_remove.clear();
   retiring_.spare_count = spares_.size();
-  const auto end = to_retire_.begin() + static_cast<std::ptrdiff_t>(std::min(to_retire_.size(), kRetiredAtOnce));
+  const auto end = to_retire_.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(to_retire_.size(), options_.retired_per_job));
   for (const ClosedSegment& segment : std::span(to_retire_.begin(), end)) {
     const bool has_room = spares_.size() + retiring_.to_spare.size() < kSparesMax;
     const bool fits = segment.bytes == segment_bytes_for(options_, 0);

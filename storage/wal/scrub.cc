@@ -35,7 +35,7 @@ void Scrub::finished() {
 
 // Reads through a window, which grows only for a batch that is larger.
 base::Status Scrub::verify(Reads reads) const {
-  constexpr std::uint64_t kWindowBytes = 256U << 10U;
+  const std::uint64_t window_bytes = round_up_to_sector(options_.scrub_window_bytes);
   const std::string path = segment_path(options_.directory, segment_.number);
   const base::Result<std::unique_ptr<io::PageFile>> file = world_.disk.open_page_file(path, io::Open::existing);
   if (!file && file.error().code == base::Code::not_found) return damaged(path, "the file is missing");
@@ -55,7 +55,7 @@ base::Status Scrub::verify(Reads reads) const {
   if (segment_.batches_end == BatchNumber()) return {};
   std::uint64_t offset = kFirstBatchOffset;
   std::uint64_t chain = checksum_of(*header);
-  for (std::uint64_t bytes = kWindowBytes; offset < segment_.bytes;) {
+  for (std::uint64_t bytes = window_bytes; offset < segment_.bytes;) {
     if (const auto count = read(offset, bytes); !count) return base::fail(count.error());
     std::uint64_t used = 0;
     while (used < window.size()) {
@@ -66,7 +66,7 @@ base::Status Scrub::verify(Reads reads) const {
       used += round_up_to_sector(batch->bytes);
     }
     if (used == 0 && offset + window.size() == segment_.bytes) break;
-    bytes = used == 0 ? 2 * bytes : kWindowBytes;
+    bytes = used == 0 ? 2 * bytes : window_bytes;
     offset += used;
   }
   return damaged(path, offset, "a batch is missing or corrupt");

@@ -41,6 +41,9 @@ struct Options {
   // Of segments that the log needs no more and keep_behind() keeps; half of the room that they and the disk have at most.
   std::uint64_t kept_bytes_max = std::uint64_t{8} << 30U;
   base::Duration scrub_delay = std::chrono::seconds(4);  // between the checks of two segments (scrub.h)
+  std::uint64_t scrub_window_bytes = 256U << 10U;  // read at once by such a check, unless a batch is larger; not 0
+  // The segments that one job retires, so that the next segment need not wait for hundreds of files to be deleted. Not 0.
+  std::uint64_t retired_per_job = 8;
 };
 
 // Everything that a log says about a member.

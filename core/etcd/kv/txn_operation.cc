@@ -89,8 +89,8 @@ bool TxnRead::execute_slice(const io::Slice& slice) {
 
 // A large response that has to wait for its first memory holds nothing meanwhile, and begins again.
 bool TxnRead::has_first_memory() {
-  constexpr std::size_t kSmallBytes = 256U << 10U;
-  if (response_.size() <= kSmallBytes || std::exchange(is_large_, true) || call_->may_build(0, *this)) return true;
+  const bool is_small = response_.size() <= context_.config.tuning.limits.txn_unreserved_bytes;
+  if (is_small || std::exchange(is_large_, true) || call_->may_build(0, *this)) return true;
   begun_count_ = 0;
   run_.reset();
   response_ = ResponseParts();

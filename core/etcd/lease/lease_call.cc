@@ -12,10 +12,6 @@
 
 namespace etcd::inline lockstep_internal {
 
-namespace {
-constexpr std::size_t kOnePieceBytes = 64U << 10U;  // a response up to this size needs no memory reservation
-}
-
 void LeaseCall::start(rpc::UnaryCall& call, Kind kind, By by, const etcdserverpb::LeaseTimeToLiveRequest& request) {
   ASSERT(call_ == nullptr);
   call_ = &call;
@@ -78,7 +74,8 @@ void LeaseCall::respond() {
   response.mutable_header()->set_revision(mvcc::to_signed(context_.machine.store().current()));
   const std::string begin = response.SerializeAsString();
   if (keys.empty()) return finish().respond(begin);
-  if (keys.size() == 1 && keys.front().size() < kOnePieceBytes) return finish().respond(begin + keys.front());
+  const bool is_short = keys.size() == 1 && keys.front().size() < context_.config.tuning.limits.lease_keys_joined_bytes;
+  if (is_short) return finish().respond(begin + keys.front());
   keys.insert(keys.begin(), begin);
   finish().respond(std::move(keys));
 }

@@ -19,7 +19,6 @@ namespace {
 constexpr base::Duration kLeaderLookInterval = std::chrono::milliseconds(50);
 constexpr base::Duration kCatchUpTimeout = std::chrono::seconds(1);
 constexpr std::uint32_t kKeys = 5;  // etcdserverpb.LeaseTimeToLiveResponse, whose last field it is
-constexpr std::size_t kKeySliceBytes = 256U << 10U;
 
 // What stands behind the other fields.
 std::string_view keys_in(std::string_view response) {
@@ -164,7 +163,8 @@ void LeaseQuestion::run_slice() {
   const Lease* const lease = context_.machine.leases().find(LeaseId{request_.id()});
   if (lease == nullptr) return answer(-1);
   if (context_.machine.leases().is_changing()) return look_again();
-  if (keys_.size() >= kKeySliceBytes && !may_build(keys_.size(), *this)) return;
+  const std::uint64_t slice_bytes = context_.config.tuning.limits.lease_keys_slice_bytes;
+  if (keys_.size() >= slice_bytes && !may_build(keys_.size(), *this)) return;
   if (!next_key_ || key_changes_ != lease->key_changes) {
     if (next_key_) world_.observer.reached(base::Mark::lease_keys_changed);
     ++begun_count_;
@@ -175,7 +175,7 @@ void LeaseQuestion::run_slice() {
   const std::uint64_t factor = mvcc::overtaken_factor(begun_count_);
   io::Slice slice(context_.loop.budget(), context_.config.tuning.walk_step_items * factor, mvcc::overtaken_shares(begun_count_));
   auto key = lease->keys.lower_bound(*next_key_);
-  const std::uint64_t size_max = keys_.size() + kKeySliceBytes * factor;
+  const std::uint64_t size_max = keys_.size() + slice_bytes * factor;
   for (; key != lease->keys.end() && keys_.size() < size_max && slice.take(io::Work::row_copied); ++key) {
     base::wire::append_message(keys_.out(), kKeys, *key);
   }

@@ -11,8 +11,6 @@ namespace etcd::inline lockstep_internal {
 
 namespace {
 
-constexpr std::size_t kSignedMax = 10'000;
-
 std::optional<std::string_view> token_of(const rpc::CallContext& call) {
   constexpr std::string_view kBearer = "Bearer ";
   std::optional<std::string_view> token = call.metadata("token");
@@ -38,6 +36,7 @@ Callers::Callers(const io::World& world, const ServerConfig& config, StateMachin
     : world_(world),
       config_(config.auth),
       has_json_gateway_(config.has_json_gateway),
+      signed_max_(config.tuning.limits.verified_tokens_max),
       machine_(machine),
       tokens_(world, config.auth.token_ttl, config.tuning.limits.tokens_per_scan) {
   machine.set_login_listener(this);
@@ -88,7 +87,7 @@ std::optional<node::Credential> Callers::read_signed(std::string_view token, bas
   std::optional<TokenClaims> claims = config_.tokens->read(token, now);
   // No token lets a client act as a member.
   if (!claims || claims->credential.auth_revision == kMemberRevision) return std::nullopt;
-  if (signed_.size() >= kSignedMax) signed_.clear();
+  if (signed_.size() >= signed_max_) signed_.clear();
   return signed_.insert_or_assign(std::string(token), std::move(*claims)).first->second.credential;
 }
 

@@ -60,6 +60,7 @@ class Callers final : public node::Authenticator, private LoginListener {
   const io::World& world_;
   const AuthConfig& config_;
   const bool has_json_gateway_;
+  const std::uint64_t signed_max_;
   StateMachine& machine_;
   SimpleTokens tokens_;
   std::map<std::string, TokenClaims, std::less<>> signed_;  // cache of the provider's verified tokens

@@ -161,7 +161,7 @@ bool CatchUp::deliver_events(io::Slice& slice) {
       continue;
     }
     using Outcome = PendingEvents::Previous::Outcome;
-    const auto previous = news_.read_previous(context_.machine.store(), *watcher, slice, read_response_bytes_max(context_.config));
+    const auto previous = news_.read_previous(context_.machine.store(), *watcher, slice, context_.config);
     if (!previous) fail(previous.error());
     if (!previous || previous->outcome == Outcome::unfinished) return false;
     if (previous->outcome == Outcome::too_large) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/etcd/request/service_context.h"
 #include "core/etcd/watch/previous_value.h"
 #include "core/etcd/work.h"
 #include "io/work_list.h"
@@ -33,8 +34,7 @@ void PendingEvents::forget(Watcher& watcher) {
 }
 
 base::Result<PendingEvents::Previous> PendingEvents::read_previous(mvcc::Store& store, Watcher& watcher, const io::Slice& slice,
-                                                                   std::uint64_t revision_bytes_max) {
-  constexpr std::uint64_t kResponseBytes = 8U << 20U;  // a thousand small tombstones may have a gigabyte of previous values
+                                                                   const ServerConfig& config) {
   Previous previous;
   if (!watcher.wants_previous) return previous;
   if (std::exchange(previous_of_, &watcher) != &watcher) previous_read_ = previous_bytes_ = revision_bytes_ = 0;
@@ -43,7 +43,7 @@ base::Result<PendingEvents::Previous> PendingEvents::read_previous(mvcc::Store& 
     Change& change = changes_[watcher.news[previous_read_]];
     if (previous_read_ > 0 && change.revision != changes_[watcher.news[previous_read_ - 1]].revision) {
       revision_bytes_ = 0;
-      if (previous_bytes_ >= kResponseBytes) {
+      if (previous_bytes_ >= config.tuning.limits.watch_response_bytes) {
         watcher.news.resize(previous_read_);
         previous = {Previous::Outcome::cut, change.revision};
         break;
@@ -54,7 +54,7 @@ base::Result<PendingEvents::Previous> PendingEvents::read_previous(mvcc::Store& 
     if (!event) return base::fail(event.error());
     previous_bytes_ += (*event)->bytes().size();
     revision_bytes_ += (*event)->bytes().size();
-    if (revision_bytes_ > revision_bytes_max) {
+    if (revision_bytes_ > read_response_bytes_max(config)) {
       previous = {Previous::Outcome::too_large, change.revision};
       break;
     }

@@ -17,6 +17,7 @@
 
 #include "core/base/intrusive_list.h"
 #include "core/base/result.h"
+#include "core/etcd/config.h"
 #include "core/etcd/watch/watch_events.h"
 #include "core/etcd/watch/watch_index.h"
 #include "core/etcd/watch/watcher.h"
@@ -67,7 +68,7 @@ class PendingEvents {
   };
   // Reads the previous values of the watcher's changes, if it asked for prev_kv. Each is a row read, and one revision may have a million.
   // An error is a disk error.
-  base::Result<Previous> read_previous(mvcc::Store& store, Watcher& watcher, const io::Slice& slice, std::uint64_t revision_bytes_max);
+  base::Result<Previous> read_previous(mvcc::Store& store, Watcher& watcher, const io::Slice& slice, const ServerConfig& config);
   // All events noted for the watcher. Valid until the next call. An error is a disk error.
   base::Result<const EventBatch*> events_for(mvcc::Store& store, const Watcher& watcher);
   // The revision of the first of those events. Requires: there is one.

@@ -169,7 +169,7 @@ void WatchHub::deliver_some(io::Slice& slice, std::size_t bytes_max) {
       if (!slice.take(work::kWatcherTold)) return;
       if (watcher->sink.has_room()) {
         using Outcome = PendingEvents::Previous::Outcome;
-        const auto previous = entry.news.read_previous(context_.machine.store(), *watcher, slice, read_response_bytes_max(context_.config));
+        const auto previous = entry.news.read_previous(context_.machine.store(), *watcher, slice, context_.config);
         if (!previous) return on_read_failed(previous.error());
         if (previous->outcome == Outcome::unfinished) return;
         if (previous->outcome == Outcome::too_large) {  // never cut: an entry is one revision

@@ -19,7 +19,6 @@ namespace {
 
 constexpr std::string_view kEmptyRange = "mvcc: watcher range is empty";
 constexpr std::string_view kDuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
-constexpr std::size_t kSharedBytes = 4U << 10U;                // of events: copying fewer bytes is cheaper than sharing a buffer
 constexpr std::uint64_t kFragmentOverheadBytes = 512U << 10U;  // what a response may exceed a request by
 
 // When a watch is denied, etcd puts the whole gRPC status into the cancel reason (behaviour reference, Watch §4.1).
@@ -228,7 +227,8 @@ bool WatchStream::has_room() const { return call_ == nullptr || call_->has_room(
 
 void WatchStream::keep_behind(Watcher& watcher) {
   behind_.push_back(watcher);
-  call_->want_room();
+  // A response that was cut leaves its watcher behind even on a closed stream, whose watchers are removed over several turns.
+  if (call_ != nullptr) call_->want_room();
 }
 
 void WatchStream::on_room() { hub_.on_room(behind_); }
@@ -237,7 +237,9 @@ void WatchStream::send_events(const Watcher& watcher, mvcc::Revision at, const E
   ASSERT(!events.is_empty());
   if (call_ == nullptr) return;
   std::size_t fragment_bytes_max = SIZE_MAX;
-  if (watcher.may_fragment) fragment_bytes_max = static_cast<std::size_t>(context_.config.max_request_bytes + kFragmentOverheadBytes);
+  const Limits& limits = context_.config.tuning.limits;
+  if (watcher.may_fragment)
+    fragment_bytes_max = std::min(context_.config.max_request_bytes + kFragmentOverheadBytes, limits.watch_fragment_bytes);
   io::Budget& budget = context_.loop.budget();
   if (call_->queued_bytes() == 0) budget.pay(work::kStreamWoken);
   budget.pay(io::Work::kilobyte, events.bytes().size() / 1024);
@@ -245,7 +247,7 @@ void WatchStream::send_events(const Watcher& watcher, mvcc::Revision at, const E
   const std::string_view header = hub_.header_at(at);
   for (std::size_t first = 0; first < events.count();) {
     const std::size_t count = fitting_events(events, first, header.size(), fragment_bytes_max);
-    if (count == events.count() && events.bytes().size() >= kSharedBytes) {
+    if (count == events.count() && events.bytes().size() >= limits.watch_shared_bytes) {
       head_.assign(header).append(watcher.words);
       call_->send(head_, events.shared());
       break;

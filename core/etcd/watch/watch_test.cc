@@ -292,6 +292,21 @@ TEST_CASE("the more watchers learn of the past together, the less a turn gathers
   CHECK_EQ(events_of_first_response(10), 1);
 }
 
+TEST_CASE("a stream may close while responses with prev_kv are being cut for its watchers") {
+  ServerConfig config;
+  config.tuning.limits.watch_response_bytes = 1;
+  config.tuning.walk_step_items = 1;
+  WatchFixture f(config);
+  WatchRequest request = TestWatch::request_of("a", "c", 2);
+  request.mutable_create_request()->set_prev_kv(true);
+  TestWatch watch(*f.test.channel);
+  for (int i = 0; i < 3000; ++i) watch.send(request);
+  f.test.sim.run_until([&] { return !watch.responses.empty() && watch.responses.back().events_size() > 0; }, 1s);
+  f.test.channel->cancel(watch);
+  f.test.sim.run_for(1s);
+  CHECK_EQ(f.create(request), "id=0 rev=5 created\nid=0 rev=5 +a=1@2\nid=0 rev=5 +b=1@3\nid=0 rev=5 +a=2@4(1)\nid=0 rev=5 -b@5(1)\n");
+}
+
 TEST_CASE("old changes that nobody watches count for the bytes of a turn too") {
   ServerConfig config;
   config.tuning.watch_slice_bytes = 4'000;

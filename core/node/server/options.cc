@@ -51,12 +51,15 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.page_cache_bytes = tuning.store_page_cache_bytes;
   options.bulk_bytes_min = tuning.store_bulk_bytes_min;
   options.volume_bytes = tuning.store_volume_bytes;
+  options.volume_buffer_bytes = tuning.store_volume_buffer_bytes;
+  options.fill_unsynced_bytes = tuning.store_fill_unsynced_bytes;
   options.opens_with_bulks = false;
   options.scrub_bytes = tuning.store_scrub_bytes;
   options.scrub_delay = tuning.store_scrub_delay;
   options.scrub_rest = tuning.store_scrub_rest;
   options.freed_changes = tuning.freed_changes;
   options.recent_rows = tuning.recent_rows;
+  options.recent_value_bytes = tuning.recent_value_bytes;
   options.free_bytes_min = 2 * tuning.log_segment_bytes;  // for the next WAL segment, and for one at a restart
   return options;
 }
@@ -72,6 +75,8 @@ wal::Options log_options(const Tuning& tuning) {
   options.segment_bytes = tuning.log_segment_bytes;
   options.kept_bytes_max = tuning.kept_on_disk_bytes_max;
   options.scrub_delay = tuning.log_scrub_delay;
+  options.scrub_window_bytes = tuning.log_scrub_window_bytes;
+  options.retired_per_job = tuning.log_retired_per_job;
   options.idle_proof_delay = tuning.log_proof_delay;
   options.room_retry_delay = tuning.log_retry_delay;
   return options;
@@ -91,6 +96,8 @@ replica::Options replica_options(const Config& config, const Tuning& tuning) {
   options.write_batch_bytes = tuning.write_batch_bytes;
   options.apply_slice_bytes = tuning.apply_slice_bytes;
   options.group_commit_interval = tuning.group_commit_interval;
+  options.group_commit_entries = tuning.group_commit_entries;
+  options.group_commit_bytes = tuning.group_commit_bytes;
   options.apply_slice_entries = tuning.apply_slice_entries;
   options.unmaterialised_bytes_max = tuning.unmaterialised_bytes_max;
   options.unapplied_entries_max = tuning.unapplied_entries_max;

@@ -64,6 +64,7 @@ constexpr std::array kTuningRanges = {
     TuningRange{"unread_output_timeout_ms", 1000, 16'000, set_delay<&Tuning::unread_output_timeout>},
     TuningRange{"partial_request_timeout_ms", 3000, 16'000, set_delay<&Tuning::partial_request_timeout>},
     TuningRange{"peer_packet_bytes", 256, 16 << 10, set_peer_count<&peer::Options::packet_bytes>},
+    TuningRange{"peer_tunnel_buffer_bytes", 512, 16 << 10, set_peer_count<&peer::Options::tunnel_buffer_bytes>},
     // Together, the longest wait and the timeout stay within kReconnectedWithin (sim/oracles/hindrances.h).
     TuningRange{"peer_redial_first_ms", 1, 100, set_peer_delay<&peer::Options::redial_first>},
     TuningRange{"peer_redial_last_ms", 100, 1000, set_peer_delay<&peer::Options::redial_last>},
