@@ -7,7 +7,7 @@ Include arrows (arrows.py), banned names (names.py), the shape of files (shape.p
 that each header compiles alone (headers.py); that every mark stands somewhere (marks.py), and
 that files can be compiled together (unity.py). Prints one line per finding; the exit code says whether there were any.
 Each section of etcd's contract that is cited exists (citations.py). Text uses the standard terms (words.py).
-Recordings keep the query parameters that endpoints read (parameters.py). Seeds vary every tuning limit (limits.py).
+Recordings keep the query parameters that endpoints read (parameters.py). Seeds vary every limit (limits.py).
 """
 import sys
 

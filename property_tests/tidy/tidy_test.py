@@ -245,6 +245,26 @@ class Limits(unittest.TestCase):
         self.assertEqual(len(found), 1, found)
         self.assertIn('Limits::forgotten', found[0])
 
+    def constant_findings(self, code, listed=''):
+        sources = [Source('storage/wal/a.cc', code), Source('property_tests/tidy/fixed_limits.txt', f'A reason.\n  storage/wal/a.cc {listed}\n')]
+        return [str(f) for f in findings_of(sources)]
+
+    def test_a_constant_that_limits_is_found_by_its_name_its_value_or_its_use(self):
+        for code in ('constexpr int kRowsMax = 5;\n', 'constexpr std::size_t kResponseBytes = 8U << 20U;\n',
+                     'constexpr int kFew = 8;\nbool f(int a, int b) { return a < 2 * b + kFew; }\n',
+                     'constexpr int kFew = 8;\nint f(int a) { return std::min(a, kFew); }\n'):
+            found = self.constant_findings(code)
+            self.assertEqual(len(found), 1, (code, found))
+            self.assertIn('storage/wal/a.cc:1: seeds do not vary k', found[0])
+
+    def test_a_listed_limit_and_a_field_number_are_not_found(self):
+        self.assertEqual(self.constant_findings('constexpr int kRowsMax = 5;\nconstexpr int kKey = 1;\n', 'kRowsMax'), [])
+
+    def test_a_listed_limit_that_no_longer_exists_is_found(self):
+        found = self.constant_findings('', 'kRowsMax')
+        self.assertEqual(len(found), 1, found)
+        self.assertIn('has no limit kRowsMax', found[0])
+
 
 class Parameters(unittest.TestCase):
     def test_an_unlisted_and_an_unread_parameter_are_found(self):
