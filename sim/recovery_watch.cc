@@ -46,7 +46,8 @@ RecoveryWatch::RecoveryWatch(Course& course, const RecoveryRules& rules)
     : course_(course),
       rules_(rules),
       needless_(rules_, hindrances_, view_, course.findings),
-      steady_(rules_, hindrances_, view_, course.findings) {
+      steady_(rules_, hindrances_, view_, course.findings),
+      group_commit_(rules_, hindrances_, view_, course.findings) {
   const Plan& plan = course.plan;
   const bool has_rates = std::ranges::any_of(plan.rates, [](const auto& rate) { return rate.second > 0 && causes_faults(rate.first); });
   if (!has_rates && plan.pins.empty()) return;
@@ -74,6 +75,7 @@ void RecoveryWatch::on_event(std::uint32_t member, const io::Event& event) {
   if (std::ranges::any_of(course_.members[member]->node().observation().new_marks, is_overload)) hindrances_.hinder_cluster(now());
   needless_.on_event(member, event, now());
   view_.on_event(member, event, now());
+  group_commit_.on_event(member, event, now());
   if (std::holds_alternative<io::Recovered>(event)) {
     hindrances_.on_up(member, now());
     read_configuration();
@@ -81,7 +83,7 @@ void RecoveryWatch::on_event(std::uint32_t member, const io::Event& event) {
              appended != nullptr && appended->kind == base::EntryKind::configuration) {
     changed_at_ = std::max(changed_at_, appended->id.index);
     course_.findings.exempt(Exemption::hindered_by_membership);
-    hindrances_.hinder_cluster(now() + kLongTimeoutsEndWithin);
+    hindrances_.hinder_by_change(now(), now() + kLongTimeoutsEndWithin);
   }
 }
 
@@ -94,6 +96,8 @@ void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
   // The member asks its peers again within this time.
   if (probe == base::Mark::service_state_too_old && course_.findings.exempt(Exemption::hindered_by_old_state))
     hindrances_.hinder_member(member, now() + 2 * rules_.election_timeout);
+  if (is_transfer || probe == base::Mark::proposal_passed_on || probe == base::Mark::proposal_beyond_uncommitted)
+    group_commit_.on_refused(member, now());
   needless_.on_probe(member, probe, now());
   if (probe == base::Mark::gate_kept) steady_.on_log_full(member, now());
 }
@@ -121,14 +125,16 @@ void RecoveryWatch::on_broken(std::uint32_t member) {
   has_lost_power_ = true;
 }
 
-// A client notices a dead connection, or a machine without a member, only when it next uses that.
+// A client notices a dead connection only when it next uses it.
 void RecoveryWatch::on_waited(const ClientWait& wait) {
   const bool may_be_half_open = course_.faults.node.half_open_per_million > 0 && has_lost_power_;
-  if (!may_be_half_open && course_.plan.spares == 0) steady_.on_waited(wait, now());
+  if (!may_be_half_open || wait.member == ClientWait::kLeader) steady_.on_waited(wait, now());
   else course_.findings.exempt(Exemption::waits_on_dead_connections);
 }
 
 void RecoveryWatch::after_turn() {
+  for (Member* const member : course_.members)
+    group_commit_.after_turn(member->number(), member->node().host().ready_at().since_start(), now());
   if (now() < looked_at_ + kWatchLookInterval) return;
   if (changed_at_ > base::LogIndex()) read_configuration();
   prolong_slow_faults();
@@ -145,17 +151,20 @@ void RecoveryWatch::read_configuration() {
   if (committed == nullptr) return;
   bool is_changing =
       std::ranges::any_of(course_.members, [this](const Member* one) { return course_.oracles.has_open_change(one->name()); });
+  bool lacks_learner = false;
   std::vector<std::uint32_t> voters;
   std::vector<std::uint32_t> learners;
   for (const raft::Member& member : committed->configuration.members) {
     const auto name = configurations.names().find(member.id);
-    is_changing = is_changing || name == configurations.names().end() || member.is_leaving;
-    if (name != configurations.names().end()) (member.is_learner ? learners : voters).push_back(Hindrances::number_of(name->second));
+    const bool has_started = name != configurations.names().end();
+    if (!has_started && member.is_learner && changed_at_ > base::LogIndex()) lacks_learner = true;
+    else is_changing = is_changing || !has_started || member.is_leaving;
+    if (has_started) (member.is_learner ? learners : voters).push_back(Hindrances::number_of(name->second));
   }
-  // Without members, nothing is judged.
+  // Without members, nothing is judged. The voters must respond to the addition of a learner before that can start.
   if (is_changing) hindrances_.set_members({}, {});
   else hindrances_.set_members(std::move(voters), std::move(learners));
-  if (is_changing && changed_at_ > base::LogIndex()) hindrances_.hinder_cluster(now() + kLongTimeoutsEndWithin);
+  if ((is_changing || lacks_learner) && changed_at_ > base::LogIndex()) hindrances_.hinder_by_change(now(), now() + kLongTimeoutsEndWithin);
 }
 
 // A job or a turn that has begun on a slow disk stays slow, and a narrow link keeps its pace for the bytes that it has taken.

@@ -1,4 +1,4 @@
-// sim/recovery_watch.h: records the hindrances of a run, and feeds the oracles of needless recovery and of steady progress.
+// sim/recovery_watch.h: records the hindrances of a run, and feeds the oracles of needless recovery, steady progress and group commit.
 //
 // It only observes: it schedules nothing, so a run has the same turns with and without it.
 #pragma once
@@ -8,6 +8,7 @@
 
 #include "core/base/result.h"
 #include "sim/oracles/cluster_view.h"
+#include "sim/oracles/group_commit_oracle.h"
 #include "sim/oracles/hindrances.h"
 #include "sim/oracles/needless_recovery_oracle.h"
 #include "sim/oracles/steady_progress_oracle.h"
@@ -50,6 +51,7 @@ class RecoveryWatch {
   ClusterView view_;
   NeedlessRecoveryOracle needless_;
   SteadyProgressOracle steady_;
+  GroupCommitOracle group_commit_;
 
   base::Duration looked_at_{};
   base::Duration counted_at_{};

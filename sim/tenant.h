@@ -76,7 +76,7 @@ class Machines {
   virtual void cut_client_power(std::uint32_t client, base::Duration down) { kill_client(client, down); }
   // It executes nothing for a while.
   virtual void pause_client(std::uint32_t client, base::Duration time) = 0;
-  // For the oracle of steady progress. Clients call it when a wait ends.
+  // For the oracle of steady progress. See client_wait.h.
   virtual void on_waited(const ClientWait& /*wait*/) {}
 
  protected:

@@ -76,6 +76,20 @@ void Hindrances::hinder_clients(base::Duration until) { clients_until_ = std::ma
 
 void Hindrances::hinder_cluster(base::Duration until) { cluster_until_ = std::max(cluster_until_, until); }
 
+void Hindrances::hinder_by_change(base::Duration now, base::Duration until) {
+  if (now > change_until_) {
+    previous_change_until_ = change_until_;
+    change_began_at_ = now;
+  }
+  change_until_ = std::max(change_until_, until);
+}
+
+Hindrances Hindrances::without_change_since(base::Duration since) const {
+  Hindrances others = *this;
+  if (change_began_at_ >= since) others.change_until_ = previous_change_until_;
+  return others;
+}
+
 void Hindrances::hinder_link(std::uint32_t one, std::uint32_t other, base::Duration until) {
   link_until_[one][other] = link_until_[other][one] = std::max(link_until_[one][other], until);
 }
@@ -91,7 +105,7 @@ void Hindrances::prolong_links(base::Duration since, base::Duration until) {
 }
 
 base::Duration Hindrances::member_free_from(std::uint32_t member) const {
-  return std::max({cluster_until_, member_until_[member], up_since_[member].value_or(kForever)});
+  return std::max({cluster_until_, change_until_, member_until_[member], up_since_[member].value_or(kForever)});
 }
 
 base::Duration Hindrances::pair_free_from(std::uint32_t one, std::uint32_t other) const {

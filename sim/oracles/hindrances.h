@@ -20,6 +20,12 @@ namespace sim::inline lockstep_internal {
 // After a hindrance, members need this long until their connections work: a dial may have to time out, after 2 s, and the next one follows
 // within 1 s (core/peer/options.h).
 inline constexpr base::Duration kReconnectedWithin = std::chrono::milliseconds(3500);
+// The leader counts a member as healthy once it has been connected for this long (core/node/cluster/membership.cc). The member has caught
+// up by then.
+inline constexpr base::Duration kHealthyAfter = std::chrono::seconds(5);
+// This long after the faults, even hung disk calls have ended and their members are free. Plans put requests here whose waits are to be
+// judged in every run.
+inline constexpr base::Duration kUnhinderedAfter = std::chrono::seconds(17);
 
 class Hindrances {
  public:
@@ -37,6 +43,10 @@ class Hindrances {
   void hinder_member(std::uint32_t member, base::Duration until);
   void hinder_clients(base::Duration until);
   void hinder_cluster(base::Duration until);
+  // A membership change hinders the whole cluster. Changes whose hindrances overlap count as one.
+  void hinder_by_change(base::Duration now, base::Duration until);
+  // Returns these hindrances without the last membership change, if that began at `since` or later.
+  Hindrances without_change_since(base::Duration since) const;
   // A member is hindered from on_down() until on_up(), and also before its first on_up().
   void on_down(std::uint32_t member) { up_since_[member].reset(); }
   void on_up(std::uint32_t member, base::Duration now) { up_since_[member] = now; }
@@ -68,6 +78,9 @@ class Hindrances {
   std::vector<std::uint32_t> voters_;
   std::vector<std::uint32_t> members_;
   base::Duration cluster_until_{};
+  base::Duration change_began_at_{};
+  base::Duration change_until_{};
+  base::Duration previous_change_until_{};
   base::Duration clients_until_{};
   std::array<std::optional<base::Duration>, kMembersMax> up_since_{};
   std::array<base::Duration, kMembersMax> member_until_{};

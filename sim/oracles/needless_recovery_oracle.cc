@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/base/mark.h"
+#include "sim/exemptions.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -121,7 +122,8 @@ void NeedlessRecoveryOracle::on_snapshot(std::uint32_t leader, std::uint32_t mem
     return report(member, "was sent a second snapshot, although nothing hindered the first");
   }
   const bool is_known = follower.term == sender.term && follower.known > base::LogIndex();
-  if (!is_known || hindrances_.member_free_from(leader) > follower.current_at) return;
+  if (!is_known && findings_.exempt(Exemption::snapshot_for_unknown_follower)) return;
+  if (hindrances_.member_free_from(leader) > follower.current_at) return;
   const std::string missed = " (" + base::to_text(follower.known.next()) + " to " + base::to_text(sender.last) + ")";
   if (sender.dropped <= follower.known) report(member, "was sent a snapshot, although the leader has all entries that it lacks" + missed);
   else if (should_retain_after(follower.known, sender.last))
@@ -147,6 +149,7 @@ void NeedlessRecoveryOracle::on_shutdown(std::uint32_t member, base::Duration no
   const auto current_lately = static_cast<std::size_t>(std::ranges::count_if(hindrances_.voters(), was_current_lately));
   if (!others.empty() && others.size() >= hindrances_.voters().size() / 2 && current_lately == others.size() + 1)
     handover_ = {member, now, std::move(others)};
+  else if (hindrances_.voters().size() > 1) findings_.exempt(Exemption::handover_beside_lagging_voter);
 }
 
 void NeedlessRecoveryOracle::on_io_failure(std::uint32_t member, std::string_view error, base::Duration now) {

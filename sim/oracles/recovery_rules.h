@@ -16,6 +16,8 @@ struct RecoveryRules {
   bool judges_clients = true;  // false if a client may rightly wait for other clients
   // How long a restarted member waits for the other members' hashes before it becomes ready. Zero if it does not compare them.
   base::Duration initial_check_timeout{};
+  base::Duration request_timeout = std::chrono::seconds(7);  // after which a member gives up a write that was lost
+  base::Duration group_commit_interval{};
 };
 
 }  // namespace sim

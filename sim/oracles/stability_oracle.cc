@@ -52,7 +52,7 @@ void StabilityOracle::on_event(std::string_view member, const io::Event& event) 
   if (rest == at_rest_.end()) return;
   if (const auto* const taken = std::get_if<io::PartTaken>(&event)) {
     report_violation(member, "changed its role or leader in term " + base::to_text(taken->term));
-  } else if (rest->second.is_beside_broken) {
+  } else if (rest->second.is_beside_broken && findings_.exempt(Exemption::idle_beside_broken)) {
     return;
   } else if (std::holds_alternative<io::SnapshotBegun>(event)) {
     report_violation(member, "sent a snapshot to a member that is up to date");

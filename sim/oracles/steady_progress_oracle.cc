@@ -99,26 +99,45 @@ void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t lead
   }
 }
 
+base::Duration SteadyProgressOracle::served_from(const ClientWait& wait, std::uint32_t member, std::uint32_t leader,
+                                                 base::Duration began_at) const {
+  const auto connected_at = [&](base::Duration free_from) {
+    return std::max(std::max(free_from, hindrances_.clients_free_from()) + kReconnectedWithin, view_[leader].role_since);
+  };
+  switch (wait.needs) {
+    case ClientWait::Needs::quorum: break;
+    case ClientWait::Needs::voters:
+      return connected_at(hindrances_.without_change_since(began_at).free_from(hindrances_.voters())) + kHealthyAfter;
+    case ClientWait::Needs::all_members: return connected_at(hindrances_.free_from(hindrances_.members())) + kHealthyAfter;
+  }
+  // The member gets time to catch up, which check_member() limits.
+  const base::Duration free_from = std::max(hindrances_.quorum_free_from(leader), hindrances_.pair_free_from(leader, member));
+  return std::max(connected_at(free_from), behind_at_[member]);
+}
+
 void SteadyProgressOracle::on_waited(const ClientWait& wait, base::Duration now) {
   const std::optional<std::uint32_t> leader = view_.leader();
-  if (!leader || (wait.failure.empty() && wait.waited <= kStallMax)) return;
-  if (!rules_.judges_clients && findings_.exempt(Exemption::waits_with_memory_limit)) return;
-  const base::Duration free_from =
-      std::max({hindrances_.quorum_free_from(*leader), hindrances_.pair_free_from(*leader, wait.member), hindrances_.clients_free_from()});
-  // The member gets time to catch up, which check_member() limits.
-  const base::Duration served_from = std::max({free_from + kReconnectedWithin, view_[*leader].role_since, behind_at_[wait.member]});
+  const base::Duration limit = kStallMax + wait.allowance;
+  if (!leader || (wait.failure.empty() && wait.waited <= limit)) return;
+  const bool has_client = wait.member != ClientWait::kLeader;
+  const std::uint32_t member = has_client ? wait.member : *leader;
+  if (std::ranges::count(hindrances_.voters(), member) == 0) return;  // only voters serve all requests
+  if (!rules_.judges_clients && has_client && findings_.exempt(Exemption::waits_with_memory_limit)) return;
+  const base::Duration began_at = now - wait.waited - wait.lead_time;
+  base::Duration since = served_from(wait, member, *leader, began_at);
   // A refusal may have been on its way while the member learned of the leader.
-  const bool began_later = now - wait.waited >= served_from + kBehindAfter;
-  const base::Duration stall = std::min(wait.waited, now - served_from);
-  const std::string client = "client " + std::to_string(wait.client);
-  if (!began_later && !wait.survives_election && stall > kStallMax) findings_.exempt(Exemption::write_lost_in_election);
+  const bool began_later = began_at >= since + kBehindAfter;
+  const std::string client = has_client ? "client " + std::to_string(wait.client) : "its clients";
   if (began_later && !wait.failure.empty()) {
-    findings_.report(VerdictKind::liveness, kName,
-                     client + " did not get " + std::string(wait.what) + " from " + member_name(wait.member) +
-                         ", although nothing hindered that: " + std::string(wait.failure));
-  } else if ((began_later || wait.survives_election) && stall > kStallMax) {
-    report(wait.member, "let " + client + " wait for " + std::string(wait.what), stall);
+    return findings_.report(VerdictKind::liveness, kName,
+                            client + " did not get " + std::string(wait.what) + " from " + member_name(member) +
+                                ", although nothing hindered that: " + std::string(wait.failure));
   }
+  if (std::min(wait.waited, now - since) <= limit) return;
+  if (!began_later && wait.may_be_dropped && findings_.exempt(Exemption::progress_request_dropped)) return;
+  if (!began_later && !wait.survives_election && findings_.exempt(Exemption::write_lost_in_election)) since += rules_.request_timeout;
+  const base::Duration stall = std::min(wait.waited, now - since);
+  if (stall > limit) report(member, "let " + client + " wait for " + std::string(wait.what), stall);
 }
 
 void SteadyProgressOracle::on_log_full(std::uint32_t member, base::Duration now) {

@@ -6,7 +6,7 @@
 //   - a quorum without a leader starts an election, and soon has a leader;
 //   - a leader with such a quorum commits, and makes space in a full log;
 //   - a member that reaches such a leader follows it, applies what is committed, and becomes ready;
-//   - a client of such a member gets its response, its lease renewal or its watch event.
+//   - a client of such a member gets whatever it waits for (client_wait.h).
 #pragma once
 
 #include <array>
@@ -42,6 +42,8 @@ class SteadyProgressOracle {
   void check_election(base::Duration now);
   void check_commit(std::uint32_t leader, base::Duration free_from, base::Duration now);
   void check_member(std::uint32_t member, std::uint32_t leader, base::Duration free_from, base::Duration now);
+  // The time from which nothing may delay what the client waits for.
+  base::Duration served_from(const ClientWait& wait, std::uint32_t member, std::uint32_t leader, base::Duration began_at) const;
   void report(std::uint32_t member, const std::string& what, base::Duration lasting);
 
   const RecoveryRules& rules_;

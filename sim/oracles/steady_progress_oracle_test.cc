@@ -145,6 +145,57 @@ TEST_CASE_FIXTURE(ScriptedCluster, "a read must not wait long after an election,
   CHECK(has_found(SteadyProgressOracle::kName, "let client 0 wait"));
 }
 
+TEST_CASE_FIXTURE(ScriptedCluster, "a wait that an election has interrupted ends with the request's timeout, unless it may be dropped") {
+  crash(0);
+  wait(1s);
+  for (const std::uint32_t member : {1U, 2U}) follow(member, 1, 2);
+  ClientWait seen{.member = 2, .what = "a lock", .waited = 2s, .lead_time = 10s};
+  std::string words;
+  SUBCASE("before the timeout") { wait(7s); }
+  SUBCASE("after the timeout") {
+    wait(8s);
+    words = "wait for a lock";
+  }
+  SUBCASE("it may be dropped") {
+    wait(8s);
+    seen.may_be_dropped = true;
+  }
+  steady.on_waited(seen, now);
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "the leader's own work may take its allowance longer") {
+  ClientWait seen{.member = ClientWait::kLeader, .what = "an expiry", .waited = 3700ms, .allowance = 3s};
+  steady.on_waited(seen, now);
+  CHECK(findings.is_clean());
+  seen.waited = 3900ms;
+  steady.on_waited(seen, now);
+  CHECK(has_found(SteadyProgressOracle::kName, "m1 let its clients wait for an expiry"));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a promotion excuses other waits, but not that for its own response") {
+  ClientWait seen{.what = "a membership change", .waited = 2s, .needs = ClientWait::Needs::voters};
+  std::string words;
+  SUBCASE("its own response") { words = "wait for a membership change"; }
+  SUBCASE("another request") { seen.needs = ClientWait::Needs::quorum; }
+  SUBCASE("an earlier change") { hindrances.hinder_by_change(now - 1s, now + 7s); }
+  SUBCASE("a voter was paused") { pause(2, 1ms); }
+  hindrances.hinder_by_change(now + 1ms, now + 8s);
+  wait(2s);
+  steady.on_waited(seen, now);
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a learner is refused as not ready only after a hindrance of some member") {
+  hindrances.set_members({0, 1}, {2});
+  std::string words;
+  SUBCASE("all are free") { words = "did not get a promotion"; }
+  SUBCASE("the learner was paused") { pause(2, 1ms); }
+  wait(8s);
+  steady.on_waited({.what = "a promotion", .failure = "not ready", .needs = ClientWait::Needs::all_members}, now);
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
 TEST_CASE_FIXTURE(ScriptedCluster, "a member must truncate a full log") {
   const std::uint32_t leader = 0;
   const std::uint32_t follower = 1;

@@ -169,6 +169,7 @@ constexpr Promise kPromises[] = {
     {"repaired", "after all faults have ended, every damaged member serves as a voter again, without an operator"},
     {"turns", "a member splits its work into short turns, so that no request blocks the others for long"},
     {"needless recovery", "the cluster holds an election, sends a snapshot, reconnects or retries only when a fault explains that"},
+    {"group commit", "a leader holds a proposal back for at most the interval of its group commit"},
     {"steady progress", "members that no fault hinders elect a leader, commit, apply and respond without stalling"},
     {"hang", "the code under test returns from each turn of the event loop, and does not block"},
     {"process", "the code under test does not crash, and sends no message that Raft forbids"},

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "sim/oracles/group_commit_oracle.h"
 #include "sim/oracles/oracles.h"
 #include "sim/plan/rates.h"
 
@@ -11,7 +12,8 @@ TEST_CASE("every oracle of the engine has an invariant text") {
   for (const std::string_view oracle :
        {GroupLog::kName, Configurations::kName, CommittedLog::kName, ConfigurationOracle::kName, DurabilityOracle::kName, RaftOracle::kName,
         StateOracle::kName, TimerOracle::kName, VoteOracle::kName, StabilityOracle::kName, ForwardingOracle::kName,
-        std::string_view("recovery"), std::string_view("progress"), std::string_view("turns"), std::string_view("process")}) {
+        GroupCommitOracle::kName, std::string_view("recovery"), std::string_view("progress"), std::string_view("turns"),
+        std::string_view("process")}) {
     CHECK_MESSAGE(!promise_of(oracle).empty(), oracle);
   }
   CHECK(promise_of("serializability").empty());  // the service describes this one

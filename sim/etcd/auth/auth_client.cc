@@ -202,7 +202,7 @@ AuthClient::AuthClient(const io::World& world, ClientSetting setting, base::Dura
       oracles_(judges),
       is_finished_(is_finished),
       lines_(lines.begin(), lines.end()),
-      caller_(world, auth_servers(setting_, faults_until), setting_.request_timeout) {
+      caller_(world, auth_servers(setting_, faults_until), setting_.request_timeout, setting_.waits()) {
   std::stable_sort(lines_.begin(), lines_.end(), [](const ScheduledAuthLine& a, const ScheduledAuthLine& b) { return a.at < b.at; });
   is_finished_ = lines_.empty();
 }

@@ -13,6 +13,7 @@
 #include "core/etcd/errors.h"
 #include "core/rpc/client.h"
 #include "sim/etcd/sizes/sizes.h"
+#include "sim/exemptions.h"
 #include "sim/node/client/http_response.h"
 #include "sim/node/client/line_words.h"
 #include "sim/node/client/outcome.h"
@@ -137,6 +138,7 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
   void end(Stage how, const std::string& told) {
     if (stage_ != Stage::asking) return;
     stage_ = how;
+    if (how == Stage::unanswered) kind_.findings_.exempt(Exemption::misuse_unanswered);
     if (setting_.listener != nullptr)
       setting_.listener->on_ended(name(), how == Stage::answered ? OperationEnd::answered : OperationEnd::unknown, told);
     world_.clock.disarm(*this);

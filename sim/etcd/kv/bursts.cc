@@ -99,6 +99,8 @@ void BurstClient::on_timer() {
 void BurstClient::begin(const BurstLine& line) {
   const std::uint64_t server = io::below(world_.random.draw("together-server", {line.number}), setting_.servers.size());
   Batch& batch = batches_.emplace_back();
+  batch.member = static_cast<std::uint32_t>(server);
+  batch.progressed_at = world_.clock.now();
   batch.channel = std::make_unique<rpc::Channel>(world_, setting_.servers[server], channel_options_of(setting_.library), nullptr);
   rpc::CallOptions options;
   options.is_packed = setting_.speaks_gzip;
@@ -119,6 +121,9 @@ void BurstClient::Call::on_message(std::string_view message) {
 
 void BurstClient::Call::on_status(const rpc::Status& status) {
   if (!has_answer_) owner_.oracle_.on_error(request_, status);
+  const base::Instant now = owner_.world_.clock.now();
+  const base::Duration waited = now - std::exchange(batch_.progressed_at, now);
+  owner_.setting_.waits().report({.member = batch_.member, .what = "the next response of a burst", .waited = waited});
   --batch_.open;
   owner_.world_.loop.at_end_of_turn(owner_);
 }

@@ -66,6 +66,8 @@ class BurstClient final : private io::Timer, private io::EndOfTurn {
   struct Batch {
     std::deque<Call> calls;
     std::size_t open = 0;
+    std::uint32_t member = 0;
+    base::Instant progressed_at;            // when it began, or its latest call ended
     std::unique_ptr<rpc::Channel> channel;  // declared last, so that it is destroyed before its calls
   };
 

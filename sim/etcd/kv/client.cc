@@ -122,7 +122,8 @@ void Client::judge_removal() {
 // The other kinds of requests wait for long work or for an election.
 void Client::report_wait(const rpc::Status& status) const {
   const OperationKind kind = asked_.operation.kind;
-  const bool is_short = kind == OperationKind::put || kind == OperationKind::get || kind == OperationKind::erase || kind == OperationKind::txn;
+  const bool is_short = kind == OperationKind::put || kind == OperationKind::get || kind == OperationKind::erase || kind == OperationKind::txn ||
+                        (kind == OperationKind::compact && !asked_.operation.is_physical);
   if (options_.machines == nullptr || !is_short) return;
   options_.machines->on_waited({.client = options_.client,
                                 .member = static_cast<std::uint32_t>(server_),

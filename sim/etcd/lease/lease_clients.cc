@@ -36,7 +36,8 @@ LeaseRules lease_rules(const Plan& plan, const ::etcd::ServerConfig& config) {
           config.lease_ttl_min(),
           plan.faults_until + kReadyWithin,
           config.request_timeout() + pace_of(config.tuning.limits, leases),
-          spread_of(config.tuning.limits, leases)};
+          spread_of(config.tuning.limits, leases),
+          pace_of(config.tuning.limits, leases)};
 }
 
 }  // namespace
@@ -84,6 +85,7 @@ void LeaseClients::add_counts(std::map<std::string, std::uint64_t>& counts) cons
   counts["lease_ran_out_in_calm"] = leases.ran_out_in_calm;
   counts["lease_renewed"] = leases.renewed;
   counts["lease_revoked"] = leases.revoked;
+  counts["lease_waiters_woken"] = oracle_.lines().woken();
 }
 
 }  // namespace sim::etcd

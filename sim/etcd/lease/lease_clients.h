@@ -14,6 +14,7 @@ class LeaseClients final : public ClientKind {
   // `config` holds the settings that all members share. All other references must outlive this object.
   LeaseClients(const Plan& plan, const ::etcd::ServerConfig& config, KvOracle& answers, Findings& findings);
 
+  void use(Machines& machines) override { oracle_.use(machines); }
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;

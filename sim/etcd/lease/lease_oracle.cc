@@ -20,7 +20,8 @@ constexpr base::Duration kStillOnItsWay = std::chrono::seconds(12);
 constexpr base::Duration kMayStillRunOut = std::chrono::seconds(3);  // ends_with_the_one_before()
 constexpr base::Duration kAppliedWithin = std::chrono::seconds(8);   // applied_by()
 // The leader looks every half a second; then the end goes through the log.
-constexpr base::Duration kEndsWithin = std::chrono::milliseconds(500) + std::chrono::seconds(2);
+constexpr base::Duration kScanInterval = std::chrono::milliseconds(500);
+constexpr base::Duration kEndsWithin = kScanInterval + std::chrono::seconds(2);
 
 std::string lease_text(std::int64_t lease) { return "lease " + std::to_string(lease); }
 base::Duration time_of(std::int64_t ttl) { return std::chrono::seconds(ttl); }
@@ -71,6 +72,7 @@ base::Duration LeaseOracle::good_until(base::Duration asked_at, std::int64_t ttl
 void LeaseOracle::on_committed(const base::Entry& entry, base::Duration now) {
   committed_.push_back({entry.id.term, now});
   ASSERT(entry.id.index == last());
+  lines_.on_committed(now);
   if (entry.kind == base::EntryKind::empty) terms_.emplace(entry.id.term, entry.id.index);
   if (entry.kind != base::EntryKind::command) return;
   for (const auto& [lease, lives] : log_.leases().all()) {
@@ -90,7 +92,19 @@ void LeaseOracle::on_checkpoint(std::int64_t lease, const LeaseLife& life) {
              "a checkpoint raised the remaining TTL from " + std::to_string(before) + " s to " + std::to_string(after) + " s without a renewal");
 }
 
+// A new leader gives every lease an election timeout more, also one that is renewed during that time.
+void LeaseOracle::report_wait(std::int64_t lease, const LeaseLife& life) {
+  if (machines_ == nullptr || (open_renewals_[lease] > 0 && findings_.exempt(Exemption::expiry_after_lost_renewal))) return;
+  const base::Duration since = std::max(committed(life.granted_at).at, told_[life.granted_at].renewed_at);
+  const std::string what = "the expiry of " + lease_text(lease) + ", whose TTL is " + seconds_text(time_of(life.granted_ttl)) + ",";
+  machines_->on_waited({.member = ClientWait::kLeader,
+                        .what = what,
+                        .waited = committed(last()).at - since,
+                        .allowance = time_of(life.granted_ttl) + rules_.election_timeout + kScanInterval + rules_.pace});
+}
+
 void LeaseOracle::on_ended(std::int64_t lease, const LeaseLife& life) {
+  report_wait(lease, life);
   const base::Duration now = committed(last()).at;
   Told& told = told_[life.granted_at];
   told.was_unwanted = unwanted_.count(lease) > 0 || (ends_with_the_one_before(lease, life) && findings_.exempt(Exemption::reused_lease_id));
@@ -170,6 +184,7 @@ bool LeaseOracle::was_absent(std::int64_t lease, base::LogIndex from) const {
 
 LeaseQuestion LeaseOracle::ask(const OperationName& by, LeaseAsked what, std::int64_t lease, base::Duration now) {
   if (what == LeaseAsked::revoke) ++unwanted_[lease];
+  if (what == LeaseAsked::renew) ++open_renewals_[lease];
   if (what == LeaseAsked::renew) note_renewal(lease, now + kStillOnItsWay);
   return {by, what, lease, now, last(), log_.revealed_revision(), ++questions_};
 }
@@ -227,6 +242,8 @@ bool LeaseOracle::may_be_renewed(const LeaseLife& life, const LeaseQuestion& que
 
 void LeaseOracle::on_renewed(const LeaseQuestion& question, const etcdserverpb::LeaseKeepAliveResponse& response, base::Duration now) {
   if (response.id() != question.lease) return accuse(question, LeaseGuarantee::answered, "the response is about " + lease_text(response.id()));
+  --open_renewals_[question.lease];
+  if (const LeaseLife* const renewed = standing(question.lease)) told_[renewed->granted_at].renewed_at = now;
   if (response.ttl() <= 0) {
     ++counts_.lost;
     if (!was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::standing, "the member reported the lease as gone, but it exists");

@@ -18,6 +18,7 @@
 #include "sim/etcd/lease/lock_oracle.h"
 #include "sim/etcd/lease/queue_oracle.h"
 #include "sim/etcd/sizes/clock_errors.h"
+#include "sim/tenant.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -65,6 +66,7 @@ struct LeaseRules {
   base::Duration calm_from{};    // a leader stands from then on, and nothing delays it
   base::Duration tries_again{};  // when a request was refused, for too much waited to be applied
   base::Duration spread{};       // so much more a new leader may give, lest all end at once
+  base::Duration pace{};         // how much later the last lease may end when all expire together
 };
 
 // As clients tell each other.
@@ -80,6 +82,8 @@ class LeaseOracle {
   // `log` has replayed each entry before this one hears of it. All references outlive it.
   LeaseOracle(const KvOracle& log, LeaseRules rules, Findings& findings) : log_(log), rules_(std::move(rules)), findings_(findings), locks_(findings), lines_(log, findings) {}
 
+  // From now on, the oracle of steady progress learns how long each lease has lasted.
+  void use(Machines& machines) { machines_ = &machines; }
   void on_committed(const base::Entry& entry, base::Duration now);
   void at_end(base::Duration now);
 
@@ -112,6 +116,7 @@ class LeaseOracle {
   struct Told {
     base::Duration good_until{};  // to clients
     base::Duration renewed_by{};  // no renewal of it takes effect later, unless one is asked for later
+    base::Duration renewed_at{};  // when the last response to a renewal arrived
     bool was_unwanted = false;    // when it ended
     std::uint64_t gone_since = 0;  // the newest question when somebody was first told that it has ended; 0: nobody was
   };
@@ -126,6 +131,7 @@ class LeaseOracle {
   std::string not_handed_on(const LeaseLife& life, base::Duration now) const;  // empty: it was
 
   void on_ended(std::int64_t lease, const LeaseLife& life);
+  void report_wait(std::int64_t lease, const LeaseLife& life);
   void on_checkpoint(std::int64_t lease, const LeaseLife& life);
   bool ends_with_the_one_before(std::int64_t lease, const LeaseLife& life) const;
   void reveal_end(const LeaseQuestion& question);
@@ -140,6 +146,7 @@ class LeaseOracle {
   const KvOracle& log_;
   const LeaseRules rules_;
   Findings& findings_;
+  Machines* machines_ = nullptr;
   LockOracle locks_;
   QueueOracle lines_;
   LeaseCounts counts_;
@@ -147,6 +154,7 @@ class LeaseOracle {
   std::map<base::Term, base::LogIndex> terms_;     // where each begins
   std::map<base::LogIndex, Told> told_;            // by where the lease was granted
   std::map<std::int64_t, std::uint32_t> unwanted_;  // leases: how many requests may still end each
+  std::map<std::int64_t, std::uint32_t> open_renewals_;  // by lease: how many have no response
   std::uint64_t questions_ = 0;
 };
 

@@ -396,4 +396,28 @@ TEST_CASE("a request that is in order is refused only since the lease is not the
   CHECK_FALSE(f.is_clean());
 }
 
+TEST_CASE_FIXTURE(LeaseOracleFixture, "the wait for an expiry counts from the last renewal, unless that has no response") {
+  struct Engine final : Machines {
+    bool is_idle(std::uint32_t) const override { return false; }
+    void start_anew(std::uint32_t) override {}
+    void restart(std::uint32_t) override {}
+    void retire(std::uint32_t) override {}
+    void kill_client(std::uint32_t, base::Duration) override {}
+    void pause_client(std::uint32_t, base::Duration) override {}
+    void on_waited(const ClientWait& wait) override { late_by = wait.waited - wait.allowance; }
+    std::optional<base::Duration> late_by;
+  } engine;
+  oracle.use(engine);
+  grant();
+  std::optional<base::Duration> expected;
+  SUBCASE("without a renewal") { expected = 2500ms; }
+  SUBCASE("after a renewal") {
+    renew(3s);
+    expected = 500ms;
+  }
+  SUBCASE("after a lost renewal") { ask(LeaseAsked::renew, 7, 3s); }
+  commit_end(7, 10s);
+  CHECK(engine.late_by == expected);
+}
+
 }  // namespace sim::etcd

@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/node/client/line_words.h"
+#include "sim/oracles/hindrances.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -20,6 +21,7 @@ constexpr std::string_view kLeaseWord = "lease";
 constexpr std::string_view kKeysWord = "keys";
 constexpr std::array<std::string_view, 3> kLockWays = {"", "service", "election"};  // by LockWay
 constexpr std::string_view kLateWord = "late=";
+constexpr std::string_view kWaitWord = "wait=";
 constexpr std::array<std::string_view, kLeaseLineKindCount> kLeaseKinds = {"grant", "keep", "drop",   "put",  "look",
                                                                            "list",  "revoke", "lock", "stall", "move"};
 constexpr std::int64_t kTtlAskedMax = 1'000'000'000;  // seconds
@@ -57,13 +59,14 @@ bool parse_flag(const std::vector<std::string_view>& words, std::size_t place, s
 }
 
 // Of a lock; without a word it is the recipe.
-bool parse_way(const std::vector<std::string_view>& words, LockWay& way) {
+bool parse_way(const std::vector<std::string_view>& words, LeaseLine& line) {
   constexpr std::size_t kPlace = 3;
   if (words.size() == kPlace) return true;
   const auto found = std::find(kLockWays.begin() + 1, kLockWays.end(), words[kPlace]);
-  if (words.size() > kPlace + 1 || found == kLockWays.end()) return false;
-  way = static_cast<LockWay>(found - kLockWays.begin());
-  return true;
+  if (words.size() > kPlace + 2 || found == kLockWays.end()) return false;
+  line.way = static_cast<LockWay>(found - kLockWays.begin());
+  if (words.size() == kPlace + 1) return true;
+  return words.back().starts_with(kWaitWord) && parse_lasting(words.back().substr(kWaitWord.size()), line.wait) && line.wait > base::Duration::zero();
 }
 
 // The words behind the kind.
@@ -86,7 +89,7 @@ bool parse_lease_rest(const std::vector<std::string_view>& words, LeaseLine& lin
     case LeaseLineKind::lock:
       if (count < 3 || !parse_ttl(words[1], line.ttl) || !parse_lasting(words[2], line.lasting)) return false;
       line.key = words[0];
-      return parse_way(words, line.way);
+      return parse_way(words, line);
     case LeaseLineKind::grant:
       if (count == 0 || !parse_ttl(words[0], line.ttl)) return false;
       if (count == 1) return true;
@@ -100,6 +103,7 @@ bool parse_lease_rest(const std::vector<std::string_view>& words, LeaseLine& lin
 
 constexpr std::uint32_t kNobodyLeasesPerMillion = 200'000;
 constexpr std::uint64_t kLesseesMax = 3;
+constexpr std::uint64_t kContentionRounds = 2;  // at most, during the faults
 constexpr std::uint64_t kLeasesMax = 40;      // of one client, besides those of its locks
 constexpr std::uint64_t kHangingKeysMax = 5;  // of one lease
 constexpr std::int64_t kLongTtlMin = 15;      // seconds
@@ -172,8 +176,10 @@ class LesseeDrawer {
     add_some(LeaseLineKind::lock, 8);
     add_some(LeaseLineKind::stall, 4);
     add_some(LeaseLineKind::move, 4);
+    contend_during_faults();
     std::sort(lines_.begin(), lines_.end(), [](const Operation& a, const Operation& b) { return a.at != b.at ? a.at < b.at : a.number < b.number; });
     add_last(last);
+    contend(kContentionRounds, plan_.faults_until + kUnhinderedAfter, std::chrono::milliseconds(200));
     return std::move(lines_);
   }
 
@@ -414,6 +420,35 @@ class LesseeDrawer {
     return line;
   }
 
+  // All clients draw the same times and the same queues, so that they meet there.
+  void contend_during_faults() {
+    const std::uint64_t rounds = decisions_.below("plan-contention-rounds", {}, kContentionRounds + 1);
+    for (std::uint64_t round = 0; round < rounds; ++round) {
+      const base::Duration at = decisions_.between("plan-contention-at", {round}, std::chrono::milliseconds(1), plan_.faults_until);
+      contend(round, at, std::chrono::milliseconds(1500));
+    }
+  }
+
+  // Several attempts queue for one lock or election at once. During the faults some cancel soon, and the others outwait any timeout.
+  void contend(std::uint64_t round, base::Duration at, base::Duration held_max) {
+    const bool is_election = decisions_.below("plan-contention-election", {round}, 2) == 0;
+    const std::uint64_t count = 2 + below("plan-contenders", {round}, 2);
+    for (std::uint64_t number = 0; number < count; ++number) {
+      const Who who{round, number};
+      LeaseLine line;
+      line.kind = LeaseLineKind::lock;
+      line.key = (is_election ? "ec" : "c") + std::to_string(round);
+      line.ttl = 2 + static_cast<std::int64_t>(below("plan-contender-ttl", who, 4));
+      line.lasting = std::chrono::milliseconds(10 + below("plan-contender-held", who, static_cast<std::uint64_t>(milliseconds_of(held_max))));
+      // An observer may skip a leader that is gone within the limit of a wait.
+      if (is_election && lessee_ == 0 && number == 1) line.lasting += std::chrono::seconds(1);
+      line.way = is_election ? LockWay::election : LockWay::service;
+      line.wait = std::chrono::seconds(at < plan_.faults_until ? 25 : 8);
+      if (below("plan-contender-cancels", who, 5) == 0) line.wait = std::chrono::milliseconds(1 + below("plan-contender-wait", who, 1000));
+      add(at, line);
+    }
+  }
+
   // One lease that nobody renews, one that is kept to the end, and a lock.
   void add_last(base::Duration at) {
     constexpr std::uint64_t kLastLock = 1000;
@@ -458,7 +493,8 @@ std::string to_text(const LeaseLine& line) {
     case LeaseLineKind::put: return out + " " + line.key + " " + std::to_string(line.value_bytes) + " " + to_text(line.lease);
     case LeaseLineKind::lock:
       return out + " " + line.key + " " + std::to_string(line.ttl) + " " + std::to_string(milliseconds_of(line.lasting)) +
-             (line.way == LockWay::recipe ? "" : " ") + std::string(kLockWays[static_cast<std::size_t>(line.way)]);
+             (line.way == LockWay::recipe ? "" : " ") + std::string(kLockWays[static_cast<std::size_t>(line.way)]) +
+             (line.wait > base::Duration::zero() ? " " + std::string(kWaitWord) + std::to_string(milliseconds_of(line.wait)) : "");
     case LeaseLineKind::grant: return out + " " + std::to_string(line.ttl) + (line.id != 0 ? " id=" + std::to_string(line.id) : "");
   }
   ASSERT(false && "a kind outside the enumeration");

@@ -11,7 +11,8 @@
 //   lease revoke 9.0                ends it
 //   lease lock a1 5 2000 service    wants a lease of five seconds and keeps it, takes the lock `a1` with it, holds it for so many milliseconds
 //                                   and gives it back; by the recipe of etcd's clients or by the service Lock.
-//                                   With `election` at the end it wants to lead there instead, by the service Election, and says who it is
+//                                   With `election` at the end it wants to lead there instead, by the service Election, and says who it is.
+//                                   A last word `wait=3000` is the timeout of the service's call; such a candidate observes from the start
 //   lease stall 4000                renews nothing for so many milliseconds
 //   lease move                      goes to another member
 #pragma once
@@ -43,6 +44,7 @@ struct LeaseLine {
   std::uint64_t value_bytes = 0;  // of put
   LockWay way = LockWay::recipe;  // of lock
   base::Duration lasting{};       // of lock and stall
+  base::Duration wait{};          // of a lock by a service; zero: the client decides
   base::Duration every{};         // of keep, from one renewal to the next; zero: the client decides
   base::Duration late{};          // of keep; zero: it keeps it whatever happens
 };

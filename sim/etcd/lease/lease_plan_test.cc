@@ -28,7 +28,7 @@ LeaseLine lease_line(std::string_view text) {
 
 TEST_CASE("what a client does with leases can be written and read") {
   for (const char* text : {"lease grant 5", "lease grant 0 id=-7", "lease keep 9.0", "lease keep 9.0 200", "lease keep 9.0 200 late=300", "lease keep 9.0 late=300", "lease drop 9.0", "lease put k5 90 9.0", "lease look 10.3",
-                           "lease look 10.3 keys", "lease list", "lease revoke 9.12", "lease lock a1 5 2000", "lease lock a1 5 2000 service", "lease lock e1 5 2000 election", "lease stall 4000",
+                           "lease look 10.3 keys", "lease list", "lease revoke 9.12", "lease lock a1 5 2000", "lease lock a1 5 2000 service", "lease lock e1 5 2000 election", "lease lock c1 5 20 service wait=300", "lease stall 4000",
                            "lease move"}) {
     CAPTURE(text);
     CHECK_EQ(to_text(lease_line(text)), text);
@@ -46,7 +46,7 @@ TEST_CASE("what a client does with leases can be written and read") {
 TEST_CASE("what only looks like it uses leases is refused, and what does not is somebody else's") {
   for (const char* text : {"lease", "lease buy 5", "lease grant", "lease grant x", "lease grant 5 id=0", "lease grant 5 7", "lease grant 1000000001", "lease keep", "lease keep 9",
                            "lease keep 9.", "lease keep 9.0 9.1", "lease keep 9.0 0", "lease keep 9.0 200 300", "lease keep 9.0 late=0", "lease drop x.0", "lease put k5 9.0", "lease put k5 many 9.0", "lease look 9.0 all", "lease list 3",
-                           "lease revoke -1.0", "lease lock a1 5", "lease lock a1 5 2000 server", "lease stall", "lease stall -1", "lease move 2"}) {
+                           "lease revoke -1.0", "lease lock a1 5", "lease lock a1 5 2000 server", "lease lock a1 5 20 wait=3", "lease lock a1 5 20 service wait=0", "lease stall", "lease stall -1", "lease move 2"}) {
     CAPTURE(text);
     CHECK_FALSE(parse_lease_line(text));
   }
@@ -90,7 +90,7 @@ TEST_CASE("most seeds have clients that use leases, behind all others, in all wa
     }
     CHECK_GT(used, kSeeds / 2);
     CHECK_LT(used, kSeeds);
-    for (const char* word : {"grant", "keep", "drop", "put", "look", "list", "revoke", "lock", "stall", "move", "id", "late", "keys", "service"}) {
+    for (const char* word : {"grant", "keep", "drop", "put", "look", "list", "revoke", "lock", "stall", "move", "id", "late", "keys", "service", "wait"}) {
       CAPTURE(word);
       CHECK_EQ(words.count(word), 1);
     }

@@ -13,6 +13,7 @@ namespace sim::etcd::inline lockstep_internal {
 namespace {
 constexpr base::Duration kLookInterval = std::chrono::milliseconds(150);
 constexpr base::Duration kStandsInLineMax = std::chrono::seconds(20);
+constexpr base::Duration kServiceTimeout = std::chrono::seconds(12);
 constexpr std::string_view kNotLeaderText = "election: not leader";
 constexpr std::string_view kNoLeaderText = "election: no leader";
 
@@ -121,12 +122,29 @@ void LockAttempt::on_line(const etcdserverpb::RangeResponse& line) {
   is_first ? hold() : look_soon(Stage::waiting);
 }
 
+base::Duration LockAttempt::timeout() const { return line_.wait > base::Duration::zero() ? line_.wait : kServiceTimeout; }
+
+// The call first writes its key, and deletes it before it fails. Either write may be lost, unless the call succeeds.
+void LockAttempt::report_queue_wait(bool has_succeeded) {
+  const QueueOracle::Place place = lines_.place_of(queueing_->question, line_.key, key_);
+  if (place.is_queued && !place.first_since) return;  // it rightly waits for an older key
+  const base::Instant due = std::max(queueing_->sent_at, base::Instant(place.first_since.value_or(base::Duration())));
+  const std::string_view wanted = line_.way == LockWay::election ? "a leadership that was free" : "a lock that was free";
+  client_.caller().waits().report({.member = queueing_->member,
+                                   .what = place.is_queued ? wanted : "its key in a queue",
+                                   .waited = world_.clock.now() - due,
+                                   .survives_election = has_succeeded,
+                                   .lead_time = due - queueing_->sent_at});
+}
+
 void LockAttempt::ask_service() {
   stage_ = Stage::asking;
   v3lockpb::LockRequest request;
   request.set_name(line_.key);
   request.set_lease(id_);
-  const auto then = [this, question = lines_.ask(lease_)](const rpc::Status& status, std::string_view answer) {
+  queueing_ = open_call();
+  const auto then = [this, question = queueing_->question](const rpc::Status& status, std::string_view answer) {
+    report_queue_wait(status.code == rpc::StatusCode::ok);
     v3lockpb::LockResponse response;
     if (status.code != rpc::StatusCode::ok) return leave();
     if (!node::parse(response, answer) || response.key() != key_) {
@@ -136,7 +154,7 @@ void LockAttempt::ask_service() {
     lines_.on_locked(question, line_.key, id_, response);
     hold();
   };
-  client_.caller().ask("/v3lockpb.Lock/Lock", request.SerializeAsString(), then, Caller::Patience::longer);
+  client_.caller().ask_and_wait("/v3lockpb.Lock/Lock", request.SerializeAsString(), then, timeout());
 }
 
 // --- elections ----------------------------------------------------------------------------------------
@@ -148,7 +166,10 @@ void LockAttempt::campaign() {
   request.set_lease(id_);
   request.set_value(key_ + " stands");
   client_.expect_value(request.value());
-  const auto then = [this, question = lines_.ask(lease_)](const rpc::Status& status, std::string_view answer) {
+  if (line_.wait > base::Duration::zero()) observe();
+  queueing_ = open_call();
+  const auto then = [this, question = queueing_->question](const rpc::Status& status, std::string_view answer) {
+    report_queue_wait(status.code == rpc::StatusCode::ok);
     v3electionpb::CampaignResponse response;
     if (status.code != rpc::StatusCode::ok) return leave();
     if (!node::parse(response, answer) || response.leader().key() != key_) {
@@ -161,9 +182,9 @@ void LockAttempt::campaign() {
     if (stage_ != Stage::holding) return;
     proclaim();
     ask_who_leads();
-    observe();
+    if (!observing_) observe();
   };
-  client_.caller().ask("/v3electionpb.Election/Campaign", request.SerializeAsString(), then, Caller::Patience::longer);
+  client_.caller().ask_and_wait("/v3electionpb.Election/Campaign", request.SerializeAsString(), then, timeout());
 }
 
 void LockAttempt::proclaim() {
@@ -193,15 +214,31 @@ void LockAttempt::ask_who_leads() {
 void LockAttempt::observe() {
   v3electionpb::LeaderRequest request;
   request.set_name(line_.key);
-  const auto each = [&lines = lines_, question = lines_.ask(lease_), name = line_.key,
-                     before = std::optional<v3electionpb::LeaderResponse>()](std::string_view answer) mutable {
+  observing_ = open_call();
+  observed_.reset();
+  const auto each = [this](std::string_view answer) {
     const auto led = good_answer<v3electionpb::LeaderResponse>({}, answer);
     if (!led) return;
-    if (before) lines.on_led_next(question, name, *before, *led);
-    else lines.on_led(question, name, *led);
-    before = led;
+    report_observer_wait();
+    if (observed_) lines_.on_led_next(observing_->question, line_.key, *observed_, *led);
+    else lines_.on_led(observing_->question, line_.key, *led);
+    observed_ = led;
   };
-  client_.caller().follow_stream("/v3electionpb.Election/Observe", request.SerializeAsString(), each);
+  const auto then = [this](const rpc::Status&, std::string_view) {
+    report_observer_wait();
+    observing_.reset();
+  };
+  client_.caller().follow_stream("/v3electionpb.Election/Observe", request.SerializeAsString(), each, then, timeout());
+}
+
+void LockAttempt::report_observer_wait() {
+  const std::optional<base::Duration> since =
+      lines_.news_since(observing_->question, line_.key, observed_ ? observed_->kv() : mvccpb::KeyValue());
+  if (!since) return;
+  client_.caller().waits().report({.member = observing_->member,
+                                   .what = "an election's leader from Observe",
+                                   .waited = world_.clock.now() - std::max(observing_->sent_at, base::Instant(*since)),
+                                   .survives_election = true});
 }
 
 void LockAttempt::resign(Caller::Then then) {
@@ -226,7 +263,10 @@ void LockAttempt::hold() {
   hold_on();
 }
 
+// A later fault would excuse a wait that is reported only at its end.
 void LockAttempt::on_renewed(base::Duration asked) {
+  if (stage_ == Stage::asking) report_queue_wait(false);
+  if (observing_) report_observer_wait();
   if (stage_ != Stage::holding || !has_lease()) return;
   oracle_.on_extended(line_.key, lease_, asked, client_.good_until(lease_)->since_start());
   hold_on();
@@ -237,6 +277,7 @@ void LockAttempt::hold_on() { world_.clock.arm(*this, std::min(held_until_, *cli
 // This is also called when the attempt does not hold the lock. A late delete cannot hit another attempt's key, because each attempt has its
 // own lease.
 void LockAttempt::leave() {
+  if (observing_) report_observer_wait();
   if (std::exchange(stage_, Stage::leaving) == Stage::holding) oracle_.on_left(line_.key, lease_);
   if (!has_lease()) return end();  // the key is deleted with the lease
   const auto then = [this](const rpc::Status& status, std::string_view) {

@@ -55,7 +55,15 @@ class LockAttempt final : private io::Timer {
  private:
   enum class Stage : std::uint8_t { queueing, waiting, asking, holding, leaving, over };
 
+  // A call of a service that waits for other clients.
+  struct OpenCall {
+    QueueOracle::Question question;
+    std::uint32_t member = 0;
+    base::Instant sent_at;
+  };
+
   void on_timer() override;
+  OpenCall open_call() { return {lines_.ask(lease_), client_.caller().server(), world_.clock.now()}; }
   void queue();
   void look();
   void look_soon(Stage stage);
@@ -65,6 +73,9 @@ class LockAttempt final : private io::Timer {
   void proclaim();
   void ask_who_leads();
   void observe();
+  base::Duration timeout() const;
+  void report_queue_wait(bool has_succeeded);
+  void report_observer_wait();
   void resign(Caller::Then then);
   void hold();
   void hold_on();
@@ -81,6 +92,9 @@ class LockAttempt final : private io::Timer {
   LockOracle& oracle_;
   QueueOracle& lines_;
   v3electionpb::LeaderKey leader_;  // once it is elected
+  std::optional<OpenCall> queueing_;   // Lock or Campaign
+  std::optional<OpenCall> observing_;  // Observe
+  std::optional<v3electionpb::LeaderResponse> observed_;  // its last response
   Stage stage_ = Stage::queueing;
   base::Instant give_up_at_;
   base::Instant held_until_;

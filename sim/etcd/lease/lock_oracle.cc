@@ -2,13 +2,14 @@
 
 #include <algorithm>
 
+#include "sim/exemptions.h"
 #include "sim/report/words.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
 void LockOracle::on_held(const std::string& lock, const OperationName& owner, base::Duration now, base::Duration until) {
   ++held_;
-  if (ended_.count(owner) > 0) {  // the response was in flight when the lease ended
+  if (ended_.count(owner) > 0 && findings_.exempt(Exemption::lock_of_revoked_lease)) {  // the response was in flight when the lease ended
     late_.insert(owner);
     return;
   }
@@ -16,7 +17,7 @@ void LockOracle::on_held(const std::string& lock, const OperationName& owner, ba
   if (is_first) return;
   const Held before = held->second;
   held->second = {owner, now, until};
-  if (before.until <= now || ended_.count(before.owner) > 0) return;
+  if (before.until <= now || (ended_.count(before.owner) > 0 && findings_.exempt(Exemption::lock_of_revoked_lease))) return;
   findings_.safety(kName,
                    "client " + std::to_string(owner.client) + " acquired the lock " + lock + " while client " +
                        std::to_string(before.owner.client) + " held it: since " + seconds_text(before.since) +

@@ -1,8 +1,10 @@
 #include "sim/etcd/lease/queue_oracle.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/text.h"
+#include "sim/exemptions.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -37,9 +39,40 @@ bool QueueOracle::was_so(const Question& question, const std::function<bool(std:
   return false;
 }
 
+// A key that is deleted with its lease keeps its place, because the member goes on waiting for the older keys.
+QueueOracle::Place QueueOracle::place_of(const Question& question, std::string_view name, const std::string& key) const {
+  Place place;
+  std::int64_t created = 0;
+  for (std::int64_t revision = std::max<std::int64_t>(question.floor, 1); revision <= log_.model().revision(); ++revision) {
+    if (!place.is_queued) {
+      const ModelKeyValue* const own = log_.model().find(key, revision);
+      if (own == nullptr) continue;
+      place.is_queued = true;
+      created = own->create_revision;
+    }
+    const ModelKeyValue* const first = oldest(name, revision);
+    if (first == nullptr || first->create_revision >= created) {
+      place.first_since = commit_times_.of(revision);
+      break;
+    }
+    place.has_waited = true;
+  }
+  return place;
+}
+
+std::optional<base::Duration> QueueOracle::news_since(const Question& question, std::string_view name,
+                                                      const mvccpb::KeyValue& known) const {
+  std::int64_t revision = log_.model().revision();
+  const ModelKeyValue* const leader = oldest(name, revision);
+  if (leader == nullptr || (leader->key == known.key() && leader->mod_revision == known.mod_revision())) return std::nullopt;
+  while (revision > std::max<std::int64_t>(question.floor, 1) && oldest(name, revision - 1) == leader) --revision;
+  return commit_times_.of(revision);
+}
+
 void QueueOracle::on_locked(const Question& question, std::string_view name, std::int64_t lease, const v3lockpb::LockResponse& response) {
   const std::int64_t revision = response.header().revision();
   if (!is_revision(question, revision, "the client acquired the lock")) return;
+  if (place_of(question, name, response.key()).has_waited) ++woken_;
   const ModelKeyValue* const first = oldest(name, revision);
   if (first != nullptr && first->key == response.key() && first->lease == lease) return;
   report_violation(question, "the client acquired the lock" + at_revision(revision) + " with the key " + base::escaped(response.key()) +
@@ -60,6 +93,7 @@ void QueueOracle::on_elected(const Question& question, std::string_view name, st
   const std::int64_t revision = response.header().revision();
   if (!is_revision(question, revision, "the client was elected")) return;
   const v3electionpb::LeaderKey& leader = response.leader();
+  if (place_of(question, name, leader.key()).has_waited) ++woken_;
   const ModelKeyValue* const own = log_.model().find(leader.key(), revision);
   const bool is_own = own != nullptr && own->create_revision == leader.rev() && own->lease == lease && leader.lease() == lease;
   if (!is_own || leader.name() != name) {
@@ -101,7 +135,9 @@ void QueueOracle::on_led_next(const Question& question, std::string_view name, c
   const std::pair place_before(before.kv().create_revision(), before.kv().mod_revision());
   if (place < place_before) return report_violation(question, what + ", which is older than the previous notification");
   // An observer that a compaction overtakes restarts with the current leader.
-  if (place == place_before && log_.model().compacted() <= told.mod_revision()) report_violation(question, what + " twice");
+  if (place != place_before) return;
+  if (log_.model().compacted() > told.mod_revision() && findings_.exempt(Exemption::leader_observed_twice)) return;
+  report_violation(question, what + " twice");
 }
 
 void QueueOracle::on_proclaimed(const Question& question, const v3electionpb::ProclaimRequest& request,

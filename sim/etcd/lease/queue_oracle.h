@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,6 +14,7 @@
 #include "core/api/lock.pb.h"
 #include "core/rpc/status.h"
 #include "sim/etcd/kv/kv_oracle.h"
+#include "sim/etcd/model/commit_times.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -45,6 +47,18 @@ class QueueOracle {
   void on_no_leader(const Question& question, std::string_view name);
   void on_not_leader(const Question& question, const v3electionpb::LeaderKey& leader);
 
+  // These say since when a response has been due, in true time. The clients report their waits from then on (lock_attempt.h).
+  void on_committed(base::Duration now) { commit_times_.note(log_.model().revision(), now); }
+  struct Place {
+    bool is_queued = false;                     // the key was created
+    bool has_waited = false;                    // behind an older key
+    std::optional<base::Duration> first_since;  // since when no older key has existed
+  };
+  Place place_of(const Question& question, std::string_view name, const std::string& key) const;
+  // Since when the election has had its present leader and value. Returns nullopt if it has no leader, or if that is what `known` says.
+  std::optional<base::Duration> news_since(const Question& question, std::string_view name, const mvccpb::KeyValue& known) const;
+
+  std::uint64_t woken() const { return woken_; }  // clients that a service made first after they had waited
   std::uint64_t count() const { return count_; }  // responses checked
 
  private:
@@ -57,7 +71,9 @@ class QueueOracle {
 
   const KvOracle& log_;
   Findings& findings_;
+  CommitTimes commit_times_;
   std::uint64_t count_ = 0;
+  std::uint64_t woken_ = 0;
 };
 
 }  // namespace sim::etcd

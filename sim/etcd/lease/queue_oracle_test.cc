@@ -32,6 +32,7 @@ struct WaitingLine {
   void commit(CommandKind kind, const google::protobuf::MessageLite& message) {
     const std::string record = replica::encode_command({1, "", 0}, ::etcd::encode_command(kind, message));
     log.on_committed({{base::Term(1), base::LogIndex(++last)}, base::EntryKind::command, std::make_shared<const std::string>(record)});
+    oracle.on_committed(std::chrono::seconds(log.model().revision()));
   }
   void put(const std::string& key, std::int64_t lease, const std::string& value) {
     log.expect_value(value);
@@ -196,6 +197,37 @@ TEST_CASE("an observer receives each leader once, in order") {
     CHECK_EQ(line.found().empty(), c.finding.empty());
     CHECK_MESSAGE(line.found().find(c.finding) != std::string::npos, line.found());
   }
+}
+
+// The fixture commits revision N at N seconds.
+TEST_CASE_FIXTURE(WaitingLine, "a waiter is due once no older key exists, even if its own key is gone") {
+  question.floor = 1;
+  CHECK_FALSE(oracle.place_of(question, "a", "a/9").is_queued);
+  CHECK(oracle.place_of(question, "a", "a/7").first_since == std::chrono::seconds(2));
+  CHECK_FALSE(oracle.place_of(question, "a", "a/7").has_waited);
+  CHECK_FALSE(oracle.place_of(question, "a", "a/8").first_since);
+  leave("a/8");
+  CHECK_FALSE(oracle.place_of(question, "a", "a/8").first_since);
+  leave("a/7");
+  put("b", 7, "later");
+  CHECK(oracle.place_of(question, "a", "a/8").first_since == std::chrono::seconds(6));
+  CHECK(oracle.place_of(question, "a", "a/8").has_waited);
+}
+
+TEST_CASE_FIXTURE(WaitingLine, "an observer is due a response from the revision that changed the leader or its value") {
+  question.floor = 1;
+  mvccpb::KeyValue known;
+  CHECK(oracle.news_since(question, "a", known) == std::chrono::seconds(2));
+  known.set_key("a/7");
+  known.set_mod_revision(2);
+  CHECK_FALSE(oracle.news_since(question, "a", known));
+  put("a/7", 7, "proclaimed");
+  CHECK(oracle.news_since(question, "a", known) == std::chrono::seconds(5));
+  leave("a/7");
+  put("b", 7, "later");
+  CHECK(oracle.news_since(question, "a", known) == std::chrono::seconds(6));
+  leave("a/8");
+  CHECK_FALSE(oracle.news_since(question, "a", known));
 }
 
 }  // namespace sim::etcd

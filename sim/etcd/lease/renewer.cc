@@ -46,10 +46,7 @@ void Renewer::report_wait(const Sent& sent) {
 
 void Renewer::go_on() {
   const base::Instant now = world_.clock.now();
-  if (!sent_.empty() && now >= silent_until()) {
-    report_wait(sent_.front());
-    go_elsewhere();
-  }
+  if (!sent_.empty() && now >= silent_until()) go_elsewhere();
   if (kept_.empty()) return;
   base::Instant next = std::max(stalls_until_, open_again_at_);
   const bool closes_its_half = library_ == Library::python;
@@ -91,8 +88,13 @@ void Renewer::open() {
 
 // What was not answered is asked anew.
 void Renewer::close() {
-  channel_.reset();
   const base::Instant now = world_.clock.now();
+  if (!sent_.empty()) {
+    report_wait(sent_.front());
+  } else if (machines_ != nullptr && library_ == Library::python && handle.is_open()) {
+    machines_->on_waited({client_, server_.number(), "the end of a keep-alive stream", now - std::max(opened_at_, answered_at_), true});
+  }
+  channel_.reset();
   open_again_at_ = now + kStreamAgainDelay;
   for (const Sent& sent : std::exchange(sent_, {})) {
     const auto kept = kept_.find(sent.lease);

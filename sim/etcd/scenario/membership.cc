@@ -17,6 +17,7 @@
 #include "sim/node/checks/check_clients.h"
 #include "sim/node/client/stock_library.h"
 #include "sim/node/client/unfinished.h"
+#include "sim/node/members/change.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -32,6 +33,7 @@ class MembershipScenario final : public Scenario {
     plan.scenario = name();
     plan.seed = seed;
     draw_membership(decisions, varied_kv_workload(decisions), plan);
+    add_unhindered_changes(plan);
     draw_watchers(decisions, plan);
     draw_lessees(decisions, plan.faults_until + kLastRequestsAfter, plan);
     draw_unfinished(decisions, plan);

@@ -82,7 +82,7 @@ TEST_CASE("seeds have groups of all sizes that change in all ways, before it is 
       if (!parse_change(operation.what)) continue;
       ++changes[operation.what];
       operators.insert(operation.client);
-      CHECK_LE(operation.at, plan.faults_until - kNoChangeBefore);
+      CHECK((operation.at <= plan.faults_until - kNoChangeBefore || operation.at > plan.faults_until));
     }
     CHECK_GE(operators.size(), 1);
     with_two_operators += operators.size() == 2 ? 1 : 0;

@@ -200,6 +200,11 @@ std::optional<std::uint64_t> watch_window_bytes(const Plan& plan) {
   return found->second;
 }
 
+base::Duration watch_notify_interval(const Plan& plan) {
+  const base::Duration usual = ::etcd::ServerConfig().watch_progress_notify_interval;
+  return duration_of(size_or(plan, kNotifyInterval, static_cast<std::uint64_t>(usual.count())));
+}
+
 void draw_json_clients(Decisions& decisions, Plan& plan) {
   if (!decisions.happens("plan-json-clients", {}, kJsonClientsPerMillion)) return;
   plan.sizes[std::string(kFirstJsonClient)] = decisions.below("plan-first-json-client", {}, plan.clients);

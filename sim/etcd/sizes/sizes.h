@@ -33,6 +33,7 @@ std::uint64_t signing_of(const Plan& plan);  // a Signing of auth/signed_tokens.
 
 // What may come on the stream of a client that watches and does not read, if the plan says so.
 std::optional<std::uint64_t> watch_window_bytes(const Plan& plan);
+base::Duration watch_notify_interval(const Plan& plan);
 
 // Has some of the clients that ask for keys and values do so in JSON, and those that watch. Requires: these are drawn, and no others yet.
 void draw_json_clients(io::sim::Decisions& decisions, Plan& plan);

@@ -34,6 +34,8 @@ class GatewayStream final : private io::StreamHandler, private io::EndOfTurn {
   ~GatewayStream() { world_.loop.forget(*this); }
 
   void send(std::string_view request);  // a WatchRequest
+  // Whether a request that is sent now reaches the member.
+  bool reaches_member() const { return form_ != Form::post || !is_connected_; }
   void pause_receiving(bool is_paused) { stream_->pause_reading(is_paused); }
 
  private:

@@ -27,6 +27,7 @@ std::unique_ptr<io::sim::Program> WatchClients::start(io::sim::Node& node, Clien
   options.machines = setting.machines;
   options.faults_until = plan_.faults_until;
   options.window_bytes = watch_window_bytes(plan_);
+  options.notify_interval = watch_notify_interval(plan_);
   options.speaks_gzip = setting.speaks_gzip;
   options.speaks_json = speaks_json(plan_, setting.client);
   options.does_group_change = plan_.spares > 0;

@@ -8,12 +8,7 @@ namespace sim::etcd::inline lockstep_internal {
 
 void WatchOracle::on_committed(base::Duration now) {
   log_.on_committed();
-  committed_at_.emplace(log_.revision(), now);
-}
-
-base::Duration WatchOracle::committed_at(std::int64_t revision) const {
-  const auto found = committed_at_.lower_bound(revision);
-  return found == committed_at_.end() ? base::Duration() : found->second;
+  commit_times_.note(log_.revision(), now);
 }
 
 void WatchOracle::on_time(base::Duration now) {

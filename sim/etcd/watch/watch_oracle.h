@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "sim/etcd/model/commit_times.h"
 #include "sim/etcd/model/watch_log.h"
 #include "sim/etcd/watch/watched.h"
 #include "sim/tenant.h"
@@ -42,7 +43,7 @@ class WatchOracle {
   // The model has replayed one more entry.
   void on_committed(base::Duration now = {});
   // In true time; zero for a revision that is not committed.
-  base::Duration committed_at(std::int64_t revision) const;
+  base::Duration committed_at(std::int64_t revision) const { return commit_times_.of(revision); }
 
   // A client wants this watcher from now on, whatever becomes of its streams; and no more.
   void want(const OperationName& watcher) { wanted_.insert(watcher); }
@@ -69,7 +70,7 @@ class WatchOracle {
   const base::Duration told_from_;
   Findings& findings_;
   WatchCounts counts_;
-  std::map<std::int64_t, base::Duration> committed_at_;  // by the newest revision of each entry
+  CommitTimes commit_times_;
   std::set<OperationName> wanted_;
   std::map<std::uint32_t, WatchStream*> streams_;  // by client, which has one at a time
   std::optional<std::int64_t> to_be_told_;         // the revision at told_from_; none: it has not come to that

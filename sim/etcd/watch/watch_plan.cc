@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/node/client/line_words.h"
+#include "sim/oracles/hindrances.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -103,6 +104,7 @@ class WatchDrawer {
     add_some(WatchLineKind::pause, 4);
     add_some(WatchLineKind::move, 4);
     std::sort(lines_.begin(), lines_.end(), [](const Operation& a, const Operation& b) { return a.at != b.at ? a.at < b.at : a.number < b.number; });
+    add_unhindered();
     return std::move(lines_);
   }
 
@@ -115,6 +117,21 @@ class WatchDrawer {
   }
   void add(base::Duration at, const WatchLine& line) {
     lines_.push_back({plan_.clients, static_cast<std::uint32_t>(lines_.size()), std::min(at, plan_.faults_until), to_text(line)});
+  }
+
+  // The member must respond to these in time, whatever the faults were.
+  void add_unhindered() {
+    const auto add_after = [this](int seconds, const WatchLine& line) {
+      add({}, line);
+      lines_.back().at = plan_.faults_until + kUnhinderedAfter + std::chrono::seconds(seconds);
+    };
+    WatchLine line;
+    line.kind = WatchLineKind::cancel;
+    line.number = static_cast<std::uint32_t>(lines_.size());
+    add_after(0, creation(kCreationsMax));
+    add_after(1, line);
+    line.kind = WatchLineKind::progress;
+    add_after(4, line);
   }
 
   // Half of all clients do none of it.

@@ -12,6 +12,7 @@
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
 #include "sim/etcd/scenario/single.h"
+#include "sim/oracles/progress.h"
 #include "sim/tenant.h"
 
 namespace sim::etcd {
@@ -77,7 +78,7 @@ TEST_CASE("most seeds have clients that watch, behind all others, in all ways an
           continue;
         }
         has_watcher = true;
-        REQUIRE_LE(operation.at, plan.faults_until);
+        REQUIRE_LT(operation.at, plan.duration - kCaughtUpWithin);
         std::string_view rest = operation.what;
         while (!rest.empty()) {
           const std::size_t end = std::min(rest.find(' '), rest.size());

@@ -30,6 +30,11 @@ const Watched* WatchStream::find(std::uint32_t number) const {
   return nullptr;
 }
 
+const Watched* WatchStream::watched(std::int64_t id) const {
+  const auto own = owns_.find(id);
+  return own != owns_.end() && own->second.watched ? &*own->second.watched : nullptr;
+}
+
 void WatchStream::accuse(const Own& own, const WatchBreach& breach) {
   oracle_.accuse(client_, own.number, own.watched ? to_text(own.watched->asked()) : std::string(), breach);
 }

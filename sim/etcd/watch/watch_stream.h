@@ -31,6 +31,8 @@ class WatchStream {
 
   // Live, and not to be cancelled; null: no such watcher.
   const Watched* find(std::uint32_t number) const;
+  // By its ID on the stream. Returns null if there is no such watcher, or if a compaction has cancelled it.
+  const Watched* watched(std::int64_t id) const;
 
  private:
   struct Pending {

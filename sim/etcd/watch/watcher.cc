@@ -41,6 +41,7 @@ Watcher::~Watcher() { world_.clock.disarm(*this); }
 void Watcher::go_on() {
   const base::Instant now = world_.clock.now();
   oracle_.on_time(now.since_start());
+  report_waits();
   if (is_calm() && !std::exchange(has_seen_calm_, true) && (is_left_waiting() || gateway_ != nullptr)) go_elsewhere();
   while (!lines_.empty() && now >= base::Instant(lines_.front().at)) {
     const ScheduledWatchLine line = std::move(lines_.front());
@@ -136,6 +137,7 @@ void Watcher::forget(std::uint32_t number, OperationEnd end, const std::string& 
 void Watcher::open() {
   ASSERT(!stream_);
   stream_.emplace(oracle_, options_.client);
+  waits_.emplace(oracle_, *stream_, options_.notify_interval);
   if (!open_gateway()) {
     rpc::ChannelOptions channel = channel_options_of(options_.library);
     if (options_.window_bytes) channel.stream_window_bytes = static_cast<std::size_t>(*options_.window_bytes);
@@ -168,12 +170,14 @@ bool Watcher::open_gateway() {
 }
 
 void Watcher::pause_receiving(bool is_paused) {
+  waits_->pause_until(reads_at_.since_start());
   gateway_ != nullptr ? gateway_->pause_receiving(is_paused) : channel_->pause_receiving(*this, is_paused);
 }
 
 void Watcher::close() {
   if (channel_ != nullptr) channel_->cancel(*this);
   gateway_.reset();
+  waits_.reset();
   stream_.reset();
   asked_.clear();
   numbers_.clear();
@@ -196,6 +200,7 @@ void Watcher::go_elsewhere() {
 }
 
 void Watcher::send(const etcdserverpb::WatchRequest& request) {
+  if (gateway_ == nullptr || gateway_->reaches_member()) waits_->on_request(request, world_.clock.now().since_start());
   gateway_ != nullptr ? gateway_->send(request.SerializeAsString()) : channel_->send(*this, request.SerializeAsString());
 }
 
@@ -227,6 +232,7 @@ void Watcher::ask_whether_anybody_is_there() {
 }
 
 void Watcher::on_status(const rpc::Status& status) {
+  report_waits();
   // A status that is read right after a pause may be as old as that pause.
   if (options_.machines != nullptr && status.code == rpc::StatusCode::unavailable && world_.clock.now() > reads_at_ + kAskEvery) {
     options_.machines->on_waited({options_.client, server_.number(), "its watch events", {}, false, status.message});
@@ -244,7 +250,9 @@ void Watcher::on_message(std::string_view message) {
   if (!node::parse(response, message)) {
     return oracle_.accuse(options_.client, std::nullopt, {}, {WatchGuarantee::written, "a response cannot be parsed"});
   }
+  report_waits();
   stream_->on_response(response);
+  waits_->on_response(response, world_.clock.now().since_start());
   if (response.created()) return on_created(response);
   const std::int64_t revision = response.header().revision();
   const auto number = numbers_.find(response.watch_id());
@@ -253,18 +261,19 @@ void Watcher::on_message(std::string_view message) {
     for (const auto& one : numbers_) note(owns_.at(one.second), revision + 1);
     return;
   }
-  if (number != numbers_.end() && !response.events().empty()) report_wait(owns_.at(number->second), response.events(0));
   if (number == numbers_.end() || response.fragment()) return;  // of a part it does not know how much of its last revision it holds
   const std::int64_t next = 1 + (response.events().empty() ? revision : response.events(response.events_size() - 1).kv().mod_revision());
   note(owns_.at(number->second), next);
 }
 
-// An event may rightly wait for the client to read, and behind the events of the stream's other watches.
-void Watcher::report_wait(const Own& own, const mvccpb::Event& event) {
-  const base::Instant now = world_.clock.now();
-  const base::Instant committed_at{oracle_.committed_at(event.kv().mod_revision())};
-  const base::Instant due = std::max({committed_at, own.created_at, reads_at_, std::exchange(events_arrived_at_, now)});
-  if (options_.machines != nullptr && due < now) options_.machines->on_waited({options_.client, server_.number(), "a watch event", now - due, true});
+// This runs before anything that can end a wait or the stream.
+void Watcher::report_waits() {
+  if (!waits_ || options_.machines == nullptr) return;
+  for (ClientWait wait : waits_->open_waits(world_.clock.now().since_start())) {
+    wait.client = options_.client;
+    wait.member = server_.number();
+    options_.machines->on_waited(wait);
+  }
 }
 
 void Watcher::on_created(const etcdserverpb::WatchResponse& response) {
@@ -279,7 +288,6 @@ void Watcher::on_created(const etcdserverpb::WatchResponse& response) {
   Own& own = owns_.at(*number);
   if (response.canceled()) return forget(*number, OperationEnd::refused, response.cancel_reason());
   own.id = response.watch_id();
-  own.created_at = world_.clock.now();
   numbers_[*own.id] = *number;
   if (own.create.start_revision() == 0) note(own, response.header().revision() + 1);
   if (own.is_unwanted) send_cancel(*own.id);

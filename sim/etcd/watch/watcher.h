@@ -24,6 +24,7 @@
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/etcd/watch/watch_stream.h"
+#include "sim/etcd/watch/watch_waits.h"
 #include "sim/node/client/server_choice.h"
 #include "sim/node/client/stock_library.h"
 
@@ -39,7 +40,8 @@ struct WatcherOptions {
   std::uint32_t client = 0;
   std::vector<io::Address> servers;
   OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
-  Machines* machines = nullptr;           // learns how long events take; may be null
+  Machines* machines = nullptr;           // learns what the client waits for; may be null
+  base::Duration notify_interval = std::chrono::minutes(10);  // of the members' progress notifications
   base::Duration faults_until{};
   std::optional<std::uint64_t> window_bytes;  // what may come before it reads; none: as the channel has it
   std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
@@ -64,7 +66,6 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
     std::optional<std::int64_t> id;           // once it is created
     bool is_asked_for = false;                // on this stream
     bool is_unwanted = false;
-    base::Instant created_at;
   };
 
   void on_timer() override { go_on(); }
@@ -75,7 +76,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
   void on_gateway_fault(const std::string& what) override;
 
   void go_on();
-  void report_wait(const Own& own, const mvccpb::Event& event);
+  void report_waits();
   void go_on_soon() { world_.clock.arm(*this, world_.clock.now()); }
   bool is_left_waiting() const;  // by a member that stays broken
   void do_line(const ScheduledWatchLine& scheduled);
@@ -110,6 +111,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
   std::unique_ptr<rpc::Channel> channel_;
   std::unique_ptr<GatewayStream> gateway_;           // carries the stream in place of the channel
   std::optional<WatchStream> stream_;                // while there is one
+  std::optional<WatchWaits> waits_;                  // likewise
   std::deque<std::optional<std::uint32_t>> asked_;   // creations on the stream that are not answered; none: nobody watches
   std::map<std::int64_t, std::uint32_t> numbers_;    // of owns_, by id on the stream
   std::optional<base::Instant> unanswered_since_;    // the question whether anybody is there
@@ -119,7 +121,6 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
   bool wants_leader_ = false;  // the newest stream of gRPC
   bool has_paused_ = false;
   bool has_seen_calm_ = false;
-  base::Instant events_arrived_at_;  // on any watch
 };
 
 }  // namespace sim::etcd

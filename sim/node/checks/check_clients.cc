@@ -19,7 +19,7 @@ class CheckClients::Client final : private io::Timer {
         lines_(kind.lines_.of(setting.client).begin(), kind.lines_.of(setting.client).end()),
         caller_(world,
                 {std::move(setting.servers), kind.plan_.faults_until, std::move(setting.broken), "version-server", "version-next-server"},
-                setting.request_timeout) {}
+                setting.request_timeout, setting.waits()) {}
   ~Client() { world_.clock.disarm(*this); }
   void start() { schedule_next_line(); }
 

@@ -36,6 +36,11 @@ std::optional<base::Duration> CorruptionOracle::corrupted_at(std::uint32_t machi
   return first == plan_.actions.end() ? std::nullopt : std::optional(first->at);
 }
 
+bool CorruptionOracle::must_find_damage() {
+  if (!looks_for_rot(plan_)) findings_.exempt(Exemption::rot_found_late);
+  return looks_for_rot(plan_);
+}
+
 void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now) {
   if (request.memberid() == kManualAlarmId) return;
   const base::MemberId member(request.memberid());
@@ -51,7 +56,7 @@ void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base:
     if (!accused_.insert(machine).second) return;
     ++count_;
     until_alarms_ += now - *since;
-    if (looks_for_rot(plan_) && now - *since > kFoundWithin) {
+    if (now - *since > kFoundWithin && must_find_damage()) {
       findings_.safety(kName, "member " + member_name(machine) + " was reported corrupt too late: " + seconds_of(now - *since) +
                                   " after a bit in its store flipped");
     }
@@ -65,10 +70,11 @@ void CorruptionOracle::at_end(base::Duration now) {
     findings_.report(VerdictKind::liveness, "repaired",
                      "a CORRUPT alarm was raised for member ID " + to_text(*unrepaired_) + " instead of a repair", {});
   }
-  if (!looks_for_rot(plan_) || self_repair_of(plan_) > 0) return;
+  if (self_repair_of(plan_) > 0) return;
   for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
     const std::optional<base::Duration> since = corrupted_at(machine, now);
     if (!since || accused_.count(machine) > 0 || now - *since <= kFoundWithin || machines_->has_intact_store(machine)) continue;
+    if (!must_find_damage()) continue;
     findings_.safety(kName, "a bit flipped in the store of " + member_name(machine) + ", and no CORRUPT alarm was raised within " +
                                 seconds_of(now - *since));
   }

@@ -33,6 +33,8 @@ class CorruptionOracle {
   base::Duration until_alarms() const { return until_alarms_; }
 
  private:
+  // Records the exemption if it returns false.
+  bool must_find_damage();
   void on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now);
   // Returns when a fault first corrupted the machine's disk, if that has happened by now.
   std::optional<base::Duration> corrupted_at(std::uint32_t machine, base::Duration now) const;

@@ -30,7 +30,7 @@ void RoundClient::on_timer() {
   if (question_ == 0 && !is_repeated_) {
     caller_ = std::make_unique<Caller>(
         world_, ServerChoiceOptions{{setting_.servers[server_]}, faults_until_, {}, "round-server", "round-next-server"},
-        setting_.request_timeout);
+        setting_.request_timeout, setting_.waits(server_));
   }
   const RoundRequest& question = requests_[question_];
   progress_.waits_for = member_name(server_) + " to respond to " + std::string(question.path);

@@ -20,6 +20,7 @@
 #include "io/network.h"
 #include "io/sim/node.h"
 #include "sim/node/client/stock_library.h"
+#include "sim/node/client/wait_reporter.h"
 #include "sim/plan/plan.h"
 #include "sim/tenant.h"
 
@@ -35,6 +36,8 @@ struct ClientSetting {
   Machines* machines = nullptr;           // for Machines::on_waited(); may be null
   Library library = Library::own;
   bool speaks_gzip = false;
+
+  WaitReporter waits(std::uint32_t first_member = 0) const { return {machines, client, first_member}; }
 };
 
 class ClientKind {

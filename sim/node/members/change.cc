@@ -4,6 +4,9 @@
 #include <array>
 #include <vector>
 
+#include "core/base/assert.h"
+#include "sim/oracles/hindrances.h"
+
 namespace sim::inline lockstep_internal {
 
 namespace {
@@ -49,6 +52,18 @@ void draw_changes(io::sim::Decisions& decisions, base::Duration until, Plan& pla
     plan.operations.insert(plan.operations.end(), own.begin(), own.end());
     ++plan.clients;
   }
+}
+
+void add_unhindered_changes(Plan& plan) {
+  if (!plan.broken.empty()) return;
+  const auto is_change = [](const Operation& line) { return parse_change(line.what).has_value(); };
+  const auto last = std::find_if(plan.operations.rbegin(), plan.operations.rend(), is_change);
+  ASSERT(last != plan.operations.rend());
+  constexpr std::uint32_t kFirstNumber = 1000;  // above those of draw_changes()
+  const base::Duration at = plan.faults_until + kUnhinderedAfter + kHealthyAfter;
+  const std::uint32_t client = last->client;
+  plan.operations.insert(last.base(), {{client, kFirstNumber, at, to_text(GroupChange::promote)},
+                                       {client, kFirstNumber + 1, at, to_text(GroupChange::learner)}});
 }
 
 }  // namespace sim

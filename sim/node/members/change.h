@@ -34,5 +34,8 @@ inline constexpr base::Duration kNoChangeBefore = std::chrono::seconds(12);
 // Adds an operator, now and then two, after the clients that there are, and what they do before `until`.
 // Requires: clients is set, and the clients' operations are there.
 void draw_changes(io::sim::Decisions& decisions, base::Duration until, Plan& plan);
+// Lets the last operator promote a learner and add another one long after the faults, when the responses must come in time. Plans with a
+// member that stays broken get neither. Requires: draw_changes().
+void add_unhindered_changes(Plan& plan);
 
 }  // namespace sim

@@ -106,6 +106,21 @@ bool MemberOracle::is_done(const node::MemberChange& change, const Group& group)
   return false;
 }
 
+bool MemberOracle::is_only_learner_changed(const node::MemberChange& change, std::size_t asked_at) const {
+  Group expected = groups_[asked_at];
+  if (change.kind == node::ChangeKind::promote && expected.contains(change.id)) {
+    expected.at(change.id).is_learner = false;
+  } else if (change.kind == node::ChangeKind::add && change.is_learner) {
+    // The leader chooses the ID.
+    for (const auto& [id, listed] : groups_.back()) {
+      if (listed == Listed{change.peer_urls, true}) expected.emplace(id, listed);
+    }
+  }
+  const auto later = groups_.begin() + static_cast<std::ptrdiff_t>(asked_at) + 1;
+  return expected != groups_[asked_at] && later != groups_.end() &&
+         std::all_of(later, groups_.end(), [&](const Group& group) { return group == expected; });
+}
+
 void MemberOracle::on_changed(const node::MemberChange& change, const etcdserverpb::MemberListResponse& list, std::size_t asked_at) {
   const Group told = group_of(list);
   if (is_done(change, told)) return on_list(list, asked_at, "the response to a membership change");

@@ -45,6 +45,9 @@ class MemberOracle final : public CommittedListener {
   void on_changed(const node::MemberChange& change, const etcdserverpb::MemberListResponse& list, std::size_t asked_at);
   void on_refused(const node::MemberChange& change, const rpc::Status& status, std::size_t asked_at);
   void at_end();
+  // Whether `change` adds or promotes a learner, and is the only change that was committed since `asked_at`. Such a change costs the
+  // cluster neither its quorum nor a connection, so it must not delay its own response.
+  bool is_only_learner_changed(const node::MemberChange& change, std::size_t asked_at) const;
 
  private:
   struct Listed {

@@ -233,4 +233,23 @@ TEST_CASE("a change may be refused for the group that is about to be committed, 
   }
 }
 
+TEST_CASE_FIXTURE(MemberOracleFixture, "a change of a learner is known to be the only change since its request") {
+  node::MemberChange add;
+  add.kind = node::ChangeKind::add;
+  add.peer_urls = {"b"};
+  add.is_learner = true;
+  node::MemberChange promote;
+  promote.kind = node::ChangeKind::promote;
+  promote.id = base::MemberId(2);
+  CHECK_FALSE(oracle.is_only_learner_changed(add, 0));
+  commit(group_of({{1, "a"}, {2, "b"}}, true));
+  CHECK(oracle.is_only_learner_changed(add, 0));
+  CHECK_FALSE(oracle.is_only_learner_changed(promote, 1));
+  commit(group_of({{1, "a"}, {2, "b"}}));
+  CHECK_FALSE(oracle.is_only_learner_changed(add, 0));
+  CHECK(oracle.is_only_learner_changed(promote, 1));
+  commit(group_of({{1, "c"}, {2, "b"}}));
+  CHECK_FALSE(oracle.is_only_learner_changed(promote, 1));
+}
+
 }  // namespace sim

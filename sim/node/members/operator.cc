@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/cluster/cluster_service.h"
+#include "core/node/errors.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
 #include "sim/addresses.h"
@@ -76,7 +77,7 @@ void Operator::go_on() {
   if (asking_ != Asking::nothing) return;
   const base::Instant now = world_.clock.now();
   // What is overdue by then cannot begin any more, whatever the group is: nobody has to be asked for that.
-  while (!current_ && !changes_.empty() && now >= base::Instant(options_.begins_until)) {
+  while (!current_ && !changes_.empty() && is_overdue(changes_.front())) {
     take_next();
     drop();
   }
@@ -100,6 +101,11 @@ void Operator::go_on() {
   ask_for_list();
 }
 
+// A change that is planned after the faults is never overdue.
+bool Operator::is_overdue(const ScheduledChange& change) const {
+  return change.at < options_.faults_until && world_.clock.now() >= base::Instant(options_.begins_until);
+}
+
 void Operator::take_next() {
   current_ = Current();
   current_->scheduled = changes_.front();
@@ -112,6 +118,7 @@ void Operator::take_next() {
 void Operator::ask(Asking what, std::string_view path, const std::string& request, base::Duration timeout) {
   asking_ = what;
   asked_at_ = roster_.moment();
+  sent_at_ = world_.clock.now();
   answer_.clear();
   if (channel_ == nullptr || channel_->is_closed()) {
     channel_ = std::make_unique<rpc::Channel>(world_, client_address(static_cast<std::uint32_t>(server_)), rpc::ChannelOptions(), nullptr);
@@ -124,6 +131,7 @@ void Operator::ask(Asking what, std::string_view path, const std::string& reques
 void Operator::on_status(const rpc::Status& status) {
   const Asking what = std::exchange(asking_, Asking::nothing);
   ASSERT(what != Asking::nothing);
+  report_wait(what, status);
   const ChangeOutcome outcome = outcome_of(status);
   wait_until_ = world_.clock.now();
   const bool is_no_server = status.message == "etcdserver: rpc not supported for learner";
@@ -149,6 +157,19 @@ void Operator::on_status(const rpc::Status& status) {
   world_.loop.at_end_of_turn(*this);
 }
 
+void Operator::report_wait(Asking what, const rpc::Status& status) const {
+  ClientWait wait{.member = static_cast<std::uint32_t>(server_),
+                  .what = what == Asking::list || what == Asking::view ? "a member list" : "a membership change",
+                  .waited = world_.clock.now() - sent_at_};
+  if (status == node::to_status(node::ErrorId::learner_not_ready) || status == node::to_status(node::ErrorId::unhealthy)) {
+    wait.failure = status.message;
+    wait.needs = ClientWait::Needs::all_members;
+  } else if (what == Asking::change && oracle_.is_only_learner_changed(change_, group_asked_at_)) {
+    wait.needs = ClientWait::Needs::voters;
+  }
+  options_.waits.report(wait);
+}
+
 // Only now may the channel go whose callback this was.
 void Operator::on_end_of_turn() {
   if (asking_ == Asking::nothing) channel_.reset();
@@ -159,8 +180,8 @@ void Operator::on_end_of_turn() {
 
 // The cluster may be waiting for a new voter that no operator has started.
 bool Operator::suspects_lost_quorum() const {
-  const bool is_overdue = world_.clock.now() >= base::Instant(options_.faults_until + kRecoveryWaitMax);
-  return silent_lists_ >= (is_overdue ? kStaleEvery : kSilentMax);
+  const bool is_late = world_.clock.now() >= base::Instant(options_.faults_until + kRecoveryWaitMax);
+  return silent_lists_ >= (is_late ? kStaleEvery : kSilentMax);
 }
 
 void Operator::ask_for_list() {
@@ -311,7 +332,7 @@ bool Operator::may_be_removed(const etcdserverpb::Member& member) const {
 
 // Whom the change is done to, as the group is now; false: nobody.
 bool Operator::choose() {
-  if (world_.clock.now() >= base::Instant(options_.begins_until)) return false;
+  if (is_overdue(current_->scheduled)) return false;
   const GroupChange change = current_->scheduled.change;
   const std::uint32_t number = current_->scheduled.number;
   std::vector<std::uint32_t> machines;

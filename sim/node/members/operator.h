@@ -23,6 +23,7 @@
 #include "core/peer/peer_question.h"
 #include "core/rpc/client.h"
 #include "io/world.h"
+#include "sim/node/client/wait_reporter.h"
 #include "sim/node/members/change.h"
 #include "sim/node/members/member_oracle.h"
 #include "sim/node/members/roster.h"
@@ -53,9 +54,10 @@ struct OperatorOptions {
   std::uint32_t client = 0;
   OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
   std::uint64_t voters_min = 1;   // it removes no voter that leaves fewer
-  base::Duration begins_until{};  // no change begins later, and nobody is removed later
+  base::Duration begins_until{};  // no change of the fault phase begins later, and nobody is removed later
   base::Duration faults_until{};  // then some machines stay broken, and a change must not count on them
   std::set<std::uint32_t> broken; // those perhaps
+  WaitReporter waits;
 };
 
 class Operator final : private io::Timer, private rpc::ClientCall, private io::EndOfTurn, private ::peer::PeerQuestionListener {
@@ -88,6 +90,7 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
   void on_peer_answer(::peer::PeerQuestion& question, std::optional<std::string> answer) override;
 
   void go_on();
+  bool is_overdue(const ScheduledChange& change) const;
   void take_next();
   void ask(Asking what, std::string_view path, const std::string& request, base::Duration timeout);
   bool suspects_lost_quorum() const;
@@ -95,6 +98,7 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
   void ask_peers();
   void ask_for_view(std::uint32_t machine);
   void on_list(const rpc::Status& status);
+  void report_wait(Asking what, const rpc::Status& status) const;
   void judge_change(const rpc::Status& status);
   void act();
   const etcdserverpb::Member* find_twin() const;
@@ -134,6 +138,7 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
   etcdserverpb::MemberListResponse list_;
   Asking asking_ = Asking::nothing;
   std::uint64_t asked_at_ = 0;  // the roster's moment
+  base::Instant sent_at_;
   base::Instant wait_until_;
   std::uint64_t server_ = 0;
   std::uint64_t moves_ = 0;         // to another server

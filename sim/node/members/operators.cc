@@ -44,6 +44,7 @@ std::unique_ptr<io::sim::Program> Operators::start(io::sim::Node& node, ClientSe
   OperatorOptions options;
   options.client = setting.client;
   options.listener = setting.listener;
+  options.waits = setting.waits();
   options.voters_min = voters_min(plan_);
   options.faults_until = plan_.faults_until;
   options.begins_until = std::max(plan_.faults_until - kNoChangeBefore, base::Duration::zero());

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "core/node/errors.h"
+#include "sim/exemptions.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -50,7 +51,8 @@ std::string fault_in_checks(const EndpointResponse& answer, std::size_t checks) 
 
 void EndpointOracle::on_page(const EndpointResponse& answer, const Subject& subject) {
   ++count_;
-  const std::string fault = is_turned_away(answer) ? std::string() : fault_in(answer);
+  if (is_turned_away(answer) && findings_.exempt(Exemption::endpoint_error)) return;
+  const std::string fault = fault_in(answer);
   if (fault.empty()) return;
   findings_.safety(
       kName, "the response from " + std::string(answer.path) + " on m" + std::to_string(answer.machine) + " is wrong: " + fault, subject);
@@ -92,7 +94,7 @@ std::string EndpointOracle::fault_in_health(const EndpointResponse& answer) cons
 std::string EndpointOracle::fault_in_vars(std::uint32_t machine, const Json& page) const {
   const auto found = page.find("raft.status");
   if (found == page.end()) return "it lacks the Raft status";
-  if (found->is_null()) return {};  // the member is stopping
+  if (found->is_null() && findings_.exempt(Exemption::endpoint_error)) return {};
   const Json& status = *found;
   const std::string id = status.value("id", "");
   std::uint64_t member = 0;

@@ -39,6 +39,7 @@ void EndpointReader::send_request() {
   machine_ = line.machine % static_cast<std::uint32_t>(setting_.servers.size());
   life_ = judge_.life(machine_);
   question_ = "GET " + line.path + " HTTP/1.1\r\nHost: m\r\nConnection: close\r\n\r\n";
+  asked_at_ = world_.clock.now();
   sent_ = 0;
   received_.clear();
   stream_ = world_.network.connect(setting_.servers[machine_], *this);
@@ -68,6 +69,8 @@ void EndpointReader::on_readable() {
 // The stream may be the caller, so it is destroyed in a later turn.
 void EndpointReader::end(OperationEnd how, const std::string& what) {
   if (std::exchange(is_over_, true)) return;
+  const std::string wanted = "a response to GET " + lines_.front().path;
+  setting_.waits().report({.member = machine_, .what = wanted, .waited = world_.clock.now() - asked_at_});
   if (setting_.listener != nullptr) setting_.listener->on_ended({setting_.client, lines_.front().number}, how, what);
   world_.clock.disarm(*this);
   world_.loop.at_end_of_turn(*this);

@@ -62,6 +62,7 @@ class EndpointReader final : private io::Timer, private io::EndOfTurn, private i
   bool is_over_ = false;                // the stream is destroyed at the end of this turn
   std::uint32_t machine_ = 0;
   std::uint64_t life_ = 0;  // the machine's incarnation when the request was sent
+  base::Instant asked_at_;
   std::string question_;
   std::size_t sent_ = 0;  // request bytes sent so far
   std::string received_;

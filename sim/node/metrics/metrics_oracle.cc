@@ -169,7 +169,7 @@ void MetricsOracle::on_page(std::uint32_t machine, std::uint64_t life, std::stri
   const bool is_of_this_life = life == this->life(machine);
   if (fault.empty() && is_of_this_life) fault = fault_in_growth(machine, parsed);
   if (!fault.empty()) return findings_.safety(kName, "the metrics of m" + std::to_string(machine) + " are wrong: " + fault, subject);
-  if (!is_of_this_life) return;
+  if (!is_of_this_life && findings_.exempt(Exemption::counters_of_ended_process)) return;
   MetricSamples& seen = seen_[machine];
   seen.clear();
   for (const std::string& key : parsed.growing) seen.emplace(key, parsed.all.find(key)->second);

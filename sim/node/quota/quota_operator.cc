@@ -30,12 +30,12 @@ QuotaOperator::QuotaOperator(const io::World& world, ClientSetting setting, base
       oracles_(judges),
       is_finished_(is_finished),
       lines_(lines.begin(), lines.end()),
-      caller_(world, quota_server_options(setting_, faults_until), setting_.request_timeout) {
+      caller_(world, quota_server_options(setting_, faults_until), setting_.request_timeout, setting_.waits()) {
   is_finished_ = lines_.empty();
   members_.reserve(setting_.servers.size());
   for (const io::Address& one : setting_.servers) {
     members_.push_back(std::make_unique<Caller>(world_, ServerChoiceOptions{{one}, faults_until, {}, "room-member", "room-next-member"},
-                                                setting_.request_timeout));
+                                                setting_.request_timeout, setting_.waits(static_cast<std::uint32_t>(members_.size()))));
   }
 }
 

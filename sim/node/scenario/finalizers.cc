@@ -27,13 +27,14 @@ constexpr base::Duration kFinalizerStaysAfterFaults = std::chrono::seconds(25);
 // The operator's dealings with one machine.
 class MemberFinalizer {
  public:
-  MemberFinalizer(io::sim::Node& node, const Plan& plan, std::uint32_t machine, base::Duration first, std::function<void()> on_finalizing)
+  MemberFinalizer(io::sim::Node& node, const Plan& plan, std::uint32_t machine, base::Duration first, std::function<void()> on_finalizing,
+                  WaitReporter waits)
       : node_(node),
         until_(plan.faults_until + kFinalizerStaysAfterFaults),
         on_finalizing_(std::move(on_finalizing)),
         alarms_(node.world().clock),
         caller_(node.world(), {{client_address(machine)}, plan.faults_until, {}, "finalize-server", "finalize-next-server"},
-                kFinalizerInterval) {
+                kFinalizerInterval, waits) {
     alarms_.after(first - now(), [this] { poll(); });
   }
 
@@ -87,14 +88,14 @@ base::Result<bool> Finalizers::take(const Operation& line) {
   return true;
 }
 
-std::unique_ptr<io::sim::Program> Finalizers::start(io::sim::Node& node, ClientSetting /*setting*/) {
+std::unique_ptr<io::sim::Program> Finalizers::start(io::sim::Node& node, ClientSetting setting) {
   const auto on_finalizing = [this] {
     ++finalized_count_;
     upgrades_.set_finalized(true);
   };
   auto program = std::make_unique<Finalizer>();
   for (std::uint32_t machine = 0; machine < machines_of(plan_); ++machine)
-    program->members.emplace_back(node, plan_, machine, line_->at, on_finalizing);
+    program->members.emplace_back(node, plan_, machine, line_->at, on_finalizing, setting.waits(machine));
   return program;
 }
 

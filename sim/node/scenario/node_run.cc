@@ -170,7 +170,9 @@ std::optional<RecoveryRules> NodeRun::recovery_rules() const {
                        .election_timeout = shared_config_.election_timeout,
                        .retained_entries = size_or(plan_, "kept_entries_max", defaults.kept_entries_max) / 2,
                        .retained_bytes = log_bytes_max / 2,
-                       .judges_clients = !plan_.sizes.contains("memory_limit_bytes")};
+                       .judges_clients = !plan_.sizes.contains("memory_limit_bytes"),
+                       .request_timeout = shared_config_.request_timeout(),
+                       .group_commit_interval = duration_of(size_or(plan_, "group_commit_interval_ns", 0))};
 }
 
 std::vector<std::string> NodeRun::store_files(base::StoreGeneration generation) const {

@@ -4,6 +4,7 @@
 #include "core/node/command.h"
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
+#include "sim/exemptions.h"
 #include "sim/node/checks/node_command.h"
 
 namespace sim::inline lockstep_internal {
@@ -35,8 +36,10 @@ void Renewals::on_permitted(base::MemberId member) {
     if (is_voter(member) && restarting_.contains(voter)) report("the restart of " + to_text(voter) + " is not finished");
     if (!asked.have_served.contains(voter)) report(to_text(voter) + " is not serving");
   }
-  if (needs_quorum_ && configuration_ == asked.configuration && 2 * others <= configuration_.voter_count())
-    report("the other voters are not a quorum");
+  if (needs_quorum_ && 2 * others <= configuration_.voter_count()) {
+    if (configuration_ == asked.configuration) report("the other voters are not a quorum");
+    else findings_.exempt(Exemption::restart_during_change);
+  }
   ++count_;
   if (is_voter(member)) restarting_.insert(member);
   serving_.erase(member);

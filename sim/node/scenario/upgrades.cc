@@ -68,7 +68,8 @@ bool Upgrades::is_member(const Roster& roster, std::uint32_t machine) const {
 
 void Upgrades::check_finished(const Roster& roster, base::Duration now) const {
   constexpr base::Duration kRaisedWithin = std::chrono::seconds(30);
-  if (level_ == levels_.newest || now < std::max(plan_.faults_until, changed_at_) + kRaisedWithin) return;
+  if (level_ == levels_.newest) return;
+  if (now < std::max(plan_.faults_until, changed_at_) + kRaisedWithin && findings_.exempt(Exemption::upgrade_not_due)) return;
   std::size_t upgraded = 0;
   for (const std::uint32_t machine : serving_) {
     const auto is_cut_off = [&](const Broken& broken) { return broken.member == machine && broken.ailment != Ailment::undialled; };
@@ -108,7 +109,7 @@ void Upgrades::on_committed(const base::Entry& entry, const Roster& roster, base
   if (must_allow_old_build && forbids_old_build_)
     findings_.safety(kName, entry_text(entry.id) + " makes the upgrade irreversible before an operator has finalized it");
   for (const auto& [machine, understood] : understood_) {
-    if (needed <= understood || late_founders_.contains(machine)) continue;
+    if (needed <= understood || (late_founders_.contains(machine) && findings_.exempt(Exemption::late_founder_upgraded))) continue;
     const bool may_be_outside = !serving_.contains(machine) || !is_member(roster, machine);
     if (plan_.spares > 0 && may_be_outside && findings_.exempt(Exemption::level_with_membership)) continue;
     findings_.safety(kName, entry_text(entry.id) + " holds a command that " + member_name(machine) + " does not support");
