@@ -56,7 +56,8 @@ void Http1Parser::discard() {
 void Http1Parser::refuse(int status, std::string_view why) {
   stage_ = Stage::refused;
   refusal_ = http_refusal(status, why);
-  discard();
+  base::release(request_.body);  // The headers remain, because those of the response depend on them.
+  base::release(line_);
 }
 
 bool Http1Parser::take_continue() {

@@ -32,7 +32,7 @@ class Http1Parser {
 
   // Requires: refused. What the client is told; the connection is of no use afterwards.
   const HttpResponse& refusal() const { return refusal_; }
-  // Requires: done.
+  // Until the request is done, this has only what has been read of it.
   const HttpRequest& request() const { return request_; }
   bool keeps_alive() const { return keeps_alive_; }  // the client may ask more on this connection
 

@@ -384,6 +384,26 @@ TEST_CASE("who decides about requests is asked before any page, and his headers 
   CHECK_EQ(cluster.echo_page.count, 1);
 }
 
+TEST_CASE("the refusal of a request from a web page has the CORS headers") {
+  TestAccess access;
+  ServerOptions options;
+  options.http_access = &access;
+  Cluster cluster(options);
+  const auto refusal_of = [&cluster](const std::string& rest, int status) {
+    WebClient client(cluster);
+    client.peer.send("PUT /echo HTTP/1.1\r\nHost: a\r\n" + rest);
+    const Page page = client.pages(1)[0];
+    CHECK_EQ(page.status, status);
+    return page;
+  };
+  const std::string origin = "Origin: http://shop\r\n";
+  const std::string allowed = "Access-Control-Allow-Origin: *";
+  CHECK(refusal_of(origin + "Content-Length: 100000\r\n\r\n", 413).says(allowed));
+  CHECK(refusal_of(origin + "Transfer-Encoding: chunked\r\n\r\nfffff\r\n", 413).says(allowed));
+  CHECK(refusal_of(origin + "Cookie: " + std::string(20'000, 'c'), 431).says(allowed));
+  CHECK_FALSE(refusal_of("Content-Length: 100000\r\n\r\n", 413).says(allowed));
+}
+
 TEST_CASE("a listener for pages has no calls, and one for calls no pages") {
   Cluster cluster;
   WebClient pages(cluster, Cluster::kPagePort);

@@ -7,6 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/release.h"
 #include "core/rpc/connection.h"
+#include "core/rpc/http_router.h"
 #include "core/rpc/server_core.h"
 #include "io/slice.h"
 #include "io/work_list.h"
@@ -238,8 +239,9 @@ void Http1Session::want_room(HttpRoom& waiting) {
 
 std::uint64_t Http1Session::connection() const { return connection_.number; }
 
-void Http1Session::refuse(const HttpResponse& why) {
+void Http1Session::refuse(HttpResponse why) {
   ASSERT(!is_serving_);
+  add_access_headers(why, *this, core_.options.http_access);
   answer(why, false);
 }
 

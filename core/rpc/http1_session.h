@@ -82,7 +82,7 @@ class Http1Session final : private HttpCall, private UnfinishedRequest {
   void dispatch();
   void answer(const HttpResponse& response, bool stays_open);
   void end_request();
-  void refuse(const HttpResponse& why);
+  void refuse(HttpResponse why);
   void count_request(bool has_progressed);
   bool is_receiving() const;
   bool is_held_back() const override { return !is_receiving() || !output_.empty(); }

@@ -9,6 +9,7 @@
 #include "core/base/text.h"
 #include "core/rpc/connection.h"
 #include "core/rpc/h2.h"
+#include "core/rpc/http_router.h"
 #include "core/rpc/http_syntax.h"
 #include "core/rpc/response_headers.h"
 #include "core/rpc/server_core.h"
@@ -35,8 +36,8 @@ void Http2Exchange::on_headers_end() {
   if (stage_ != Stage::begun) return;
   stage_ = Stage::body;
   request_->on_headers_end();
-  if (request_->refusal()) return answer(*request_->refusal());
-  if (lacks_memory) answer(connection_.refuse_page_for_memory());
+  if (request_->refusal()) return refuse(*request_->refusal());
+  if (lacks_memory) refuse(connection_.refuse_page_for_memory());
 }
 
 // Bodies are limited in size, so the flow control window is reopened immediately.
@@ -44,7 +45,7 @@ void Http2Exchange::on_data(std::string_view bytes) {
   nghttp2_session_consume(&connection_.session(), stream_id_, bytes.size());
   if (stage_ != Stage::body) return;
   request_->on_data(bytes);
-  if (request_->refusal()) return answer(*request_->refusal());
+  if (request_->refusal()) return refuse(*request_->refusal());
   reserve_request_memory();
 }
 
@@ -52,7 +53,7 @@ void Http2Exchange::on_half_close() {
   half_closed_ = true;
   if (stage_ != Stage::body) return;
   request_->on_end();
-  if (request_->refusal()) return answer(*request_->refusal());
+  if (request_->refusal()) return refuse(*request_->refusal());
   serve();
 }
 
@@ -69,11 +70,11 @@ bool Http2Exchange::reserve_request_memory() {
   UnfinishedRequests& unfinished = connection_.unfinished();
   const std::size_t bytes = kPageBytes + request_->size();
   if (bytes > std::max(kFreeHttpBytes, noted_bytes()) && !memory().has_room_for_request(noted_bytes(), bytes)) {
-    answer(connection_.refuse_page_for_memory());
+    refuse(connection_.refuse_page_for_memory());
     return false;
   }
   if (unfinished.note(*this, bytes)) return true;
-  answer(http_refusal(503, "incomplete requests on this connection exceed " + std::to_string(unfinished.bytes_max()) + " bytes"));
+  refuse(http_refusal(503, "incomplete requests on this connection exceed " + std::to_string(unfinished.bytes_max()) + " bytes"));
   return false;
 }
 
@@ -122,7 +123,7 @@ void Http2Exchange::on_gone() {
 
 bool Http2Exchange::is_held_back() const { return stage_ != Stage::body || connection_.is_holding_back(); }
 
-void Http2Exchange::on_overdue(base::Duration) { answer(http_error(408, "408 Request Timeout")); }
+void Http2Exchange::on_overdue(base::Duration) { refuse(http_error(408, "408 Request Timeout")); }
 
 void Http2Exchange::on_timer() {
   const base::Duration timeout = connection_.core().options.http.body_timeout;
@@ -138,6 +139,11 @@ void Http2Exchange::respond(HttpResponse response) {
   connection_.limit_page(request_->request(), response);
   response.headers.insert(response.headers.begin(), common_headers_.begin(), common_headers_.end());
   answer(std::move(response));
+}
+
+void Http2Exchange::refuse(HttpResponse why) {
+  add_access_headers(why, *this, connection_.core().options.http_access);
+  answer(std::move(why));
 }
 
 void Http2Exchange::answer(HttpResponse response) {

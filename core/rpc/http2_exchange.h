@@ -74,6 +74,7 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
 
   void serve();
   bool reserve_request_memory();  // false: the connection's limit is exceeded, and this request was refused
+  void refuse(HttpResponse why);
   void answer(HttpResponse response);
   void submit(const HttpResponse& head, bool is_in_parts, bool has_body);
   bool is_held_back() const override;

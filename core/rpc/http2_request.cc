@@ -21,7 +21,8 @@ bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
 
 void Http2Request::refuse(int status, std::string_view why) {
   refusal_ = http_refusal(status, why);
-  request_.headers.clear();
+  // The headers remain, because those of the response depend on them.
+  if (!host_.empty() && !request_.header("host")) request_.headers.push_back({"host", host_});
   base::release(request_.body);
 }
 

@@ -29,7 +29,7 @@ class Http2Request {
   bool is_for_grpc() const { return is_for_grpc_; }
   // The error response, if the request is invalid.
   const std::optional<HttpResponse>& refusal() const { return refusal_; }
-  // Requires: on_end() was called, and it is not refused.
+  // Before on_end(), or after a refusal, this has only what has been read of the request.
   const HttpRequest& request() const { return request_; }
   bool is_head() const { return request_.method == "HEAD"; }  // refused or not
   // Returns true once if the client waits for `100 Continue` before it sends the body.

@@ -177,6 +177,25 @@ TEST_CASE("a response has the same headers as over HTTP/1") {
   }
 }
 
+TEST_CASE("the refusal of an HTTP/2 request from a web page has the CORS headers") {
+  TestAccess access;
+  ServerOptions options;
+  options.http_access = &access;
+  SecureCluster cluster(options);
+  PageClient client(cluster);
+  HeaderList headers = page_headers("PUT", "/echo", "origin", "http://shop");
+  client.begin(1, headers);
+  for (int i = 0; i < 7; ++i) client.send({kData, 0, 1, std::string(10'000, 'x')});
+  headers.emplace_back("content-length", "100000");
+  client.begin(3, headers);
+  client.begin(5, page_headers("PUT", "/echo", "content-length", "100000"));
+  for (const std::uint32_t stream_id : {1U, 3U, 5U}) {
+    const PageAnswer answer = client.answer(stream_id);
+    CHECK_EQ(answer.status, "413");
+    CHECK_EQ(value_of(answer.headers, "access-control-allow-origin"), stream_id == 5 ? "none" : "*");
+  }
+}
+
 TEST_CASE("a handler sees the same request as over HTTP/1") {
   SecureCluster cluster;
   PageClient client(cluster);

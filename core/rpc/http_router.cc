@@ -27,4 +27,10 @@ void HttpRouter::serve(HttpCall& call, HttpAccess* access, std::vector<HttpHeade
   page->second->handle(call);
 }
 
+void add_access_headers(HttpResponse& refusal, const HttpCall& call, HttpAccess* access) {
+  if (access == nullptr || !call.request().header("origin")) return;
+  const std::vector<HttpHeader> headers = access->admit(call).headers;
+  refusal.headers.insert(refusal.headers.begin(), headers.begin(), headers.end());
+}
+
 }  // namespace rpc

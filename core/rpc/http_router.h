@@ -23,4 +23,7 @@ class HttpRouter {
   std::map<std::string, HttpHandler*, std::less<>> pages_;
 };
 
+// Prepares the refusal of a request that no handler has seen. A browser shows it to its page only if it has the CORS headers.
+void add_access_headers(HttpResponse& refusal, const HttpCall& call, HttpAccess* access);
+
 }  // namespace rpc
