@@ -17,7 +17,6 @@ namespace {
 constexpr std::size_t kVerdictBytesMax = 1024;
 constexpr std::uint64_t kPiecesPerAuthentication = 4;  // about as long as verifying an RSA signature
 
-// The calls that administer the cluster have only fixed errors.
 constexpr node::WireError kUnauthenticated{rpc::StatusCode::unauthenticated,
                                            "lockstep: the service does not accept the call's credentials"};
 
@@ -103,13 +102,19 @@ bool Callers::is_admin(std::string_view name) const {
 std::optional<node::ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
   if (is_admin(call.verified_identity()) || is_every_client_admin()) return std::nullopt;
   const tl::expected<std::string, rpc::Status> caller = identify(call);
-  if (!caller) return kUnauthenticated;
+  if (!caller) return unauthenticated(caller.error());
   return is_admin(*caller) ? std::nullopt : std::optional(node::ErrorId::permission_denied);
 }
 
 std::optional<node::ErrorId> Callers::refused_as_any_user(const rpc::CallContext& call) {
-  if (!authenticator_ || is_admin(call.verified_identity()) || identify(call)) return std::nullopt;
-  return kUnauthenticated;
+  if (!authenticator_ || is_admin(call.verified_identity())) return std::nullopt;
+  const tl::expected<std::string, rpc::Status> caller = identify(call);
+  return caller ? std::nullopt : std::optional(unauthenticated(caller.error()));
+}
+
+node::ErrorId Callers::unauthenticated(const rpc::Status& cause) {
+  refusal_ = std::string(kUnauthenticated.text) + ": " + cause.message;
+  return node::WireError{kUnauthenticated.code, refusal_};
 }
 
 }  // namespace service

@@ -27,12 +27,14 @@ class Callers final : public node::Authenticator {
 
   // Identifies the author of an administrative command, such as an alarm.
   tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
+  // These errors quote the authenticator, so their text is valid only until the next call of either function.
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
   bool is_every_client_admin() const { return admins_.empty() && !authenticator_; }
 
  private:
   bool is_admin(std::string_view name) const;
+  node::ErrorId unauthenticated(const rpc::Status& cause);
   // Returns an answer (core/node/answer.h) with the caller's name. A replay does not call it, so it must not use the world.
   std::string authenticate(const rpc::CallContext& call, std::string_view certificate_name, base::WallTime now) const;
 
@@ -40,6 +42,7 @@ class Callers final : public node::Authenticator {
   const std::optional<lockstep::Result<lockstep::Authenticator>>& authenticator_;
   const std::vector<std::string> admins_;
   HandlerWatch* const watch_;  // may be null
+  std::string refusal_;        // the text of the last result of unauthenticated()
 };
 
 // Keeps all that an authenticator may read out of flight recordings.

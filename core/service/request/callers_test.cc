@@ -68,6 +68,16 @@ TEST_CASE("with an authenticator, only the named callers administer the cluster"
   }
 }
 
+TEST_CASE("an administrative call gets the authenticator's reason") {
+  FeaturesCluster cluster(1, guarded_service);
+  cluster.start();
+  for (const std::string method : {"Maintenance/Status", "Maintenance/Snapshot", "Cluster/MemberRemove"}) {
+    const auto call = cluster.begin_call(0, "/etcdserverpb." + method, {}, with_token("expired"));
+    cluster.wait_until([&] { return call->status.has_value(); });
+    CHECK_EQ(call->status->message, "lockstep: the service does not accept the call's credentials: wrong token");
+  }
+}
+
 TEST_CASE("a recording redacts every header that an authenticator may read") {
   for (const std::string name : {"Authorization", "Token", "X-Key", "Api-Key", "Grpc-Metadata-X-Signature"}) {
     std::string request = "POST /a.B/C HTTP/1.1\r\n" + name + ": hunter2\r\nContent-Length: 18\r\n\r\n{\"password\":\"abc\"}";
