@@ -9,6 +9,7 @@
 
 #include "apps/client/temporary_directory.h"
 #include "apps/dump/database.h"
+#include "apps/dump/options.h"
 #include "apps/dump/sources.h"
 #include "apps/runs/progress_line.h"
 #include "core/api/maintenance.pb.h"
@@ -83,9 +84,7 @@ class Download final : private rpc::ClientCall {
 
   void on_status(const rpc::Status& status) override {
     if (status.code == rpc::StatusCode::permission_denied || status.code == rpc::StatusCode::unauthenticated) {
-      fail(
-          base::Code::invalid,
-          "only the clients in its --admin-names may dump it; pass such a certificate with --cert and --key, or a token with --auth-jwt-token");
+      fail(base::Code::invalid, admin_refusal_text(status, "dump it"));
     }
     if (status.code != rpc::StatusCode::ok) fail(base::Code::unavailable, to_text(status));
     if (!outcome_) outcome_ = base::Status();

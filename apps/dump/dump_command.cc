@@ -20,7 +20,10 @@
 #include "apps/dump/sources.h"
 #include "apps/runs/progress_line.h"
 #include "core/base/text.h"
+#include "core/node/gateway/json_tree.h"
 #include "core/service/evolution/comparison.h"
+#include "core/service/inspect/datum.h"
+#include "core/service/inspect/row_json.h"
 #include "core/service/state/header.h"
 #include "io/real/space_reclaimer.h"
 
@@ -32,6 +35,11 @@ constexpr int kDumpFailed = 1;
 constexpr int kPipeClosed = 128 + SIGPIPE;  // as a shell reports a process that this signal has ended
 
 std::string rows_text(std::uint64_t count) { return std::to_string(count) + (count == 1 ? " row" : " rows"); }
+
+struct RawRows {
+  std::uint64_t count = 0;
+  std::string first_cause;  // in parentheses; empty if it is unknown
+};
 
 class Dump final : private node::RowConsumer {
  public:
@@ -103,12 +111,23 @@ class Dump final : private node::RowConsumer {
         const service::TableInfo* const known = service::find_table(catalog_, row.table);
         table = known != nullptr ? *known : service::TableInfo{std::string(row.table)};
       }
-      const base::Result<bool> fits = output.write(*table, row.key, row.value);
-      if (!fits) return base::fail(fits.error());
-      if (!*fits) ++undecoded_counts_[table->name];
+      const base::Result<Written> written = output.write(*table, row.key, row.value);
+      if (!written) return base::fail(written.error());
+      if (*written != Written::decoded) count_raw_row(*table, row);
       progress.show(++written_count_, 0);
       return {};
     });
+  }
+
+  void count_raw_row(const service::TableInfo& table, const service::RowParts& row) {
+    const bool is_readable = service::is_decodable(table.key, row.key) && service::is_decodable(table.value, row.value);
+    RawRows& rows = (is_readable ? without_json_ : undecoded_)[table.name];
+    if (++rows.count > 1) return;
+    const std::string why = service::why_not_json(table.value, row.value);
+    if (why.empty()) return;
+    std::string key;
+    service::append_json_member(key, "key", table.key, row.key);
+    rows.first_cause = " (in the first" + (key.empty() ? "" : ", with " + node::json_excerpt(key.substr(1))) + ", " + why + ")";
   }
 
   std::vector<std::string> report(const Origin& origin) const {
@@ -131,10 +150,17 @@ class Dump final : private node::RowConsumer {
       lines.push_back("the migration \"" + migration.name + "\" has not finished, so \"" + definition.tables[migration.target].name +
                       (migration.is_rewrite ? "\" has rows in their old form and in their new one" : "\" lacks rows"));
     }
-    for (const auto& [name, count] : undecoded_counts_) {
+    for (const auto& [name, rows] : undecoded_) {
       const char* const why = service::find_table(catalog_, name) != nullptr ? "its types do not fit" : "this build lacks the table";
       const char* const where = options_.sqlite_path.empty() ? "raw_key and raw_value" : "the table \"$undecoded\"";
-      lines.push_back("cannot decode " + rows_text(count) + " of \"" + base::escaped(name) + "\", because " + why + "; see " + where);
+      lines.push_back("cannot decode " + rows_text(rows.count) + " of \"" + base::escaped(name) + "\", because " + why + rows.first_cause +
+                      "; see " + where);
+    }
+    for (const auto& [name, rows] : without_json_) {
+      const char* const where = options_.sqlite_path.empty() ? "see raw_value, or use --sqlite for the other fields"
+                                                             : "the column of such a field has its protobuf encoding as a blob";
+      lines.push_back("JSON cannot show " + rows_text(rows.count) + " of \"" + base::escaped(name) + "\" that handlers can read" +
+                      rows.first_cause + "; " + where);
     }
     return lines;
   }
@@ -149,7 +175,8 @@ class Dump final : private node::RowConsumer {
   runs::ProgressLine reading_{"reading", "rows", true};
   std::uint64_t read_count_ = 0;
   std::uint64_t written_count_ = 0;
-  std::map<std::string, std::uint64_t> undecoded_counts_;  // by table
+  std::map<std::string, RawRows> undecoded_;  // by table
+  std::map<std::string, RawRows> without_json_;
   bool is_pipe_closed_ = false;
 };
 

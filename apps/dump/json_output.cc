@@ -22,7 +22,7 @@ tl::unexpected<base::Error> stdout_failure() {
 
 class JsonOutput final : public Output {
  public:
-  base::Result<bool> write(const service::TableInfo& table, std::string_view key, std::string_view value) override {
+  base::Result<Written> write(const service::TableInfo& table, std::string_view key, std::string_view value) override {
     node::append_json_text(line_.assign("{\"table\":"), table.name);
     const bool key_fits = service::append_json_member(line_, "key", table.key, key);
     const bool value_fits = service::append_json_member(line_, "value", table.value, value);
@@ -31,7 +31,7 @@ class JsonOutput final : public Output {
     // The output may be a file on a member's disk.
     errno = writeback_.on_write_paced(STDOUT_FILENO, line_.size());
     if (errno != 0) return stdout_failure();
-    return key_fits && value_fits;
+    return key_fits && value_fits ? Written::decoded : Written::raw;
   }
 
   base::Status finish(const service::Header& /*header*/, base::LogIndex /*applied*/) override {

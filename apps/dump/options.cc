@@ -149,4 +149,10 @@ base::Result<Options> read_options(const runs::Flags& flags, const std::vector<s
   return options;
 }
 
+std::string admin_refusal_text(const rpc::Status& status, std::string_view action) {
+  const std::string cause = status.code == rpc::StatusCode::unauthenticated ? status.message + "; " : "";
+  return cause + "only the clients in its --admin-names may " + std::string(action) +
+         "; pass such a certificate with --cert and --key, or a valid token with --auth-jwt-token, without \"Bearer\"";
+}
+
 }  // namespace shell::dump

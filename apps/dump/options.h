@@ -12,6 +12,7 @@
 #include "apps/dump/sources.h"
 #include "apps/runs/flags.h"
 #include "core/base/result.h"
+#include "core/rpc/status.h"
 #include "core/service/inspect/catalog.h"
 #include "lockstep/scan.h"
 
@@ -42,5 +43,8 @@ base::Result<base::Duration> read_timeout(const runs::Flags& flags, std::string_
 std::vector<runs::Flag> dump_flags();
 // Fails with `invalid` and a one-line message.
 base::Result<Options> read_options(const runs::Flags& flags, const std::vector<service::TableInfo>& catalog);
+
+// Explains a member's UNAUTHENTICATED or PERMISSION_DENIED. `action` is what only administrators may do.
+std::string admin_refusal_text(const rpc::Status& status, std::string_view action);
 
 }  // namespace shell::dump

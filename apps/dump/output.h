@@ -1,6 +1,7 @@
 // apps/dump/output.h: the forms in which `dump` writes rows (docs/operating/looking-inside.md).
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,11 +14,16 @@
 
 namespace shell::dump::inline lockstep_internal {
 
+enum class Written : std::uint8_t {
+  decoded,
+  with_raw_fields,  // the row is in its table, but a field that has no JSON form is there as bytes
+  raw,              // the key or the value is written as bytes
+};
+
 class Output {
  public:
   virtual ~Output() = default;
-  // Returns false if the row does not fit the table's types; it is then written as bytes.
-  virtual base::Result<bool> write(const service::TableInfo& table, std::string_view key, std::string_view value) = 0;
+  virtual base::Result<Written> write(const service::TableInfo& table, std::string_view key, std::string_view value) = 0;
   // The rows are those of the state after the log entry `applied`.
   virtual base::Status finish(const service::Header& header, base::LogIndex applied) = 0;
 };

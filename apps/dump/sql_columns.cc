@@ -13,6 +13,7 @@
 
 #include "core/base/text.h"
 #include "core/base/utf8.h"
+#include "core/base/wire_field.h"
 #include "core/node/gateway/standard_json.h"
 #include "core/service/inspect/datum.h"
 #include "lockstep/encoding.h"
@@ -95,6 +96,7 @@ class ColumnBinder {
     }
     return true;
   }
+  bool has_raw_fields() const { return has_raw_fields_; }
 
  private:
   void add_null() { ++position_; }
@@ -153,22 +155,43 @@ class ColumnBinder {
   }
 
   static std::optional<nlohmann::ordered_json> json_of(const Descriptor& type, std::string_view bytes) {
-    const base::Result<std::string> text = node::to_standard_json(type, bytes);
+    const base::Result<std::string> text = node::fields_to_standard_json(type, bytes);
     if (!text) return std::nullopt;
     nlohmann::ordered_json json = nlohmann::ordered_json::parse(*text, nullptr, false);
     return json.is_discarded() ? std::nullopt : std::optional(std::move(json));
   }
 
+  void add_raw(std::string_view bytes) {
+    has_raw_fields_ = true;
+    bind_blob(insert_, ++position_, bytes);
+  }
+
+  void add_member(const nlohmann::ordered_json& json, const FieldDescriptor& field) {
+    const auto member = json.find(std::string(field.json_name()));
+    member != json.end() ? add_json(*member, field.message_type()) : add_null();
+  }
+
+  // Another field of the message may be the one that has no JSON form.
+  void add_field_alone(const FieldDescriptor& field, std::string_view message) {
+    std::string bytes;
+    for (base::wire::WireField wire; take_field(message, wire);) {
+      if (wire.number == field.number()) bytes += wire.whole;
+    }
+    const std::optional<nlohmann::ordered_json> json = json_of(*field.containing_type(), bytes);
+    json ? add_member(*json, field) : add_raw(bytes);
+  }
+
   bool add_message(const Message& prototype, std::string_view bytes) {
     const Descriptor& type = *prototype.GetDescriptor();
-    std::optional<nlohmann::ordered_json> json;  // made only if a column needs it, because that is slow
-    if (!has_field_columns(type)) {
-      json = json_of(type, bytes);
-      if (json) add_json(*json, &type);
-      return json.has_value();
-    }
     const std::unique_ptr<Message> message(prototype.New());
     if (!lockstep::detail::parse_message(bytes, *message)) return false;
+    if (!has_field_columns(type)) {
+      const std::optional<nlohmann::ordered_json> json = json_of(type, bytes);
+      json ? add_json(*json, &type) : add_raw(bytes);
+      return true;
+    }
+    std::optional<nlohmann::ordered_json> json;  // made only if a column needs it, because that is slow
+    bool is_converted = false;
     for (int i = 0; i < type.field_count(); ++i) {
       const FieldDescriptor& field = *type.field(i);
       if (field.has_presence() && !message->GetReflection()->HasField(*message, &field)) {
@@ -176,10 +199,8 @@ class ColumnBinder {
       } else if (!is_json_field(field)) {
         add_scalar_field(*message, field);
       } else {
-        if (!json) json = json_of(type, bytes);
-        if (!json) return false;
-        const auto member = json->find(std::string(field.json_name()));
-        member != json->end() ? add_json(*member, field.message_type()) : add_null();
+        if (!std::exchange(is_converted, true)) json = json_of(type, bytes);
+        json ? add_member(*json, field) : add_field_alone(field, bytes);
       }
     }
     return true;
@@ -187,6 +208,7 @@ class ColumnBinder {
 
   const Database::Statement& insert_;
   int position_ = 0;  // the position of the last parameter that was bound
+  bool has_raw_fields_ = false;
 };
 
 }  // namespace
@@ -205,10 +227,11 @@ std::vector<SqlColumn> sql_columns(const service::TableInfo& table) {
   return columns;
 }
 
-bool bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value) {
+Written bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value) {
   sqlite3_clear_bindings(insert.get());
   ColumnBinder binder(insert);
-  return binder.add(table.key, key) && binder.add(table.value, value);
+  if (!binder.add(table.key, key) || !binder.add(table.value, value)) return Written::raw;
+  return binder.has_raw_fields() ? Written::with_raw_fields : Written::decoded;
 }
 
 double sql_seconds(std::int64_t units, const Shape& shape) {

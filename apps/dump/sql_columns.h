@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "apps/dump/database.h"
+#include "apps/dump/output.h"
 #include "core/service/inspect/catalog.h"
 
 namespace shell::dump::inline lockstep_internal {
@@ -32,8 +33,8 @@ struct SqlColumn {
 
 std::vector<SqlColumn> sql_columns(const service::TableInfo& table);
 
-// Binds a parameter for each of those columns, except for NULLs. Returns false if the row does not fit the table's types.
-bool bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value);
+// Binds a parameter for each of those columns, except for NULLs. Returns `raw` if the row does not fit the table's types.
+Written bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value);
 
 // Cluster time or another duration, as a column has it.
 double sql_seconds(std::int64_t units, const service::Shape& shape);

@@ -27,9 +27,10 @@ class SqliteOutput final : public Output {
     return made;
   }
 
-  base::Result<bool> write(const service::TableInfo& table, std::string_view key, std::string_view value) override {
+  base::Result<Written> write(const service::TableInfo& table, std::string_view key, std::string_view value) override {
     const auto insert = inserts_.find(table.name);
-    const bool fits = insert != inserts_.end() && bind_columns(insert->second, table, key, value);
+    const Written written = insert != inserts_.end() ? bind_columns(insert->second, table, key, value) : Written::raw;
+    const bool fits = written != Written::raw;
     if (!fits) {
       bind_text(insert_undecoded_, 1, table.name);
       bind_blob(insert_undecoded_, 2, key);
@@ -37,7 +38,7 @@ class SqliteOutput final : public Output {
     }
     const base::Status inserted = database_.run(fits ? insert->second : insert_undecoded_);
     if (!inserted) return base::fail(inserted.error());
-    return fits;
+    return written;
   }
 
   base::Status finish(const service::Header& header, base::LogIndex applied) override {

@@ -1,5 +1,6 @@
 // Defines edit_command() (commands.h).
 #include <chrono>
+#include <cstdint>
 #include <cstdio>
 #include <optional>
 #include <string>
@@ -13,8 +14,10 @@
 #include "apps/evolution/text_file.h"
 #include "core/base/hash.h"
 #include "core/base/text.h"
+#include "core/rpc/base64.h"
 #include "core/rpc/client.h"
 #include "core/service/inspect/datum.h"
+#include "core/service/inspect/row_encoder.h"
 #include "core/service/inspect/row_json.h"
 #include "core/service/state/edits.h"
 
@@ -39,7 +42,7 @@ class EditClient final : private rpc::ClientCall {
     while (!status_) world_.run_turn(std::chrono::seconds(1));
 
     if (status_->code == rpc::StatusCode::permission_denied || status_->code == rpc::StatusCode::unauthenticated) {
-      status_->message = "only the clients in its --admin-names may edit; pass --cert and --key, or --auth-jwt-token";
+      status_->message = dump::admin_refusal_text(*status_, "edit");
     }
     if (status_->code == rpc::StatusCode::unimplemented) status_->message = "it runs no service, or a release of Lockstep without edits";
     if (status_->code == rpc::StatusCode::ok && !response.ParseFromString(message_))
@@ -63,8 +66,26 @@ std::string dumped_row(const EditLine& line, const std::optional<std::string>& v
   if (!value) return {};
   std::string text = R"({"table":")" + line.table->name + "\"";
   service::append_json_member(text, "key", line.table->key, line.key);
-  if (line.table->kind != service::TableKind::tasks) service::append_json_member(text, "value", line.table->value, *value);
+  if (line.table->kind != service::TableKind::tasks)
+    service::append_json_member(text, "value", line.table->value, canonical_value(line.table->value, *value));
   return text + "}";
+}
+
+// A dump shows a far time as a bare number of its units. A date that an operator has typed in other units looks the same, so an edit does not
+// store such a time unless the row has it already, or it is the type's limit. `name` is `key` or `value`.
+std::string why_far_time_is_refused(const std::string& name, const service::Shape& shape, const std::string& bytes,
+                                    std::string_view current) {
+  const std::vector<service::Datum> data = service::decode_data(shape, bytes).value_or(std::vector<service::Datum>());
+  const std::optional<std::vector<service::Datum>> stored = service::decode_data(shape, current);
+  for (std::size_t i = 0; i < data.size(); ++i) {
+    const std::int64_t units = data[i].signed_number();
+    const bool is_limit = units == INT64_MIN || units == INT64_MAX;
+    if (!service::is_far_time(data[i]) || is_limit || (stored && (*stored)[i].signed_number() == units)) continue;
+    return "the " + name + " has the time " + std::to_string(units) +
+           ", which in the table's unit is thousands of years away; write it like " + service::json_example(*data[i].shape) +
+           ", or if it is meant, replace \"" + name + "\" with \"raw_" + name + "\":\"" + rpc::base64_encode(bytes) + "\"";
+  }
+  return {};
 }
 
 class Edit {
@@ -100,15 +121,20 @@ class Edit {
       if (before != after) return unexpected;
       if (expectations_) expectations_ = unexpected;
     }
-    if (before == after) return {};
-    if (const std::string why = line.value ? why_not_put(line, current.value()) : ""; !why.empty()) return refuse(why);
 
-    lockstep::EditRequest::Row& row = *request_.add_rows();
+    lockstep::EditRequest::Row row;
     row.set_table(line.table->name);
     row.set_key(line.key);
     row.set_expected_digest(current.digest());
+    if (before == after) {
+      if (line.has_expectation) kept_rows_.emplace_back(line.number, row);
+      return {};
+    }
+    if (const std::string why = line.value ? why_not_put(line, current) : ""; !why.empty()) return refuse(why);
+
     row.set_value(line.value.value_or(""));
     row.set_erases(!line.value);
+    *request_.add_rows() = std::move(row);
     if (request_.rows_size() > service::kEditRowsMax || request_.ByteSizeLong() > service::kEditBytesMax) {
       return refuse("an edit changes at most " + std::to_string(service::kEditRowsMax) +
                     " rows and 1 MiB; split the file before this line");
@@ -122,6 +148,7 @@ class Edit {
   base::Status finish(EditClient& client, const runs::Flags& flags) {
     // A row may equal its line by chance. Only if all do can the file have been applied before.
     if (!expectations_ && !request_.rows().empty()) return expectations_;
+    if (!request_.rows().empty()) add_kept_rows();
 
     const std::string id = base::hex(base::hash64(request_.SerializeAsString()));
     const std::string count = std::to_string(request_.rows_size()) + (request_.rows_size() == 1 ? " row" : " rows");
@@ -151,17 +178,37 @@ class Edit {
   }
 
  private:
-  std::string why_not_put(const EditLine& line, const std::string& current) const {
+  // The rows that are only expected share the limits with those that change.
+  void add_kept_rows() {
+    for (const auto& [number, row] : kept_rows_) {
+      *request_.add_kept_rows() = row;
+      if (request_.rows_size() + request_.kept_rows_size() <= service::kEditRowsMax && request_.ByteSizeLong() <= service::kEditBytesMax)
+        continue;
+      request_.mutable_kept_rows()->RemoveLast();
+      preview_ += "warning: from line " + std::to_string(number) +
+                  " on, the expectations of unchanged rows hold now, but are not checked " +
+                  "atomically with the edit, which covers at most " + std::to_string(service::kEditRowsMax) + " rows and 1 MiB\n";
+      return;
+    }
+  }
+
+  std::string why_not_put(const EditLine& line, const lockstep::ReadRowResponse& row) const {
+    const std::string& current = row.value();
     const service::TableInfo& table = *line.table;
     if (std::string why = why_not_editable(declared_, table.name, false); !why.empty()) return why;
     if (!service::is_decodable(table.key, line.key) || !service::is_decodable(table.value, *line.value))
       return "no handler could read this row";
+    const bool is_new_key = row.digest().empty() && !line.has_raw_key;
+    if (std::string why = is_new_key ? why_far_time_is_refused("key", table.key, line.key, {}) : ""; !why.empty()) return why;
+    if (std::string why = line.has_raw_value ? "" : why_far_time_is_refused("value", table.value, *line.value, current); !why.empty())
+      return why;
     if (line.accepts_loss || current.empty() || !is_changed_by_json(table.value, current)) return {};
     return "the stored row has fields that this build lacks, or values that JSON cannot show exactly; to store only what the line has, add \"accept_loss\": true";
   }
 
   service::StoredSchema declared_;
   lockstep::EditRequest request_;
+  std::vector<std::pair<std::size_t, lockstep::EditRequest::Row>> kept_rows_;  // with the numbers of their lines
   std::string preview_;
   bool needs_preview_ = false;
   base::Status expectations_;  // the first one that fails for a row which already equals its line

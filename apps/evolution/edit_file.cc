@@ -1,17 +1,17 @@
 #include "apps/evolution/edit_file.h"
 
-#include <google/protobuf/message.h>
-#include <nlohmann/json.hpp>
-
 #include <algorithm>
-#include <memory>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "apps/runs/flags.h"
 #include "core/base/text.h"
+#include "core/node/gateway/json_syntax.h"
+#include "core/node/gateway/json_tree.h"
 #include "core/rpc/base64.h"
-#include "core/service/inspect/key_prefix.h"
+#include "core/service/canonical_any.h"
+#include "core/service/inspect/datum.h"
+#include "core/service/inspect/row_encoder.h"
 #include "core/service/inspect/row_json.h"
 #include "lockstep/encoding.h"
 
@@ -20,91 +20,88 @@ namespace shell::evolution::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kEditLinesMax = 1000;
-constexpr std::size_t kEditDepthMax = 300;  // a message of 100 levels needs two for each
+
+using JsonMembers = std::map<std::string, node::JsonValue>;
 
 tl::unexpected<base::Error> bad_line(std::string why) { return base::fail(base::Code::invalid, std::move(why)); }
 
-// The size of the object at the front, by its brackets alone.
-base::Result<std::size_t> object_size(std::string_view text) {
+// Returns the object at the front of the text.
+base::Result<std::string_view> first_object(std::string_view text) {
   if (text.front() != '{')
     return bad_line("expected a row as `dump` prints it, not " + base::escaped(text.substr(0, text.find('\n')).substr(0, 40)));
-  std::size_t depth = 0;
-  bool is_in_string = false;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char letter = text[at];
-    if (letter == '"') is_in_string = !is_in_string;
-    if (is_in_string && letter == '\\') ++at;
-    if (is_in_string) continue;
-    if ((letter == '{' || letter == '[') && ++depth > kEditDepthMax) return bad_line("the row is nested too deeply");
-    if ((letter == '}' || letter == ']') && --depth == 0) return at + 1;
-  }
-  return bad_line("a quote or a bracket of this row is not closed");
+  base::Result<std::string_view> object = node::well_formed_json(text);
+  if (object) return object;
+  return bad_line("the row is not valid JSON (" + object.error().detail +
+                  "); look for a quote or a bracket that is not closed, and use straight double quotes, also around NaN and Infinity, "
+                  "no comments, and no comma before a bracket");
 }
 
-// The parser would silently keep the last of two equal names.
-base::Result<nlohmann::json> parse_object(std::string_view text) {
-  using Event = nlohmann::json::parse_event_t;
-  std::vector<std::set<std::string>> names;
-  std::optional<std::string> repeated;
-  const auto watch = [&](int /*depth*/, Event event, nlohmann::json& value) {
-    if (event == Event::object_start) names.emplace_back();
-    if (event == Event::object_end) names.pop_back();
-    if (event == Event::key && !names.back().insert(value.get<std::string>()).second) repeated = value.dump();
-    // It reads -0 as an integer, and only that zero as a signed one.
-    if (event == Event::value && value.type() == nlohmann::json::value_t::number_integer && value == 0) value = -0.0;
-    return true;
-  };
-  nlohmann::json json = nlohmann::json::parse(text, watch, false);
-  if (json.is_discarded())
-    return bad_line(
-        "the row is not valid JSON; use straight double quotes, also around NaN and Infinity, no comments, and no comma before a bracket");
-  if (repeated) return bad_line("the row has " + *repeated + " twice");
-  return json;
+base::Result<JsonMembers> members_of(const node::JsonValue& object) {
+  if (!object.is_object()) return bad_line("expected an object, but found " + object.excerpt());
+  JsonMembers members;
+  for (const node::JsonValue member : object) {
+    const base::Result<std::string> name = member.name();
+    if (!name) return base::fail(name.error());
+    if (!members.emplace(*name, member).second) return bad_line("the row has \"" + base::escaped(*name) + "\" twice");
+  }
+  return members;
 }
 
 // Only the library's own tuples have names, and the only one that can be edited is an outbox's.
-base::Result<std::string> encode_value(const service::Shape& shape, const nlohmann::json& json) {
-  if (shape.elements.empty() || shape.elements.front().name.empty()) return service::encode_json(shape, json.dump());
-  const auto key = json.find("delivery_key");
-  if (key == json.end() || !key->is_string() || !json.contains("request")) return bad_line("it needs a delivery_key and a request");
-  const base::Result<std::string> request = service::encode_json(shape.elements.back(), json["request"].dump());
-  return request ? lockstep::detail::encode(std::pair(key->get<std::string>(), *request)) : request;
+base::Result<std::string> encode_value(const service::Shape& shape, const node::JsonValue& json) {
+  if (shape.elements.empty() || shape.elements.front().name.empty()) return service::encode_json(shape, json);
+  const base::Result<JsonMembers> members = members_of(json);
+  if (!members) return base::fail(members.error());
+  if (!members->contains("delivery_key") || !members->contains("request")) return bad_line("it needs a delivery_key and a request");
+  base::Result<std::string> key = members->at("delivery_key").string();
+  if (!key) return key;
+  const base::Result<std::string> request = service::encode_json(shape.elements.back(), members->at("request"));
+  return request ? lockstep::detail::encode(std::pair(*key, *request)) : request;
 }
 
 // Returns nullopt if the row has neither NAME nor raw_NAME.
-base::Result<std::optional<std::string>> read_part(const nlohmann::json& row, const std::string& name, const service::Shape& shape) {
+base::Result<std::optional<std::string>> read_part(const JsonMembers& row, const std::string& name, const service::Shape& shape) {
   const auto raw = row.find("raw_" + name);
   if (raw != row.end() && row.contains(name)) return bad_line("the row has both \"" + name + "\" and \"raw_" + name + "\"; keep one");
   if (raw != row.end()) {
-    std::optional<std::string> bytes = raw->is_string() ? rpc::base64_decode(raw->get<std::string>()) : std::nullopt;
+    const base::Result<std::string> text = raw->second.string();
+    std::optional<std::string> bytes = text ? rpc::base64_decode(*text) : std::nullopt;
     if (!bytes) return bad_line("\"raw_" + name + "\" is not base64");
     return bytes;
   }
-  if (!row.contains(name) || row[name].is_null()) return std::nullopt;
-  base::Result<std::string> bytes = encode_value(shape, row[name]);
+  if (!row.contains(name) || row.at(name).is_null()) return std::nullopt;
+  base::Result<std::string> bytes = encode_value(shape, row.at(name));
   if (!bytes) return bad_line("\"" + name + "\" does not fit the table: " + bytes.error().detail);
   return std::move(*bytes);
 }
 
-base::Result<const service::TableInfo*> read_table_name(const nlohmann::json& row, const std::vector<service::TableInfo>& catalog) {
-  if (!row.contains("table") || !row["table"].is_string()) return bad_line("the row needs the name of its \"table\"");
-  const auto name = row["table"].get<std::string>();
+bool is_true(const JsonMembers& row, const std::string& name) { return row.contains(name) && row.at(name).text() == "true"; }
+
+base::Result<const service::TableInfo*> read_table_name(const JsonMembers& row, const std::vector<service::TableInfo>& catalog) {
+  if (!row.contains("table") || !row.at("table").string()) return bad_line("the row needs the name of its \"table\"");
+  const std::string name = *row.at("table").string();
   if (const service::TableInfo* const table = service::find_table(catalog, name)) return table;
   std::vector<std::string> names;
   names.reserve(catalog.size());
   for (const service::TableInfo& table : catalog) names.push_back(table.name);
-  return bad_line("this build has no table " + row["table"].dump() + runs::suggestion(name, names));
+  return bad_line("this build has no table " + row.at("table").excerpt() + runs::suggestion(name, names));
 }
 
-base::Result<EditLine> read_edit_line(const nlohmann::json& row, const std::vector<service::TableInfo>& catalog) {
+base::Result<EditLine> read_edit_line(std::string_view object, const std::vector<service::TableInfo>& catalog) {
+  const base::Result<node::JsonTree> tree = node::JsonTree::parse(object);
+  if (!tree) return bad_line("the row is nested too deeply");  // its syntax has been checked
+  const base::Result<JsonMembers> members = members_of(tree->root());
+  if (!members) return base::fail(members.error());
+  const JsonMembers& row = *members;
+
   const std::vector<std::string> known = {"table", "key", "raw_key", "value", "raw_value", "expect", "raw_expect", "erase", "accept_loss"};
-  for (const auto& item : row.items()) {
-    if (std::ranges::count(known, item.key()) > 0) continue;
-    return bad_line("\"" + base::escaped(item.key()) + "\" is none of table, key, value, expect and erase" +
-                    runs::suggestion(item.key(), known));
+  for (const auto& item : row) {
+    if (std::ranges::count(known, item.first) > 0) continue;
+    return bad_line("\"" + base::escaped(item.first) + "\" is none of table, key, value, expect and erase" +
+                    runs::suggestion(item.first, known));
   }
   for (const std::string name : {"erase", "accept_loss"}) {
-    if (row.contains(name) && !row[name].is_boolean()) return bad_line("\"" + name + "\" must be true or false, without quotes");
+    if (row.contains(name) && !row.at(name).is_boolean()) return bad_line("\"" + name + "\" must be true or false, without quotes");
   }
   const base::Result<const service::TableInfo*> found = read_table_name(row, catalog);
   if (!found) return base::fail(found.error());
@@ -118,9 +115,15 @@ base::Result<EditLine> read_edit_line(const nlohmann::json& row, const std::vect
   }
   if (!*key && table.key.kind != service::Shape::Kind::nothing) return bad_line("the row needs a \"key\"");
 
-  EditLine line{
-      0, &table, key->value_or(""), value->value_or(""), *expected, *expected || row.contains("expect"), row.value("accept_loss", false)};
-  if (!row.value("erase", false)) {
+  EditLine line{.table = &table,
+                .key = key->value_or(""),
+                .value = value->value_or(""),
+                .expected = *expected,
+                .has_expectation = *expected || row.contains("expect"),
+                .accepts_loss = is_true(row, "accept_loss"),
+                .has_raw_key = row.contains("raw_key"),
+                .has_raw_value = row.contains("raw_value")};
+  if (!is_true(row, "erase")) {
     if (!*value && table.value.kind != service::Shape::Kind::nothing) return bad_line(R"(the row needs a "value", or "erase": true)");
     return line;
   }
@@ -154,30 +157,37 @@ base::Result<std::vector<EditLine>> parse_edit_file(std::string_view text, const
       continue;
     }
     if (lines.size() == kEditLinesMax) return refuse("the file has more than 1000 rows; keep only those that must change");
-    const base::Result<std::size_t> size = object_size(text);
-    const base::Result<nlohmann::json> json = size ? parse_object(text.substr(0, *size)) : base::fail(size.error());
-    base::Result<EditLine> line = json ? read_edit_line(*json, catalog) : base::fail(json.error());
+    const base::Result<std::string_view> object = first_object(text);
+    base::Result<EditLine> line = object ? read_edit_line(*object, catalog) : base::fail(object.error());
     if (!line) return refuse(line.error().detail);
     for (const EditLine& earlier : lines) {
       if (earlier.table == line->table && earlier.key == line->key)
         return refuse("line " + std::to_string(earlier.number) + " has the same key");
     }
     lines.emplace_back(std::move(*line)).number = number;
-    skip(*size);
+    skip(object->size());
   }
   if (is_in_array) return refuse("the array is not closed, so the file may be incomplete");
   if (lines.empty()) return bad_line("it has no rows");
   return lines;
 }
 
+std::string canonical_value(const service::Shape& shape, const std::string& value) {
+  const std::optional<std::vector<service::Datum>> data = service::decode_data(shape, value);
+  if (!data || data->empty() || data->back().shape->kind != service::Shape::Kind::message) return value;
+  const service::Datum& message = data->back();  // nothing follows one
+  return value.substr(0, value.size() - message.bytes.size()) + service::with_canonical_any(*message.shape->prototype, message.bytes);
+}
+
 bool is_changed_by_json(const service::Shape& shape, const std::string& value) {
   if (shape.kind != service::Shape::Kind::message) return false;
-  const std::unique_ptr<google::protobuf::Message> message(shape.prototype->New());
   std::string dumped = R"({"table":"")";
-  if (!lockstep::detail::parse_message(value, *message) || !service::append_json_member(dumped, "value", shape, value)) return false;
-  const base::Result<nlohmann::json> row = parse_object(dumped + "}");
-  const base::Result<std::string> again = row ? encode_value(shape, (*row)["value"]) : base::fail(row.error());
-  return !again || *again != lockstep::detail::encode(*message);
+  if (!service::append_json_member(dumped, "value", shape, value)) return false;
+  dumped += '}';
+  const base::Result<node::JsonTree> tree = node::JsonTree::parse(dumped);
+  const base::Result<JsonMembers> row = tree ? members_of(tree->root()) : base::fail(tree.error());
+  const base::Result<std::string> again = row ? encode_value(shape, row->at("value")) : base::fail(row.error());
+  return !again || *again != canonical_value(shape, value);
 }
 
 }  // namespace shell::evolution

@@ -23,10 +23,15 @@ struct EditLine {
   std::optional<std::string> expected = {};
   bool has_expectation = false;
   bool accepts_loss = false;  // the edit may drop what JSON cannot show
+  bool has_raw_key = false;
+  bool has_raw_value = false;
 };
 
 // `invalid` names the line. The results point into `catalog`.
 base::Result<std::vector<EditLine>> parse_edit_file(std::string_view text, const std::vector<service::TableInfo>& catalog);
+
+// Returns one encoding for all values that have the same fields, also inside each Any.
+std::string canonical_value(const service::Shape& shape, const std::string& value);
 
 // Whether a dump shows this value as JSON that gives other bytes, as with unknown fields. An operator would change them without seeing it.
 bool is_changed_by_json(const service::Shape& shape, const std::string& value);

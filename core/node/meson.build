@@ -10,8 +10,10 @@ node_lib = static_library('lockstep_node',
   'discovery/register.cc', 'discovery/register_client.cc',
   'forwarding/leader_channel.cc', 'forwarding/leader_question.cc', 'forwarding/peer_round.cc',
   'gateway/gateway_method.cc', 'gateway/gateway_response.cc', 'gateway/json.cc', 'gateway/json_call.cc', 'gateway/json_gateway.cc',
-  'gateway/json_input.cc', 'gateway/json_number.cc', 'gateway/json_output.cc', 'gateway/json_reader.cc', 'gateway/json_stream.cc',
-  'gateway/json_syntax.cc', 'gateway/json_writer.cc', 'gateway/standard_json.cc', 'gateway/web_socket_call.cc',
+  'gateway/json_form.cc', 'gateway/json_input.cc', 'gateway/json_number.cc', 'gateway/json_output.cc', 'gateway/json_reader.cc',
+  'gateway/json_scalar.cc', 'gateway/json_stream.cc', 'gateway/json_string.cc', 'gateway/json_syntax.cc', 'gateway/json_time.cc',
+  'gateway/json_tree.cc', 'gateway/json_writer.cc', 'gateway/standard_json.cc', 'gateway/standard_json_reader.cc',
+  'gateway/web_socket_call.cc',
   'lineage/claim.cc', 'lineage/lineage.cc', 'lineage/record.cc', 'lineage/record_writer.cc', 'lineage/voter_poll.cc',
   'log/log_api.cc',
   'maintenance/admin_service.cc', 'maintenance/alarm_list.cc', 'maintenance/corrupt_alarm.cc', 'maintenance/damage_notice.cc',
@@ -44,9 +46,14 @@ node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc
 ui_shared_files = files('ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/members.js')
 ui_assemble = [find_program('python3'), files('ui/assemble.py')]
 
-json_test_proto = custom_target('json_test_proto', input: 'gateway/standard_json_test.proto',
-  output: ['standard_json_test.pb.cc', 'standard_json_test.pb.h'],
-  command: api_generate + [protoc, meson.current_source_dir() / 'gateway', '@OUTDIR@', 'standard_json_test.proto'])
+json_test_protos = []
+foreach name : ['json_fields_test', 'standard_json_test']
+  json_test_protos += custom_target(name + '_proto', input: 'gateway' / name + '.proto', output: [name + '.pb.cc', name + '.pb.h'],
+    command: api_generate + [protoc, meson.current_source_dir() / 'gateway', '@OUTDIR@', name + '.proto'])
+endforeach
+json_test_messages_dep = declare_dependency(sources: [json_test_protos[0][1], json_test_protos[1][1]],
+  link_whole: static_library('json_test_messages', json_test_protos, dependencies: protobuf_dep, override_options: 'optimization=0',
+    build_by_default: false))
 
 # These test single classes. Tests that need a whole member are in core/etcd and core/service.
 test('node', executable('node_test',
@@ -54,7 +61,7 @@ test('node', executable('node_test',
   'backup/sha256_test.cc',
   'cluster/join_test.cc', 'cluster/member_change_test.cc',
   'discovery/register_test.cc',
-  'gateway/gateway_response_test.cc', 'gateway/standard_json_test.cc', json_test_proto,
+  'gateway/gateway_response_test.cc', 'gateway/standard_json_reader_test.cc', 'gateway/standard_json_test.cc',
   'lineage/claim_test.cc', 'lineage/record_test.cc',
   'maintenance/state_comparison_test.cc',
   'repair/files_test.cc', 'repair/judgement_test.cc',
@@ -62,4 +69,4 @@ test('node', executable('node_test',
   'server/early_client_listener_test.cc',
   'state/off_loop_test.cc', 'state/state_hashes_test.cc',
   'tracing/slowest_requests_test.cc', 'tracing/trace_parent_test.cc',
-  implicit_include_directories: false, dependencies: [node_dep, io_sim_dep, test_dep]))
+  implicit_include_directories: false, dependencies: [node_dep, json_test_messages_dep, io_sim_dep, test_dep]))

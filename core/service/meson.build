@@ -18,12 +18,12 @@ service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', c
   input: ui_shared_files + files('ui/page.html', 'ui/page.css', 'ui/metrics.js', 'ui/health.js', 'ui/methods.js', 'ui/tables.js', 'ui/main.js'))
 service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_dep]
 service_lib = static_library('lockstep_service',
-  'command.cc', 'fingerprint.cc', 'rules.cc', 'schema.cc', 'validation.cc',
+  'canonical_any.cc', 'command.cc', 'fingerprint.cc', 'rules.cc', 'schema.cc', 'validation.cc',
   'backup/backup.cc', 'backup/backup_file.cc',
   'crash/applied_note.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc', 'crash/running_note.cc',
   'evolution/client_changes.cc', 'evolution/comparison.cc', 'evolution/declared_schema.cc', 'evolution/merge.cc',
   'evolution/migration_changes.cc', 'evolution/row_check.cc', 'evolution/stored_schema.cc',
-  'inspect/catalog.cc', 'inspect/datum.cc', 'inspect/key_prefix.cc', 'inspect/row_json.cc',
+  'inspect/catalog.cc', 'inspect/datum.cc', 'inspect/key_prefix.cc', 'inspect/row_encoder.cc', 'inspect/row_json.cc',
   'leader/divergence_search.cc', 'leader/drop_eraser.cc', 'leader/outbox_sender.cc', 'leader/schema_monitor.cc',
   'leader/ticker.cc', 'leader/versions.cc',
   'recovery/build_monitor.cc', 'recovery/crash_service.cc', 'recovery/recovery.cc', 'recovery/state_poll.cc', 'recovery/unfinished_work.cc',

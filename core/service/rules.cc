@@ -23,7 +23,9 @@ Rules Rules::at(Level level) {
           .expires_commands = level >= Level::parked_work,
           .stores_level = level >= Level::parked_work,
           .awaits_tasks = level >= Level::schema_history,
-          .has_schema_history = level >= Level::schema_history};
+          .has_schema_history = level >= Level::schema_history,
+          .compares_any_fields = level >= Level::schema_history,
+          .checks_kept_rows = level >= Level::schema_history};
 }
 
 // The releases that have services support the levels up to 10, 15 and 19. So any release that knows the table can run at the result.

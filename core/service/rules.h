@@ -30,6 +30,8 @@ struct Rules {
   bool stores_level;         // in the header, which a backup has
   bool awaits_tasks;         // a version waits for the tasks that hooks have started
   bool has_schema_history;   // the stored schema has hooks, enums and removed fields
+  bool compares_any_fields;  // a call may have a hash of its request's fields, including those in each Any
+  bool checks_kept_rows;     // an edit fails if a row that it only expects has changed
 };
 
 // The lowest level of a cluster that has written a backup without a level. `table` is any that has a row there.

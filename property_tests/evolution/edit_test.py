@@ -1,18 +1,21 @@
 #!/usr/bin/python3
 """The command `edit` on a real member, as docs/operating/editing-rows.md describes it.
 
-usage: edit_test.py PROFILESD LOCKSTEP KINDSD
+usage: edit_test.py PROFILESD LOCKSTEP KINDSD CATALOG
 """
+import base64
 import json
+import sqlite3
 import subprocess
 import sys
 import tempfile
 import unittest
+from contextlib import closing
 from pathlib import Path
 
 from profiles_cluster import LOCKSTEP, ProfilesCluster, run, wait_until
 
-KINDSD = str(Path(sys.argv[3]).resolve())
+KINDSD, CATALOG = (str(Path(argument).resolve()) for argument in sys.argv[3:5])
 
 
 class EditTest(unittest.TestCase):
@@ -65,6 +68,55 @@ class EditTest(unittest.TestCase):
         self.edit(notified, '--apply')
         self.assertIn('all rows are already as the file has them', self.edit(count + notified, '--apply'))
 
+    def test_a_row_that_is_only_expected_is_part_of_the_edit(self) -> None:
+        cluster = self.start('--enable-edit')
+        cluster.call('Put', count=7)
+        change = '{"table":"count","value":5,"expect":1}\n'
+        absent = [json.dumps({'table': 'notified', 'key': key, 'erase': True, 'expect': None}) for key in range(100, 116)]
+        self.assertNotEqual(self.edit(change + absent[0]).split()[-1], self.edit(change).split()[-1])
+        self.assertNotIn('warning', self.edit(change + '\n'.join(absent[:15])))
+        self.assertRegex(self.edit(change + '\n'.join(absent), '--apply'), 'warning: from line 17 on.*\nchanged 1 row')
+
+    def test_a_row_with_an_any_equals_its_line(self) -> None:
+        cluster = self.start('--enable-edit', program=CATALOG)
+        extra = {'weight': 0, 'labels': {'tier': 'gold', 'bank': 'first'}, 'name': 'n', '@type': 'type.googleapis.com/catalog.Item'}
+        for name in 'ab':
+            self.assertNotIn('code', cluster.post('m0', '/catalog.Catalog/Put', {'name': name, 'extra': extra}))
+        wait_until(lambda: cluster.metric('m0', 'catalog_pending') == 0, 'the timers to fire')
+        first, second = self.dump('items').splitlines()
+        self.assertIn('changed 1 row', self.edit(json.dumps({**json.loads(first), 'erase': True}), '--apply'))
+        self.assertIn('changed 1 row', self.apply(second.replace('gold', 'iron')))
+
+        # The gateway cannot print an Any of a type that the program lacks.
+        self.apply(json.dumps({'table': 'items', 'key': 'c', 'raw_value': base64.b64encode(b'\x62\x0b\x0a\x09x/no.Such').decode()}))
+        self.assertRegex(cluster.post('m0', '/catalog.Catalog/Get', {'name': 'c'})['message'],
+                         '^lockstep: the call has succeeded, so if it is a write, it was applied.* field extra .*no.Such')
+        self.assertRegex(cluster.post('m0', '/catalog.Catalog/Put', {'sizes': [None]})['message'], r'^lockstep: .* sizes\[0\]: null')
+
+    def test_a_bare_number_cannot_become_a_time(self) -> None:
+        self.start('--enable-edit', program=KINDSD)
+        line = '{"table":"events","key":[%s,1],"value":[true,0,%s]}'
+        date, far = '"2027-03-01T12:00:00Z"', '1803902400000000'
+        self.assertIn(f'line 1: the key has the time {far}', self.edit(line % (far, '"60s"'), code=1))
+        self.edit(line % (f'"{2**63 - 1}"', '"60s"'))
+        advice = self.edit(line % (date, f'"{far}"'), code=1).partition('replace "value" with ')[2]
+        self.apply(f'{{"table":"events","key":[{date},1],{advice}}}')
+        self.assertIn('changed 1 row', self.apply(self.dump('events').splitlines()[-1].replace('true', 'false')))
+        self.assertIn(f'[false,0,"{far}"]', self.dump('events'))
+
+    def test_a_dump_names_the_field_that_json_cannot_show(self) -> None:
+        cluster = self.start('--enable-edit', program=KINDSD)
+        made = b'\x62\x07\x08\x80\x80\x80\x80\x80\x40'  # 2**41 seconds
+        value = base64.b64encode(b'\x0a\x03odd\x4a\x01t' + made).decode()
+        self.apply(json.dumps({'table': 'items', 'key': ['odd', 1], 'raw_value': value}))
+        path = cluster.folder / 'tables.db'
+        for flags in ((), ('--sqlite', path)):
+            self.assertRegex(run(KINDSD, 'dump', '--endpoints', cluster.endpoints, '--table=items', *flags).stderr,
+                             f'JSON cannot show 1 row of "items" .*"odd".* its field made has {2**41} seconds')
+        with closing(sqlite3.connect(path)) as database:
+            rows = database.execute("SELECT display_name, tags, made FROM items WHERE key_1 = 'odd'").fetchall()
+        self.assertEqual(rows, [('odd', '["t"]', made)])
+
     def test_pending_work_can_only_be_erased(self) -> None:
         cluster = self.start('--enable-edit')
         cluster.call('Send', value='undeliverable')
@@ -83,6 +135,7 @@ class EditTest(unittest.TestCase):
         self.apply(rows)
         self.assertEqual(self.dump(tables), rows)
         self.apply(rows.replace('lamp', 'lantern'))
+        self.assertIn('appears twice', self.edit(rows.replace('"displayName"', '"display_name":"new","displayName"'), code=1))
         self.assertIn('out of range', self.edit('{"table":"events","key":["1970-01-01T00:00:00Z",1],"value":[true,257,"0s"]}', code=1))
 
         # Field 15 is unknown.
@@ -107,6 +160,7 @@ class EditTest(unittest.TestCase):
                             '{"table":"users","key":-3,"value":{}}': 'out of range', '{"table":"users","key":1,"value":{}}': 'same key',
                             '{"table":"users","key":3,"value":{"nmae":""}}': 'nmae', '{"table":"users","key":3': 'not closed',
                             '{"table":"users","key":3,"key":4}': '"key" twice',
+                            '{"table":"users","key":3,"value":{"name":"a","name":"b"}}': 'name: the field appears twice',
                             '{"table":"users","key":3,"raw_value":"/w=="}': 'could read',
                             '{"table":"by_name","key":["a",1]}': 'is an index', '{"table":"$lost","key":1}': 'internal table'}.items():
             self.assertRegex(self.edit(f'{lines}\n{line}', code=1), 'line 3: .*' + error)
@@ -125,9 +179,10 @@ class EditTest(unittest.TestCase):
         row = '{"table":"names","key":"new","expect":null}'
         for token in ('', 'ann'):
             self.assertIn('only the clients in its --admin-names', self.edit(row, '--apply', f'--auth-jwt-token={token}', code=1))
+        self.assertIn('credentials: no token', self.edit(row, code=1))
         self.edit(row, '--apply', '--auth-jwt-token=root')
         self.cluster.processes['m0'].wait_for_log('"called-by":"root"')
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)
+    unittest.main(argv=sys.argv[:1] + sys.argv[5:], verbosity=2)

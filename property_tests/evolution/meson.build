@@ -21,4 +21,4 @@ test('profiles_first_schema', profiles_sim_exe, suite: 'sim',
 test('five_releases', python, args: [files('five_releases_test.py'), profilesd_exe, lockstep_exe, profiles_sim_exe], suite: 'process', timeout: 300)
 test('finalize', python, args: [files('finalize_test.py'), profilesd_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('migrations', python, args: [files('migrations_test.py'), peopled_exe, lockstep_exe], suite: 'process', timeout: 300)
-test('edit', python, args: [files('edit_test.py'), profilesd_exe, lockstep_exe, kindsd_exe], suite: 'process', timeout: 300)
+test('edit', python, args: [files('edit_test.py'), profilesd_exe, lockstep_exe, kindsd_exe, catalog_new_exe], suite: 'process', timeout: 300)

@@ -247,7 +247,7 @@ class AccessTest(Case):
             cluster = self.enterContext(ServiceCluster(KINDSD, self.scratch, 1, flags=['--admin-names=root']))
         cluster.wait_until_serving('m0')
         source = ('--endpoints', cluster.endpoints, '--table=total')
-        self.assert_fails(1, '--admin-names', *source)
+        self.assert_fails(1, 'no token; only the clients in its --admin-names', *source)
         self.assert_fails(1, '--admin-names', *source, '--auth-jwt-token=ann')
         wait_until(lambda: cluster.metric('m0', 'lockstep_service_version') == 3, 'the version')
         self.assertEqual(len(self.rows(*source, '--auth-jwt-token=root')), 1)

@@ -1,6 +1,8 @@
 // core/node/gateway/gateway_context.h: the state that all calls of the JSON gateway share.
 #pragma once
 
+#include <string>
+
 #include "core/base/mark.h"
 #include "core/node/gateway/json_input.h"
 #include "core/node/request/context.h"
@@ -14,6 +16,9 @@ struct GatewayStyle {
   bool is_standard = false;
   // The services see the name in the client's certificate.
   bool passes_certificates = false;
+
+  // Returns an error of the gateway itself. By its prefix, a service's client knows that it is not the error of a handler.
+  rpc::Status own_error(rpc::StatusCode code, const std::string& text) const { return {code, is_standard ? "lockstep: " + text : text}; }
 };
 
 struct GatewayContext {

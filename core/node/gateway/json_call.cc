@@ -23,7 +23,7 @@ void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::Unar
   std::optional<base::Instant> deadline;
   if (const std::optional<std::string_view> text = call.request().header("grpc-timeout")) {
     const std::optional<base::Duration> timeout = rpc::parse_timeout(*text);
-    if (!timeout) return refuse({rpc::StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*text)});
+    if (!timeout) return refuse(context_.style.own_error(rpc::StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*text)));
     deadline = context_.service.world.clock.now() + *timeout;
     context_.service.world.clock.arm(*this, *deadline);
   }
@@ -37,7 +37,7 @@ void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::Unar
 
 void JsonCall::on_request(base::Result<std::string> request) {
   input_.stop();  // etcd ignores what follows the first value
-  if (!request) return refuse({rpc::StatusCode::invalid_argument, request.error().detail});
+  if (!request) return refuse(context_.style.own_error(rpc::StatusCode::invalid_argument, request.error().detail));
   counted_.begin(*counts_, connection(), rpc_path_);
   counted_.receive(*request);
   observed_.begin(context_.options.watch, *this, *request, context_.service.world.clock.now());

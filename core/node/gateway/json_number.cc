@@ -1,6 +1,7 @@
 #include "core/node/gateway/json_number.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 
 namespace node::inline lockstep_internal {
@@ -29,6 +30,39 @@ std::optional<std::string> whole_number(std::string_view number) {
   if (last >= end || end - first > kDigitsMax) return std::nullopt;
   digits.resize(static_cast<std::size_t>(end), '0');
   return (is_negative ? "-" : "") + digits.substr(static_cast<std::size_t>(first));
+}
+
+bool is_decimal_number(std::string_view text) {
+  const auto take_one_of = [&text](std::string_view characters) {
+    const bool is_next = !text.empty() && characters.find(text.front()) != std::string_view::npos;
+    if (is_next) text.remove_prefix(1);
+    return is_next;
+  };
+  const auto take_digits = [&text] {
+    const std::size_t count = std::min(text.find_first_not_of("0123456789"), text.size());
+    text.remove_prefix(count);
+    return count;
+  };
+  take_one_of("+-");
+  std::size_t digit_count = take_digits();
+  if (take_one_of(".")) digit_count += take_digits();
+  if (take_one_of("eE")) {
+    take_one_of("+-");
+    if (take_digits() == 0) return false;
+  }
+  return digit_count > 0 && text.empty();
+}
+
+std::optional<double> real_of(std::string_view text) {
+  if (!is_decimal_number(text)) return std::nullopt;
+  if (text.starts_with('+')) text.remove_prefix(1);
+  double number = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), number).ec == std::errc()) return number;
+
+  // The number is too large or too near to zero for a double, and the wider type says which.
+  long double wide = 0;
+  const bool is_read = std::from_chars(text.data(), text.data() + text.size(), wide).ec == std::errc();
+  return is_read && std::abs(wide) < 1 ? std::optional(static_cast<double>(wide)) : std::nullopt;
 }
 
 }  // namespace node

@@ -163,7 +163,12 @@ void JsonOutput::send_standard(base::Result<std::string> json) {
     begin_response(200);
     call_->send(R"({"result":)" + *json + suffix_);
   } else {
-    status_ = {rpc::StatusCode::internal, json.error().detail};
+    // A client that took this for a failure of its write would repeat the write with a new idempotency key.
+    const std::string outcome =
+        is_stream_ ? "" : "the call has succeeded, so if it is a write, it was applied and must not be repeated; but ";
+    status_ = context_.style.own_error(
+        rpc::StatusCode::internal,
+        outcome + "the " + std::string(type_->full_name()) + " cannot be written as JSON: " + json.error().detail + "; read it with gRPC");
   }
   // The stream must not continue after a message that is missing.
   do {

@@ -3,7 +3,6 @@
 #include <google/protobuf/descriptor.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,6 +11,7 @@
 #include "core/base/assert.h"
 #include "core/base/utf8.h"
 #include "core/node/gateway/json_number.h"
+#include "core/node/gateway/json_string.h"
 #include "core/node/gateway/json_syntax.h"
 #include "core/node/parse.h"
 #include "core/rpc/base64.h"
@@ -227,48 +227,14 @@ class Reader {
 
   // Decodes a quoted JSON string into `text`.
   bool take_text(std::string_view quoted, std::string& text) {
-    std::string_view rest = quoted.substr(1, quoted.size() - 2);
+    const std::string_view rest = quoted.substr(1, quoted.size() - 2);
     if (!base::is_utf8(rest)) return fail("syntax error " + place(begin_of(quoted)) + "invalid UTF-8 in string");
-    for (std::size_t escape = rest.find('\\'); escape != std::string_view::npos; escape = rest.find('\\')) {
-      text.append(rest.substr(0, escape));
-      rest.remove_prefix(escape + 1);
-      constexpr std::string_view kNames = "bfnrt", kMeant = "\b\f\n\r\t";
-      const std::size_t known = kNames.find(rest.front());
-      if (rest.front() != 'u') {
-        text.push_back(known == std::string_view::npos ? rest.front() : kMeant[known]);
-        rest.remove_prefix(1);
-      } else if (!take_code(rest, text)) {
-        return fail("syntax error " + place(begin_of(quoted)) + "invalid escape code in string");
-      }
-    }
-    text.append(rest);
+    base::Result<std::string> unescaped = unescaped_json(rest);
+    if (!unescaped) return fail("syntax error " + place(begin_of(quoted)) + "invalid escape code in string");
+    text = std::move(*unescaped);
     return true;
   }
   std::size_t begin_of(std::string_view part) const { return static_cast<std::size_t>(part.data() - json_.data()); }
-
-  // `u` and four digits, or twice that for what takes two units of UTF-16.
-  static bool take_code(std::string_view& rest, std::string& text) {
-    const auto take = [&rest]() -> std::uint32_t {
-      std::uint32_t unit = 0;
-      std::from_chars(rest.data() + 1, rest.data() + 5, unit, 16);
-      rest.remove_prefix(5);
-      return unit;
-    };
-    std::uint32_t code = take();
-    if (code >= 0xD800 && code < 0xE000) {
-      if (code >= 0xDC00 || !rest.starts_with("\\u")) return false;
-      rest.remove_prefix(1);
-      const std::uint32_t low = take();
-      if (low < 0xDC00 || low >= 0xE000) return false;
-      code = 0x10000 + ((code - 0xD800) << 10U) + (low - 0xDC00);
-    }
-    const auto put = [&text](std::uint32_t byte) { text.push_back(static_cast<char>(byte)); };
-    const unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;  // bytes after the first
-    constexpr std::uint32_t kFirst[] = {0, 0xC0, 0xE0, 0xF0};
-    put(kFirst[more] | code >> 6 * more);
-    for (unsigned left = more; left > 0; --left) put(0x80U | (code >> 6 * (left - 1) & 0x3FU));
-    return true;
-  }
 
   bool unexpected() {
     const std::size_t begin = at_;

@@ -43,7 +43,7 @@ bool JsonStream::receive(std::string json, bool is_last) {
 void JsonStream::on_request(base::Result<std::string> request) {
   if (!request && takes_one_request_) {
     counted_.end(rpc::StatusCode::invalid_argument);
-    return release_call().respond(gateway_error({rpc::StatusCode::invalid_argument, request.error().detail}));
+    return release_call().respond(gateway_error(context_.style.own_error(rpc::StatusCode::invalid_argument, request.error().detail)));
   }
   if (!request) return;
   if (takes_one_request_) input_.stop();

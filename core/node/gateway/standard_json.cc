@@ -8,29 +8,24 @@
 #include <google/protobuf/util/type_resolver_util.h>
 
 #include <algorithm>
+#include <climits>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "core/api/nesting.h"
 #include "core/base/assert.h"
 #include "core/base/utf8.h"
+#include "core/node/gateway/json_form.h"
 #include "core/node/gateway/json_syntax.h"
-#include "core/node/parse.h"
 
 namespace node::inline lockstep_internal {
 namespace {
 
 using google::protobuf::DescriptorPool;
 using google::protobuf::util::TypeResolver;
-using lockstep::detail::kAnyDepthMax;
-using lockstep::detail::kMessageDepthMax;
-using lockstep::detail::Nesting;
-using lockstep::detail::NestingCheck;
 
 constexpr std::string_view kTypeUrlPrefix = "type.googleapis.com";
-constexpr std::size_t kJsonDepthMax = 2 * kMessageDepthMax;  // a message may be an object in a list
-constexpr std::size_t kRereadJsonBytesMax = 64U << 10U;      // in addition to the size of the text
+constexpr int kAlwaysPrintedDepth = 60;  // protobuf 3.21 prints 64 levels
 
 std::string type_url(std::string_view name) { return std::string(kTypeUrlPrefix) + "/" + std::string(name); }
 
@@ -48,50 +43,6 @@ std::string without_random_spaces(const std::string& message) {
     if (c != ' ' || !collapsed.ends_with(' ')) collapsed += c;
   }
   return collapsed.starts_with("invalid JSON") ? collapsed : message;
-}
-
-std::string too_deep_text() {
-  return "it nests more than " + std::to_string(kMessageDepthMax) + " messages, or more than " + std::to_string(kAnyDepthMax) +
-         " of the type Any";
-}
-
-// Returns the position of the quote that ends the string, or the size of the text. Protobuf also accepts single quotes.
-std::size_t closing_quote(std::string_view json, std::size_t opening) {
-  for (std::size_t at = opening + 1; at < json.size(); ++at) {
-    if (json[at] == json[opening]) return at;
-    if (json[at] == '\\') ++at;
-  }
-  return json.size();
-}
-
-// Whether the text between the quotes may be "@type". Each of its characters may be written as an escape of six bytes.
-bool is_type_key(std::string_view text) {
-  constexpr std::string_view kKey = "@type";
-  return text == kKey || (text.size() <= 6 * kKey.size() && text.find("\\u00") != std::string_view::npos);
-}
-
-// Returns why protobuf must not parse the text, or an empty string. Protobuf 3.21 does not limit the nesting of lists. It also keeps all
-// that precedes the "@type" of an Any in a form that is many times larger, once more for each Any around it.
-std::string check_json_cost(std::string_view json) {
-  std::vector<std::size_t> openings;  // the positions of the objects and lists that are open
-  std::size_t reread_bytes = 0;
-  for (std::size_t at = 0; at < json.size(); ++at) {
-    const char c = json[at];
-    if (c == '{' || c == '[') {
-      openings.push_back(at);
-      if (openings.size() > kJsonDepthMax) return too_deep_text();
-    } else if ((c == '}' || c == ']') && !openings.empty()) {
-      openings.pop_back();
-    } else if (c == '"' || c == '\'') {
-      const std::size_t end = closing_quote(json, at);
-      const std::string_view text = json.substr(at + 1, end - at - 1);
-      const bool is_key = end < json.size() && !openings.empty() && without_blanks_before(json.substr(end + 1)).starts_with(':');
-      if (is_key && is_type_key(text)) reread_bytes += at - openings.back();
-      at = end;
-    }
-  }
-  if (reread_bytes > json.size() + kRereadJsonBytesMax) return R"(it is too costly to parse; write "@type" first in each Any)";
-  return {};
 }
 
 // Protobuf 3.21 writes a default value for each unset field outside a oneof, although a proto2 field then appears to be set. So each field
@@ -140,7 +91,8 @@ class PrintedTypes final : public TypeResolver {
   using Status = decltype(std::declval<TypeResolver&>().ResolveEnumType("", nullptr));
 
   Status ResolveMessageType(const std::string& url, google::protobuf::Type* type) override {
-    Status status = generated_->ResolveMessageType(url, type);
+    // An Any may have another prefix.
+    Status status = generated_->ResolveMessageType(type_url(url.substr(url.rfind('/') + 1)), type);
     if (!status.ok()) return status;
     const google::protobuf::Descriptor& descriptor = *DescriptorPool::generated_pool()->FindMessageTypeByName(type->name());
     mark_presence(descriptor, *type);
@@ -161,32 +113,55 @@ void print_default_values(Options& options) {
   else options.always_print_primitive_fields = true;
 }
 
+tl::unexpected<base::Error> json_refusal(const std::string& why) { return base::fail(base::Code::invalid, base::to_valid_utf8(why)); }
+
+bool parse_partial(google::protobuf::Message& message, std::string_view bytes) {
+  return bytes.size() <= INT_MAX && message.ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
+
 }  // namespace
 
-base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, std::string_view json) {
-  const auto invalid = [&type](const std::string& why) {
-    return base::fail(base::Code::invalid, "the body is not a " + std::string(type.full_name()) + " in JSON: " + base::to_valid_utf8(why));
-  };
-  if (without_blanks_before(json).empty()) return std::string();
-  if (const std::string why = check_json_cost(json); !why.empty()) return invalid(why);
-  const std::unique_ptr<google::protobuf::Message> message = new_message(type);
-  const auto status = google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message.get());
-  if (!status.ok()) return invalid(without_random_spaces(std::string(status.message())));
-  std::string bytes = message->SerializeAsString();
+base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, const JsonValue& json, JsonSource source) {
+  const base::Result<JsonMessage> read = read_json_message(type, json, source);
+  if (!read) return json_refusal(read.error().detail);
+
   // Otherwise a client could store what it cannot read back.
-  if (NestingCheck::of(type, bytes) == Nesting::too_deep) return invalid(too_deep_text());
-  return bytes;
+  if (const std::string fault = fault_in_json_form(type, read->bytes); !fault.empty()) return json_refusal(fault);
+  if (read->depth > kAlwaysPrintedDepth && !fields_to_standard_json(type, read->bytes))
+    return json_refusal("it nests more messages than this program's protobuf can print; use gRPC");
+
+  const std::unique_ptr<google::protobuf::Message> message = new_message(type);
+  if (!parse_partial(*message, read->bytes)) return json_refusal(too_deep_for_json());
+  return message->SerializePartialAsString();
+}
+
+base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, std::string_view body) {
+  const auto refuse = [&type](const std::string& why) {
+    return json_refusal("the body is not a " + std::string(type.full_name()) + " in JSON: " + why);
+  };
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  if (body.starts_with(kByteOrderMark)) body.remove_prefix(kByteOrderMark.size());
+  if (body.starts_with("\xFF\xFE") || body.starts_with("\xFE\xFF")) return refuse("it is UTF-16; send UTF-8");
+  if (without_blanks_before(body).empty()) return std::string();
+
+  const base::Result<JsonTree> tree = JsonTree::parse(body);
+  base::Result<std::string> message = tree ? from_standard_json(type, tree->root(), JsonSource::request) : base::fail(tree.error());
+  if (!message) return refuse(message.error().detail);
+  return message;
 }
 
 base::Result<std::string> to_standard_json(const google::protobuf::Descriptor& type, std::string_view message) {
-  const auto invalid = [&type](const std::string& why) {
-    return base::fail(base::Code::invalid,
-                      "the " + std::string(type.full_name()) + " cannot be written as JSON: " + base::to_valid_utf8(why));
-  };
-  if (!parse(*new_message(type), message)) return invalid("a string field may not be UTF-8, or a required field may be missing");
-  const Nesting nesting = NestingCheck::of(type, message);
-  if (nesting == Nesting::too_deep) return invalid(too_deep_text() + "; call the method with gRPC");
-  if (nesting == Nesting::malformed) return invalid("the value of an Any is malformed; call the method with gRPC");
+  const std::unique_ptr<google::protobuf::Message> parsed = new_message(type);
+  if (!parse_partial(*parsed, message)) {
+    const std::string fault = fault_in_json_form(type, message);
+    return json_refusal(fault.empty() ? "it is malformed" : fault);
+  }
+  if (!parsed->IsInitialized()) return json_refusal("it lacks a required field");
+  return fields_to_standard_json(type, message);
+}
+
+base::Result<std::string> fields_to_standard_json(const google::protobuf::Descriptor& type, std::string_view fields) {
+  if (const std::string fault = fault_in_json_form(type, fields); !fault.empty()) return json_refusal(fault);
 
   // Printing the bytes keeps the order of map entries, which in a parsed message differs from one process to the next.
   PrintedTypes resolver;
@@ -194,8 +169,8 @@ base::Result<std::string> to_standard_json(const google::protobuf::Descriptor& t
   print_default_values(options);
   std::string json;
   const auto status =
-      google::protobuf::util::BinaryToJsonString(&resolver, type_url(type.full_name()), std::string(message), &json, options);
-  if (!status.ok()) return invalid(without_random_spaces(std::string(status.message())) + "; call the method with gRPC");
+      google::protobuf::util::BinaryToJsonString(&resolver, type_url(type.full_name()), std::string(fields), &json, options);
+  if (!status.ok()) return json_refusal(without_random_spaces(std::string(status.message())));
   if (json.empty()) json = "null";  // Protobuf writes nothing for a Value without a kind.
   return json + "\n";
 }

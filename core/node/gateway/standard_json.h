@@ -1,6 +1,7 @@
-// core/node/gateway/standard_json.h: converts messages to and from JSON with protobuf's own mapping, which covers every type of field.
+// core/node/gateway/standard_json.h: converts messages to and from JSON with protobuf's mapping, for a service's gateway, `edit` and `dump`.
 //
-// Both directions have the limits of core/api/nesting.h. Each error is Code::invalid, and has a text for the client.
+// No part of a text is dropped or changed, and what has been read can be written again. Both directions have the limits of
+// core/api/nesting.h. Each error is Code::invalid, and names the field. Each `type` must be of generated code.
 #pragma once
 
 #include <cstddef>
@@ -10,16 +11,23 @@
 #include <google/protobuf/descriptor.h>
 
 #include "core/base/result.h"
+#include "core/node/gateway/json_tree.h"
+#include "core/node/gateway/standard_json_reader.h"
 
 namespace node::inline lockstep_internal {
 
 inline constexpr std::size_t kStandardJsonOnLoopBytes = 4U << 10U;  // a worker converts larger messages
 
-// Returns the serialized message. `json` must be one value, which for a well-known type may be a string, a number or a list. Blank text is
-// the empty message. Requires: `type` is of generated code.
-base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, std::string_view json);
+// Returns the serialized message. A well-known type may be a string, a number or a list.
+base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, const JsonValue& json, JsonSource source);
 
-// Fields with default values are written too, unless they have presence and are unset. Requires: `type` is of generated code.
+// Likewise for the body of a request, which may begin with a byte order mark. A blank body is the empty message.
+base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, std::string_view body);
+
+// Fields with default values are written too, unless they have presence and are unset. The text ends with a newline.
 base::Result<std::string> to_standard_json(const google::protobuf::Descriptor& type, std::string_view message);
+
+// Likewise for some of the fields of a message that protobuf can parse. They need not include the required ones.
+base::Result<std::string> fields_to_standard_json(const google::protobuf::Descriptor& type, std::string_view fields);
 
 }  // namespace node

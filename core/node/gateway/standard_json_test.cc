@@ -17,6 +17,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/api/nesting.h"
+#include "core/node/json_fields_test.pb.h"
 #include "core/node/standard_json_test.pb.h"
 
 namespace node {
@@ -119,7 +120,7 @@ TEST_CASE("Any nests equally deep in both directions") {
     return times(depth - 1, "{" + std::string(kAnyKey) + R"(,"value":)") + innermost + times(depth - 1, "}");
   };
   CHECK_EQ(printed_again<pb::Any>(json(kAnyDepthMax)), json(kAnyDepthMax));
-  for (const int depth : {kAnyDepthMax + 1, 1000}) {
+  for (const int depth : {kAnyDepthMax + 1, 200}) {
     CHECK(has_text(printed_again<pb::Any>(json(depth)), "the body is not a google.protobuf.Any in JSON: " + std::string(kTooDeep)));
     CHECK(has_text(printed(*pb::Any::descriptor(), nested_any(depth)), kTooDeep));
   }
@@ -148,19 +149,33 @@ TEST_CASE("the content of an Any is checked as the printer reads it") {
   CHECK(has_text(printed_with("google.protobuf.DescriptorProto", deep.SerializeAsString()), kTooDeep));
 }
 
-TEST_CASE("JSON that would take protobuf much memory or time to parse is refused") {
-  CHECK(has_text(printed_again<pb::Value>(times(100'000, "[") + times(100'000, "]")), kTooDeep));
+TEST_CASE("brackets nest to a limit, and the type of an Any may come last") {
+  CHECK(has_text(printed_again<pb::Value>(times(100'000, "[") + times(100'000, "]")), "it nests more than 256 objects and lists"));
+  CHECK(has_text(printed_again<pb::Value>(times(100, "[") + times(100, "]")), kTooDeep));
   const std::string brackets = '"' + times(1000, "[") + '"';
   CHECK_EQ(printed_again<pb::Value>(brackets), brackets);
 
   const std::string text = R"({"@type":"type.googleapis.com/google.protobuf.StringValue","value":")" + times(100'000, "x") + "\"}";
-  const auto with_late_types = [&text](int depth, std::string_view key) {
-    return printed_again<pb::Any>(times(depth, R"({"value":)") + text + times(depth, "," + std::string(key) + "}"));
-  };
-  CHECK(with_late_types(1, kAnyKey).starts_with("{"));
-  CHECK(has_text(with_late_types(10, kAnyKey), R"(write "@type" first)"));
-  CHECK(has_text(with_late_types(10, R"('\u0040type' : 'type.googleapis.com/google.protobuf.Any')"), R"(write "@type" first)"));
-  CHECK(printed_again<pb::Any>(times(10, "{" + std::string(kAnyKey) + R"(,"value":)") + text + times(10, "}")).starts_with("{"));
+  CHECK_EQ(printed_again<pb::Any>(times(10, R"({"value":)") + text + times(10, "," + std::string(kAnyKey) + "}")),
+           times(10, "{" + std::string(kAnyKey) + R"(,"value":)") + text + times(10, "}"));
+}
+
+TEST_CASE("a field without a JSON form is named, and is never printed in part") {
+  const auto printed_as = [](const pb::Message& message) { return printed(*message.GetDescriptor(), message.SerializePartialAsString()); };
+  json_test::Fields fields;
+  fields.mutable_part()->mutable_created()->set_seconds(1'800'000'000'000);
+  CHECK(printed_as(fields).starts_with("its field part.created has 1800000000000 seconds and 0 nanos, which is not a valid date"));
+  fields.Clear();
+  fields.mutable_ttl()->set_seconds(1);
+  fields.mutable_ttl()->set_nanos(-1);
+  CHECK(printed_as(fields).starts_with("its field ttl has 1 seconds and -1 nanos"));
+  fields.Clear();
+  fields.add_details()->set_type_url("type.googleapis.com/no.Such");
+  CHECK_EQ(printed_as(fields), R"(its field details is an Any of the type "type.googleapis.com/no.Such", which this program lacks)");
+
+  CHECK_EQ(printed(*json_test::Old::descriptor(), "\x1a\5Stra\xdf"), "its field street is not UTF-8");
+  CHECK_EQ(printed(*json_test::Fields::descriptor(), "\n\5Stra\xdf"), "its field user_name is not UTF-8");
+  CHECK_EQ(printed_as(json_test::Old::Named()), "it lacks a required field");
 }
 
 TEST_CASE("a group or an extension of proto2 is printed under its own name, or not at all") {

@@ -8,6 +8,9 @@
 #include <ratio>
 #include <utility>
 
+#include "core/node/gateway/json_number.h"
+#include "core/node/gateway/json_time.h"
+
 namespace service::inline lockstep_internal {
 
 namespace {
@@ -41,23 +44,33 @@ bool take_data(const Shape& shape, std::string_view& in, bool is_last, std::vect
 }
 
 template <typename Time>
-std::string formatted_time(std::int64_t seconds, std::int64_t nanoseconds) {
+std::string formatted_time(node::JsonTime parts) {
   Time time;
-  time.set_seconds(seconds);
-  time.set_nanos(static_cast<std::int32_t>(nanoseconds));
+  time.set_seconds(parts.seconds);
+  time.set_nanos(parts.nanos);
   return TimeUtil::ToString(time);
 }
 
-template <typename Time>
-std::optional<std::int64_t> parsed_units(const Shape& shape, const std::string& text) {
-  Time time;
-  if (!TimeUtil::FromString(text, &time)) return std::nullopt;
-  const std::int64_t unit_nanoseconds = std::giga::num / shape.units_per_second;
-  if (time.seconds() % shape.seconds_per_unit != 0 || time.nanos() % unit_nanoseconds != 0) return std::nullopt;
-  std::int64_t units = 0;
-  if (__builtin_mul_overflow(time.seconds() / shape.seconds_per_unit, shape.units_per_second, &units)) return std::nullopt;
-  if (__builtin_add_overflow(units, time.nanos() / unit_nanoseconds, &units)) return std::nullopt;
-  return units;
+std::string unit_text(const Shape& shape) {
+  if (shape.seconds_per_unit != 1) return "multiples of " + std::to_string(shape.seconds_per_unit) + " seconds";
+  if (shape.units_per_second == 1) return "whole seconds";
+  return shape.units_per_second == 1000 ? "whole milliseconds" : "multiples of 1/" + std::to_string(shape.units_per_second) + " second";
+}
+
+// nullopt: JSON has no form for this time.
+std::optional<node::JsonTime> json_time_of(const Datum& datum) {
+  const Shape& shape = *datum.shape;
+  const bool is_date = shape.kind == Shape::Kind::date;
+  std::int64_t units = datum.signed_number() / shape.units_per_second;
+  std::int64_t fraction = datum.signed_number() % shape.units_per_second;
+  // A Timestamp's fraction is never negative.
+  if (is_date && fraction < 0) {
+    --units;
+    fraction += shape.units_per_second;
+  }
+  node::JsonTime time{0, static_cast<std::int32_t>(fraction * (std::giga::num / shape.units_per_second))};
+  if (__builtin_mul_overflow(units, shape.seconds_per_unit, &time.seconds)) return std::nullopt;
+  return (is_date ? node::is_json_date(time) : node::is_json_duration(time)) ? std::optional(time) : std::nullopt;
 }
 
 }  // namespace
@@ -92,31 +105,35 @@ std::string enumerator_name(const Datum& datum) {
   return value == nullptr ? std::string() : std::string(value->name());
 }
 
-std::string time_text(const Datum& datum) {
-  const Shape& shape = *datum.shape;
-  const bool is_date = shape.kind == Shape::Kind::date;
-  const std::int64_t units = datum.signed_number();
-  std::int64_t seconds = 0;
-  if (__builtin_mul_overflow(units / shape.units_per_second, shape.seconds_per_unit, &seconds)) return std::to_string(units);
-  std::int64_t nanoseconds = units % shape.units_per_second * (std::giga::num / shape.units_per_second);
-  // A Timestamp's fraction is never negative.
-  if (is_date && nanoseconds < 0) {
-    --seconds;
-    nanoseconds += std::giga::num;
-  }
-  const std::int64_t lowest = is_date ? std::int64_t{TimeUtil::kTimestampMinSeconds} : std::int64_t{TimeUtil::kDurationMinSeconds};
-  const std::int64_t highest = is_date ? std::int64_t{TimeUtil::kTimestampMaxSeconds} : std::int64_t{TimeUtil::kDurationMaxSeconds};
-  if (seconds < lowest || seconds > highest) return std::to_string(units);
-  return is_date ? formatted_time<google::protobuf::Timestamp>(seconds, nanoseconds)
-                 : formatted_time<google::protobuf::Duration>(seconds, nanoseconds);
+bool is_far_time(const Datum& datum) {
+  return (datum.shape->kind == Shape::Kind::date || datum.shape->kind == Shape::Kind::duration) && !json_time_of(datum);
 }
 
-std::optional<std::int64_t> parse_time(const Shape& shape, const std::string& text) {
-  if (shape.kind == Shape::Kind::date) return parsed_units<google::protobuf::Timestamp>(shape, text);
-  // Protobuf misreads a fraction of more than nine digits.
-  const std::size_t point = text.find('.');
-  if (point != std::string::npos && text.size() - point > std::string_view(".123456789s").size()) return std::nullopt;
-  return parsed_units<google::protobuf::Duration>(shape, text);
+std::string time_text(const Datum& datum) {
+  const std::optional<node::JsonTime> time = json_time_of(datum);
+  if (!time) return std::to_string(datum.signed_number());
+  return datum.shape->kind == Shape::Kind::date ? formatted_time<google::protobuf::Timestamp>(*time)
+                                                : formatted_time<google::protobuf::Duration>(*time);
+}
+
+base::Result<std::int64_t> parse_time(const Shape& shape, const std::string& text) {
+  const std::optional<std::int64_t> count = node::exact_integer_of<std::int64_t>(text);
+  if (count && time_text({&shape, static_cast<std::uint64_t>(*count)}) == text) return *count;
+
+  const base::Result<node::JsonTime> time = shape.kind == Shape::Kind::date ? node::parse_json_date(text) : node::parse_json_duration(text);
+  if (!time) return base::fail(time.error());
+  const std::int64_t unit_nanoseconds = std::giga::num / shape.units_per_second;
+  if (time->seconds % shape.seconds_per_unit != 0 || time->nanos % unit_nanoseconds != 0)
+    return base::fail(base::Code::invalid, "\"" + text + "\" is too precise, because the table has " + unit_text(shape) + "; round it");
+
+  // The earliest time of a type has a positive fraction, so its whole seconds alone would overflow.
+  const std::int64_t carry = time->seconds < 0 && time->nanos > 0 ? 1 : 0;
+  const std::int64_t fraction = time->nanos / unit_nanoseconds - carry * shape.units_per_second;
+  std::int64_t units = 0;
+  if (__builtin_mul_overflow(time->seconds / shape.seconds_per_unit + carry, shape.units_per_second, &units) ||
+      __builtin_add_overflow(units, fraction, &units))
+    return base::fail(base::Code::invalid, "\"" + text + "\" is out of range for the table's type");
+  return units;
 }
 
 }  // namespace service

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/result.h"
 #include "lockstep/shape.h"
 
 namespace service::inline lockstep_internal {
@@ -36,9 +37,11 @@ bool is_in_range(const Shape& shape, std::uint64_t number);
 // The name of an enumeration's value, or an empty string if it has none.
 std::string enumerator_name(const Datum& datum);
 
-// A duration or a date as protobuf's JSON has it: `1.500s`, `2030-01-31T12:00:00Z`. Beyond 10 000 years it is the number of units.
+// Whether it is a duration or a date beyond the 10 000 years for which protobuf's JSON has a form.
+bool is_far_time(const Datum& datum);
+// A duration or a date as protobuf's JSON has it: `1.500s`, `2030-01-31T12:00:00Z`. A far time is the number of its units.
 std::string time_text(const Datum& datum);
-// The reverse, without that last form. nullopt if the text is malformed, or more precise than the unit.
-std::optional<std::int64_t> parse_time(const Shape& shape, const std::string& text);
+// The reverse, which returns the number of units. `invalid` says why the text is no time of this shape.
+base::Result<std::int64_t> parse_time(const Shape& shape, const std::string& text);
 
 }  // namespace service

@@ -11,6 +11,7 @@
 
 #include "core/service/inspect/catalog.h"
 #include "core/service/inspect/key_prefix.h"
+#include "core/service/inspect/row_encoder.h"
 #include "core/service/inspect/row_json.h"
 #include "core/service/testing/test_kinds.h"
 
@@ -47,6 +48,16 @@ bool selects(std::string_view prefix, const Key& key) {
   return is_within(*range, encode(key));
 }
 
+// The value as a dump shows it, or the error.
+template <typename T>
+std::string read_as(std::string_view json) {
+  const Shape shape = shape_of<T>();
+  const base::Result<node::JsonTree> tree = node::JsonTree::parse(json);
+  REQUIRE(tree.has_value());
+  const base::Result<std::string> bytes = encode_json(shape, tree->root());
+  return bytes ? member_of(shape, *bytes).substr(std::string_view(",\"v\":").size()) : bytes.error().detail;
+}
+
 }  // namespace
 
 TEST_CASE("each type of key has a JSON form") {
@@ -72,6 +83,26 @@ TEST_CASE("times are seconds or dates, and a count of their unit beyond that ran
   CHECK_EQ(json_of(std::chrono::hours::max()), R"("9223372036854775807")");
   CHECK_EQ(json_of(Kinds::Date::min()), R"("-9223372036854775808")");
   CHECK_EQ(json_of(std::chrono::duration<std::int64_t, std::ratio<1, 3>>(5)), R"("5")");
+}
+
+TEST_CASE("an operator's numbers and times are read as they are meant, or refused with the cause") {
+  using std::chrono::sys_seconds;
+  CHECK_EQ(read_as<std::int32_t>("600.0"), "600");
+  CHECK_EQ(read_as<std::uint64_t>("18446744073709551615"), R"("18446744073709551615")");
+  CHECK_EQ(read_as<std::int32_t>("600.5"), "600.5 is out of range, or does not look like 42");
+  CHECK(read_as<std::int64_t>("9007199254740993.0").ends_with("does not look like 42"));
+  CHECK_EQ(read_as<sys_seconds>(R"("2027-03-01 13:00:00+01:00")"), R"("2027-03-01T12:00:00Z")");
+  CHECK(read_as<sys_seconds>(R"("2027-03-01T12:00:00.123Z")").ends_with("the table has whole seconds; round it"));
+  CHECK(read_as<std::chrono::minutes>(R"("61s")").ends_with("the table has multiples of 60 seconds; round it"));
+  for (const char* const json : {R"("27-03-01T12:00:00Z")", "1803902400"})
+    CHECK(read_as<sys_seconds>(json).ends_with(R"(is not a date like "2030-01-31T12:00:00Z")"));
+  CHECK(read_as<std::chrono::milliseconds>(R"(" -3.5s")").ends_with(R"(is not a duration in seconds, like "1.5s")"));
+  CHECK(read_as<std::chrono::nanoseconds>(R"("9223372037s")").ends_with("is out of range for the table's type"));
+  CHECK(read_as<std::string>(R"({"base64":"YQ==","text":"b"})").ends_with(R"(does not look like "text")"));
+
+  using Nanodate = std::chrono::sys_time<std::chrono::nanoseconds>;
+  for (const Nanodate date : {Nanodate::min(), Nanodate::max()}) CHECK_EQ(read_as<Nanodate>(json_of(date)), json_of(date));
+  CHECK_EQ(read_as<Kinds::Date>(json_of(Kinds::Date::min())), json_of(Kinds::Date::min()));
 }
 
 TEST_CASE("bytes that do not fit their type are shown in base64") {

@@ -20,9 +20,6 @@ namespace service::inline lockstep_internal {
 // Fails with `invalid` and a message that shows the form of the table's keys.
 base::Result<lockstep::detail::KeyRange> parse_key_prefix(const TableInfo& table, std::string_view text);
 
-// The bytes of a whole key or value that row_json.h has written as this JSON. `invalid` says what it must look like.
-base::Result<std::string> encode_json(const Shape& shape, std::string_view json);
-
 inline bool is_within(const lockstep::detail::KeyRange& range, std::string_view key) {
   return key >= range.first && (!range.end || key < *range.end);
 }

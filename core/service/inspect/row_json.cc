@@ -25,12 +25,6 @@ void append_integer_json(std::string& out, const Datum& datum) {
   else node::append_json_text(out, digits);
 }
 
-void append_string_json(std::string& out, std::string_view bytes) {
-  if (base::is_utf8(bytes)) return node::append_json_text(out, bytes);
-  append_quoted_base64(out.append("{\"base64\":"), bytes);
-  out.push_back('}');
-}
-
 bool append_datum_json(std::string& out, const Datum& datum) {
   const Shape::Kind kind = datum.shape->kind;
   if (kind == Shape::Kind::message) {
@@ -66,6 +60,12 @@ bool append_data_json(std::string& out, const Shape& shape, std::span<const Datu
 
 }  // namespace
 
+void append_string_json(std::string& out, std::string_view bytes) {
+  if (base::is_utf8(bytes)) return node::append_json_text(out, bytes);
+  append_quoted_base64(out.append("{\"base64\":"), bytes);
+  out.push_back('}');
+}
+
 bool append_json_member(std::string& out, std::string_view name, const Shape& shape, std::string_view bytes) {
   const std::size_t begin = out.size();
   if (const std::optional<std::vector<Datum>> data = decode_data(shape, bytes)) {
@@ -75,6 +75,13 @@ bool append_json_member(std::string& out, std::string_view name, const Shape& sh
   out.resize(begin);
   append_quoted_base64(out.append(",\"raw_").append(name).append("\":"), bytes);
   return false;
+}
+
+std::string why_not_json(const Shape& shape, std::string_view bytes) {
+  const std::optional<std::vector<Datum>> data = decode_data(shape, bytes);
+  if (!data || data->empty() || data->back().shape->kind != Shape::Kind::message) return {};
+  const base::Result<std::string> json = node::to_standard_json(*data->back().shape->prototype->GetDescriptor(), data->back().bytes);
+  return json ? "" : json.error().detail;
 }
 
 }  // namespace service

@@ -10,8 +10,14 @@
 
 namespace service::inline lockstep_internal {
 
-// Appends `,"NAME":JSON`, or nothing for a shape without bytes. If the bytes do not fit the shape, it appends `,"raw_NAME":"BASE64"` and
-// returns false.
+// Appends a string, or `{"base64":"…"}` if the bytes are not UTF-8.
+void append_string_json(std::string& out, std::string_view bytes);
+
+// Appends `,"NAME":JSON`, or nothing for a shape without bytes. If the bytes do not fit the shape or have no JSON form, it appends
+// `,"raw_NAME":"BASE64"` and returns false.
 bool append_json_member(std::string& out, std::string_view name, const lockstep::detail::Shape& shape, std::string_view bytes);
+
+// Names the field that keeps the message in the bytes from being written as JSON. Returns an empty string if there is none.
+std::string why_not_json(const lockstep::detail::Shape& shape, std::string_view bytes);
 
 }  // namespace service

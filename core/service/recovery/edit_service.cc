@@ -62,7 +62,7 @@ void EditService::RowRead::answer(rpc::UnaryCall& call) {
 
 // Returns what is wrong with the request, or an empty string if it may go into the log, which knows too little about types to decode a row.
 std::string EditService::fault_in(const lockstep::EditRequest& request) const {
-  if (request.rows().empty() || request.rows_size() > kEditRowsMax || request.ByteSizeLong() > kEditBytesMax) {
+  if (request.rows().empty() || request.rows_size() + request.kept_rows_size() > kEditRowsMax || request.ByteSizeLong() > kEditBytesMax) {
     return "an edit changes 1 to " + std::to_string(kEditRowsMax) + " rows, and has at most 1 MiB; split it";
   }
   const std::vector<TableInfo> catalog = catalog_of(context_.machine.schema());

@@ -111,6 +111,8 @@ base::Status Calls::edit(EntryContext& entry) {
   if (stored == nullptr || !node::parse(request, entry.command.payload)) return entry.refuse(status_of(node::ErrorId::not_capable));
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
 
+  if (!state_.rules().checks_kept_rows) request.clear_kept_rows();
+
   const RunningHandler which{
       .kind = "write", .name = kEditHandler, .caller = entry.caller, .role = HandlerRole::method, .request = entry.command.payload};
   const auto change_rows = [&](lockstep::Write& /*at*/) {

@@ -191,6 +191,31 @@ TEST_CASE_FIXTURE(RetiringCluster, "an edit erases a task between its steps") {
   CHECK_EQ(rows_of("loops"), 0);
 }
 
+TEST_CASE("from feature level 21 on, an edit fails if a row that it only expects has changed") {
+  for (const node::Level level : {node::Level::parked_work, node::kNewestLevel}) {
+    FeaturesCluster cluster(1);
+    cluster[0].options.has_edits = true;
+    cluster[0].options.config.understood_level = level;
+    cluster.start();
+    cluster.sim.run_for(5s);
+    lockstep::EditRequest edit;
+    edit.set_schema_hash(declared_schema(Schema(cluster[0].make_service())).hash());
+    const auto name_row = [](lockstep::EditRequest::Row& named, const char* key) {
+      named.set_table("rows");
+      named.set_key(key);
+    };
+    name_row(*edit.add_rows(), "changed");
+    name_row(*edit.add_kept_rows(), "absent");
+    cluster.put(0, row("absent"));
+    const auto apply = [&] { return cluster.call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", edit); };
+    if (level == node::kNewestLevel) {
+      CHECK_EQ(apply().error().code, lockstep::Code::aborted);
+      REQUIRE_EQ(cluster.run(0, "Erase", row("absent")), "");
+    }
+    CHECK(static_cast<bool>(apply()));
+  }
+}
+
 TEST_CASE("rows that a release without a schema has left behind get a warning, and can be dropped") {
   FeaturesCluster cluster(1, [] { return std::make_unique<Retiring>(3); });
   cluster[0].options.config.understood_level = node::Level::superseded_rows;

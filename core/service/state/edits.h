@@ -12,7 +12,7 @@
 
 namespace service::inline lockstep_internal {
 
-// Each row may have to be read from the disk within one turn.
+// Each row, including one that is only expected, may have to be read from the disk within one turn.
 inline constexpr int kEditRowsMax = 16;
 inline constexpr std::size_t kEditBytesMax = 1U << 20U;
 

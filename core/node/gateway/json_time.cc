@@ -1,0 +1,135 @@
+#include "core/node/gateway/json_time.h"
+
+#include <charconv>
+#include <chrono>
+#include <cstddef>
+#include <string>
+
+#include "core/base/text.h"
+#include "core/node/gateway/json_tree.h"
+
+namespace node::inline lockstep_internal {
+namespace {
+
+constexpr std::int64_t kJsonDateSecondsMin = -62'135'596'800;  // 0001-01-01T00:00:00Z
+constexpr std::int64_t kJsonDateSecondsMax = 253'402'300'799;  // 9999-12-31T23:59:59Z
+constexpr std::int64_t kJsonDurationSecondsMax = 315'576'000'000;
+constexpr std::int32_t kJsonNanosMax = 999'999'999;
+
+// Consumes a text from the left. After a mismatch the results are meaningless, and is_at_end() is false.
+class TimeScanner {
+ public:
+  explicit TimeScanner(std::string_view text) : rest_(text) {}
+
+  bool is_at_end() const { return is_valid_ && rest_.empty(); }
+  bool has_lost_digits() const { return has_lost_digits_; }
+
+  // Consumes one of the characters, if it comes next.
+  bool take(std::string_view characters) {
+    if (rest_.empty() || characters.find(rest_.front()) == std::string_view::npos) return false;
+    rest_.remove_prefix(1);
+    return true;
+  }
+  void expect(std::string_view characters) { is_valid_ = take(characters) && is_valid_; }
+
+  std::int64_t number(std::size_t digits_min, std::size_t digits_max, std::int64_t highest) {
+    const std::string_view digits = take_digits();
+    std::int64_t value = 0;
+    const bool is_read = std::from_chars(digits.data(), digits.data() + digits.size(), value).ec == std::errc();
+    is_valid_ = is_valid_ && is_read && digits.size() >= digits_min && digits.size() <= digits_max && value <= highest;
+    return is_valid_ ? value : 0;
+  }
+
+  // Reads the fraction of a second, if there is one.
+  std::int32_t nanos() {
+    constexpr std::size_t kDigits = 9;
+    const std::string_view digits = take(".") ? take_digits() : std::string_view();
+    has_lost_digits_ = digits.find_first_not_of('0', kDigits) != std::string_view::npos;
+    std::int32_t value = 0;
+    for (std::size_t i = 0; i < kDigits; ++i) value = 10 * value + (i < digits.size() ? digits[i] - '0' : 0);
+    return value;
+  }
+
+  // Reads `Z` or an offset such as `-05:00`, and returns how many seconds that zone is ahead of UTC.
+  std::int64_t zone() {
+    if (take("Zz")) return 0;
+    const bool is_west = take("-");
+    if (!is_west) expect("+");
+    const std::int64_t hours = number(1, 2, 23);
+    expect(":");
+    const std::int64_t minutes = 60 * hours + number(1, 2, 59);
+    return is_west ? -60 * minutes : 60 * minutes;
+  }
+
+ private:
+  std::string_view take_digits() {
+    const std::string_view digits = rest_.substr(0, rest_.find_first_not_of("0123456789"));
+    rest_.remove_prefix(digits.size());
+    return digits;
+  }
+
+  std::string_view rest_;
+  bool is_valid_ = true;
+  bool has_lost_digits_ = false;
+};
+
+tl::unexpected<base::Error> bad_json_time(std::string_view text, std::string_view why) {
+  return base::fail(base::Code::invalid, "\"" + json_excerpt(text) + "\" " + std::string(why));
+}
+
+constexpr std::string_view kFinerThanNanoseconds = "is more precise than a nanosecond; round it to nine digits";
+
+}  // namespace
+
+bool is_json_date(JsonTime time) {
+  return time.seconds >= kJsonDateSecondsMin && time.seconds <= kJsonDateSecondsMax && time.nanos >= 0 && time.nanos <= kJsonNanosMax;
+}
+
+bool is_json_duration(JsonTime time) {
+  const bool has_two_signs = (time.seconds < 0 && time.nanos > 0) || (time.seconds > 0 && time.nanos < 0);
+  return !has_two_signs && time.seconds >= -kJsonDurationSecondsMax && time.seconds <= kJsonDurationSecondsMax &&
+         time.nanos >= -kJsonNanosMax && time.nanos <= kJsonNanosMax;
+}
+
+base::Result<JsonTime> parse_json_date(std::string_view text) {
+  TimeScanner in(text);
+  const std::chrono::year year(static_cast<int>(in.number(4, 4, 9999)));
+  in.expect("-");
+  const std::chrono::month month(static_cast<unsigned>(in.number(1, 2, 12)));
+  in.expect("-");
+  const std::chrono::day day(static_cast<unsigned>(in.number(1, 2, 31)));
+  in.expect("Tt ");
+  std::int64_t seconds = 3600 * in.number(1, 2, 23);
+  in.expect(":");
+  seconds += 60 * in.number(1, 2, 59);
+  in.expect(":");
+  seconds += in.number(1, 2, 59);
+  const std::int32_t nanos = in.nanos();
+  if (in.is_at_end()) return bad_json_time(text, "has no time zone; append Z for UTC, or an offset such as +01:00");
+  seconds -= in.zone();
+
+  const std::chrono::year_month_day date(year, month, day);
+  if (!in.is_at_end() || !date.ok() || year == std::chrono::year(0))
+    return bad_json_time(text, R"(is not a date like "2030-01-31T12:00:00Z")");
+  if (in.has_lost_digits()) return bad_json_time(text, kFinerThanNanoseconds);
+  const JsonTime time{std::chrono::sys_seconds(std::chrono::sys_days(date)).time_since_epoch().count() + seconds, nanos};
+  if (!is_json_date(time)) return bad_json_time(text, "is outside the years 1 to 9999 in UTC; the last date is 9999-12-31T23:59:59Z");
+  return time;
+}
+
+base::Result<JsonTime> parse_json_duration(std::string_view text) {
+  // Implementations disagree about a blank before a minus sign, so only a positive number may have blanks around it.
+  const bool is_negative = text.starts_with('-');
+  const std::string_view number = text.substr(0, text.size() - 1);
+  TimeScanner in(is_negative ? number : base::trimmed(number, " "));
+  in.take(is_negative ? "-" : "+");
+  const std::int64_t seconds = in.number(1, SIZE_MAX, INT64_MAX);
+  const std::int32_t nanos = in.nanos();
+  if (!text.ends_with('s') || !in.is_at_end()) return bad_json_time(text, R"(is not a duration in seconds, like "1.5s")");
+  if (in.has_lost_digits()) return bad_json_time(text, kFinerThanNanoseconds);
+  const JsonTime time = is_negative ? JsonTime{-seconds, -nanos} : JsonTime{seconds, nanos};
+  if (!is_json_duration(time)) return bad_json_time(text, "is longer than 10 000 years");
+  return time;
+}
+
+}  // namespace node

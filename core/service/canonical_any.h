@@ -1,0 +1,22 @@
+// core/service/canonical_any.h: gives messages with equal fields equal bytes, also if they contain a google.protobuf.Any.
+//
+// Protobuf keeps the value of an Any as the bytes that its writer has chosen. Their order, explicit defaults and the packing of lists differ
+// between languages, and between gRPC and JSON.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+
+namespace service::inline lockstep_internal {
+
+// Whether a message of this type can have an Any, at any depth.
+bool may_contain_any(const google::protobuf::Descriptor& type);
+
+// Returns the message as lockstep::canonical_bytes() writes it, with each Any packed as by lockstep::pack_any(). Unknown fields remain, and so
+// does an Any whose type this program lacks. A message that is malformed or nested too deeply is returned unchanged.
+std::string with_canonical_any(const google::protobuf::Message& prototype, std::string_view bytes);
+
+}  // namespace service
