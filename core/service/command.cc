@@ -11,8 +11,9 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-// No protobuf message begins with this byte, because no field has the number zero.
+// No protobuf message begins with these bytes, because no field has the number zero.
 constexpr char kFingerprintMarker = '\0';
+constexpr char kFieldsHashMarker = '\1';
 
 // The author of a CrashCommand.
 constexpr std::uint64_t kByCluster = 1;
@@ -73,6 +74,11 @@ std::string encode(const Command& command) {
     bytes.push_back(kFingerprintMarker);
     base::ByteWriter(bytes).u32(*command.fingerprint);
   }
+  if (command.fields_hash) {
+    ASSERT(command.fingerprint.has_value());
+    bytes.push_back(kFieldsHashMarker);
+    base::ByteWriter(bytes).u32(*command.fields_hash);
+  }
   bytes.append(command.payload);
   return bytes;
 }
@@ -98,6 +104,10 @@ std::optional<Command> decode(std::string_view bytes) {
   if (command.payload.starts_with(kFingerprintMarker)) {
     base::ByteReader payload(command.payload.substr(1));
     command.fingerprint = payload.u32();
+    if (payload.ok() && command.payload.substr(1 + sizeof(std::uint32_t)).starts_with(kFieldsHashMarker)) {
+      static_cast<void>(payload.u8());
+      command.fields_hash = payload.u32();
+    }
     if (!payload.ok()) return std::nullopt;
     command.payload = payload.raw(payload.remaining());
   }

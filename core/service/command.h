@@ -81,6 +81,7 @@ struct Command {
   Stamp stamp = {};
   std::optional<std::uint32_t> fingerprint = {};  // set if the call may be retried, from feature level 12 on (fingerprint.h)
   std::optional<CallKey> key = {};                // only of a call without a session
+  std::optional<std::uint32_t> fields_hash = {};  // only beside a fingerprint, from feature level 21 on (fingerprint.h)
 
   // What the attempts of one call have in common; 0 if it must not be retried.
   std::uint64_t retry_id() const { return key ? key->id : session; }

@@ -6,15 +6,24 @@
 // So from feature level 12 on, a command also has a *fingerprint* of the bytes that the client sent, which depends on no .proto file. It
 // ignores the order of those bytes, because a client that serializes a request again may write its maps in another order. That makes it
 // weaker than the payload's hash, so it counts only if one of the two members has changed the request's size.
+//
+// The payload has the value of each Any as the client has encoded it, because the handler may need those bytes. So from feature level 21 on,
+// a command whose Any is not canonical (canonical_any.h) also has a *fields hash*, which is the hash that the canonical payload would have.
+// The member that receives the request computes it, because the members that apply the command may know other types.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
+#include <google/protobuf/message.h>
+
 #include "core/service/command.h"
 
 namespace service::inline lockstep_internal {
+
+// A larger request gets no fields hash, which could take too long for one turn.
+inline constexpr std::size_t kFieldsHashBytesMax = 16U << 10U;
 
 // `request` is what the client sent, and `payload_size` what this member makes of it.
 std::uint32_t fingerprint_of(std::string_view method, std::string_view request, std::size_t payload_size);
@@ -23,7 +32,10 @@ std::uint32_t fingerprint_of(std::string_view method, std::string_view request, 
 // bytes counts.
 std::uint32_t exact_fingerprint_of(std::string_view method, std::string_view request);
 
-// What a session stores of a call: the hash of its method and payload. A fingerprint replaces the lower half.
+// Sets the command's fields hash, if it needs one. Requires: it has a fingerprint, and `payload` is a message of the prototype's type within that limit.
+void add_fields_hash(Command& command, const google::protobuf::Message& prototype, std::string_view payload);
+
+// What a session stores of a call: the hash of its method and payload. A fingerprint replaces the lower half, and a fields hash the upper.
 std::uint64_t request_hash(const Command& command);
 
 // Whether the command repeats the call that had this request_hash().

@@ -61,8 +61,10 @@ rpc::Status command_too_old() {
 }
 
 rpc::Status key_reused() {
-  return failure(rpc::StatusCode::invalid_argument,
-                 "this Idempotency-Key was used for a different request; a retry must be unchanged, and a new write needs a new key");
+  return failure(
+      rpc::StatusCode::invalid_argument,
+      "this Idempotency-Key was used for a different request, or for this one in another encoding, and that call has been executed; "
+      "to get its result, repeat its bytes unchanged; use a new key only for a write that is meant to happen as well");
 }
 
 rpc::Status invalid_key() {

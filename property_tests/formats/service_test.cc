@@ -236,11 +236,15 @@ TEST_CASE("a schema with a history and a header with tasks are those of feature 
   pieces.add("schema", to_text(schema));
   pieces.add("header", encode(header));
   pieces.add("ignore", service::encode({service::CommandKind::ignore_tasks, 0, 3, "scrubs", "copies scrubs "}));
+  const service::Command call{.kind = service::CommandKind::call, .name = "Put", .payload = "\x08\x01", .fingerprint = 7, .fields_hash = 9};
+  pieces.add("call", service::encode(call));
   check_golden("service-level-21.txt", pieces.text());
 
   auto golden = Pieces::read(read_golden("service-level-21.txt"));
   CHECK(to_text(service::parse_schema(golden["schema"]).value()) == golden["schema"]);
   CHECK(service::decode_header(golden["header"]).value().begun_tasks == header.begun_tasks);
+  CHECK(service::decode(golden["call"]).value().payload == call.payload);
+  CHECK(service::request_hash(service::decode(golden["call"]).value()) == 0x9'0000'0007U);
 }
 
 TEST_CASE("migrations and a hold of the outboxes have the bytes of feature level 21") {

@@ -5,8 +5,10 @@
 
 #include "core/base/release.h"
 #include "core/base/utf8.h"
+#include "core/service/canonical_any.h"
 #include "core/service/fingerprint.h"
 #include "core/service/protocol.h"
+#include "io/work_list.h"
 #include "lockstep/sessions.pb.h"
 
 namespace service::inline lockstep_internal {
@@ -64,7 +66,10 @@ tl::expected<std::string, rpc::Status> admit(CallContext& context, const Call& c
 }  // namespace
 
 Methods::Methods(CallContext& context) : context_(context) {
-  for (const Method& method : context.machine.schema().definition().methods) requests_.emplace_back(method.request->New());
+  for (const Method& method : context.machine.schema().definition().methods) {
+    requests_.emplace_back(method.request->New());
+    has_any_.push_back(may_contain_any(*method.request->GetDescriptor()));
+  }
 }
 
 void Methods::add_to(rpc::Server& server) {
@@ -192,6 +197,11 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
     key_lifetime = command.key->lifetime;
   } else if (command.session != 0 && context_.machine.rules().has_canonical_bytes) {
     command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
+  }
+  if (command.fingerprint && has_any_[position] && context_.machine.rules().compares_any_fields &&
+      message.ByteSizeLong() <= kFieldsHashBytesMax) {
+    context_.world.loop.budget().pay(io::Work::piece_parsed, 1 + request.size() / 64);
+    add_fields_hash(command, message, lockstep::detail::encode(message));
   }
   std::string bytes = encode(command);
   const std::size_t header_size = bytes.size();

@@ -223,6 +223,53 @@ TEST_CASE("a retry gets the first response from a member with other messages, bu
   CHECK_FALSE(cluster.has_diverged());
 }
 
+std::string request_with_any(const std::string& value, const std::string& type = "releases.NewItem") {
+  NewItem item;
+  item.mutable_any()->set_type_url("type.googleapis.com/" + type);
+  item.mutable_any()->set_value(value);
+  return canonical_bytes(item);
+}
+
+class KeyedItemStore final : public ItemStore<NewItem> {
+ public:
+  KeyedItemStore() { idempotency_keys(lockstep::since(1)); }
+};
+
+TEST_CASE("from feature level 21 on, a retry may encode the value of an Any differently") {
+  const std::string canonical = request_with_any(request_of("name: 'a'", "packed: [1, 2]"));
+  const std::string reordered = request_with_any(request_of("packed: [1, 2]", "name: 'a'"));
+  const std::string in_pieces = request_with_any(request_of("packed: 1", "name: 'a'", "packed: 2"));
+  const std::string other = request_with_any(request_of("packed: [1, 3]", "name: 'a'"));
+  MixedCluster cluster;
+  for (const auto& member : cluster.members) member->make_service = [] { return std::make_unique<KeyedItemStore>(); };
+  cluster[2].options.config.understood_level = node::Level::parked_work;
+  cluster.start();
+  const auto keyed = [](const char* key) { return rpc::CallOptions{std::nullopt, {{std::string(kKeyHeader), key}}}; };
+  const std::string session = cluster.open_session(0);
+  CHECK_EQ(cluster.put(0, reordered, keyed("old")), "1");
+  CHECK_EQ(cluster.put(0, reordered, in_session(session, 1)), "2");
+  CHECK_EQ(cluster.put(0, canonical, keyed("old")), rpc::to_text(key_reused()));
+
+  cluster[2].crash();
+  cluster[2].options.config.understood_level = node::kNewestLevel;
+  cluster.start();
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.put(1, reordered, keyed("old")), "1");
+  CHECK_EQ(cluster.put(1, reordered, in_session(session, 1)), "2");
+
+  int count = 2;
+  for (const rpc::CallOptions& options : {keyed("new"), in_session(session, 2)}) {
+    const std::string first = std::to_string(++count);
+    for (const std::string& request : {in_pieces, canonical, reordered}) CHECK_EQ(cluster.put(1, request, options), first);
+    CHECK(cluster.put(1, other, options).starts_with("INVALID_ARGUMENT"));
+  }
+  CHECK_EQ(cluster.put(0, request_with_any(canonical), keyed("nested")), "5");
+  CHECK_EQ(cluster.put(0, request_with_any(in_pieces), keyed("nested")), "5");
+  CHECK_EQ(cluster.put(0, request_with_any("a", "no.Such"), keyed("opaque")), "6");
+  CHECK_EQ(cluster.put(0, request_with_any("b", "no.Such"), keyed("opaque")), rpc::to_text(key_reused()));
+  CHECK_FALSE(cluster.has_diverged());
+}
+
 // Only different messages make the released order visible, as a divergence.
 TEST_CASE("below feature level 12, members store unknown fields last, as released builds do") {
   MixedCluster cluster;
