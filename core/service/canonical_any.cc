@@ -1,10 +1,11 @@
 #include "core/service/canonical_any.h"
 
+#include <cstddef>
 #include <memory>
-#include <set>
 #include <vector>
 
 #include "core/api/nesting.h"
+#include "core/base/wire_field.h"
 #include "core/node/gateway/json_form.h"
 #include "lockstep/encoding.h"
 
@@ -45,21 +46,39 @@ void repack_each_any(Message& message) {
   }
 }
 
-bool reaches_any(const Descriptor& type, std::set<std::string_view>& visited) {
-  if (!visited.insert(type.full_name()).second) return false;
-  if (type.well_known_type() == Descriptor::WELLKNOWNTYPE_ANY || type.extension_range_count() > 0) return true;
-  for (int i = 0; i < type.field_count(); ++i) {
-    const Descriptor* const inner = type.field(i)->message_type();
-    if (inner != nullptr && reaches_any(*inner, visited)) return true;
+// Reflection takes some microseconds for each message of a type with many fields.
+constexpr std::size_t kSmallRequestBytesMax = 16U << 10U;
+constexpr int kSmallRequestMessagesMax = 500;
+
+struct MessageCounts {
+  int all = 0;  // the count stops soon after the limit, which also limits the recursion
+  int of_any = 0;
+};
+
+void count_messages(const Descriptor& type, std::string_view bytes, MessageCounts& counts) {
+  if (++counts.all > kSmallRequestMessagesMax) return;
+  std::string_view url;
+  std::string_view value;
+  for (base::wire::WireField wire; take_field(bytes, wire);) {
+    if (wire.number == 1) url = wire.contents;
+    if (wire.number == 2) value = wire.contents;
+    const FieldDescriptor* const field = type.IsExtensionNumber(wire.number)
+                                             ? type.file()->pool()->FindExtensionByNumber(&type, wire.number)
+                                             : type.FindFieldByNumber(wire.number);
+    if (field != nullptr && field->message_type() != nullptr) count_messages(*field->message_type(), wire.contents, counts);
   }
-  return false;
+  if (type.well_known_type() != Descriptor::WELLKNOWNTYPE_ANY) return;
+  ++counts.of_any;
+  if (const Descriptor* const packed = node::type_in_any(url)) count_messages(*packed, value, counts);
 }
 
 }  // namespace
 
-bool may_contain_any(const Descriptor& type) {
-  std::set<std::string_view> visited;
-  return reaches_any(type, visited);
+bool is_small_with_any(const Descriptor& type, std::string_view bytes) {
+  if (bytes.size() > kSmallRequestBytesMax) return false;
+  MessageCounts counts;
+  count_messages(type, bytes, counts);
+  return counts.of_any > 0 && counts.all <= kSmallRequestMessagesMax;
 }
 
 std::string with_canonical_any(const Message& prototype, std::string_view bytes) {

@@ -12,8 +12,8 @@
 
 namespace service::inline lockstep_internal {
 
-// Whether a message of this type can have an Any, at any depth.
-bool may_contain_any(const google::protobuf::Descriptor& type);
+// Whether the message has an Any, and is so small that with_canonical_any() may run on the event loop: at most 16 KiB and 500 messages.
+bool is_small_with_any(const google::protobuf::Descriptor& type, std::string_view bytes);
 
 // Returns the message as lockstep::canonical_bytes() writes it, with each Any packed as by lockstep::pack_any(). Unknown fields remain, and so
 // does an Any whose type this program lacks. A message that is malformed or nested too deeply is returned unchanged.

@@ -36,7 +36,6 @@ std::uint32_t exact_fingerprint_of(std::string_view method, std::string_view req
 
 void add_fields_hash(Command& command, const google::protobuf::Message& prototype, std::string_view payload) {
   ASSERT(command.fingerprint.has_value());
-  ASSERT(payload.size() <= kFieldsHashBytesMax);
   const std::string canonical = with_canonical_any(prototype, payload);
   if (canonical == payload) return;
   command.fields_hash = static_cast<std::uint32_t>(payload_hash(command.name, canonical) >> 32U);

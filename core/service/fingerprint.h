@@ -22,9 +22,6 @@
 
 namespace service::inline lockstep_internal {
 
-// A larger request gets no fields hash, which could take too long for one turn.
-inline constexpr std::size_t kFieldsHashBytesMax = 16U << 10U;
-
 // `request` is what the client sent, and `payload_size` what this member makes of it.
 std::uint32_t fingerprint_of(std::string_view method, std::string_view request, std::size_t payload_size);
 
@@ -32,7 +29,7 @@ std::uint32_t fingerprint_of(std::string_view method, std::string_view request, 
 // bytes counts.
 std::uint32_t exact_fingerprint_of(std::string_view method, std::string_view request);
 
-// Sets the command's fields hash, if it needs one. Requires: it has a fingerprint, and `payload` is a message of the prototype's type within that limit.
+// Sets the command's fields hash, if it needs one. Requires: it has a fingerprint, and `payload` is a message of the prototype's type.
 void add_fields_hash(Command& command, const google::protobuf::Message& prototype, std::string_view payload);
 
 // What a session stores of a call: the hash of its method and payload. A fingerprint replaces the lower half, and a fields hash the upper.

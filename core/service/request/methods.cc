@@ -66,10 +66,7 @@ tl::expected<std::string, rpc::Status> admit(CallContext& context, const Call& c
 }  // namespace
 
 Methods::Methods(CallContext& context) : context_(context) {
-  for (const Method& method : context.machine.schema().definition().methods) {
-    requests_.emplace_back(method.request->New());
-    has_any_.push_back(may_contain_any(*method.request->GetDescriptor()));
-  }
+  for (const Method& method : context.machine.schema().definition().methods) requests_.emplace_back(method.request->New());
 }
 
 void Methods::add_to(rpc::Server& server) {
@@ -198,8 +195,7 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   } else if (command.session != 0 && context_.machine.rules().has_canonical_bytes) {
     command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
   }
-  if (command.fingerprint && has_any_[position] && context_.machine.rules().compares_any_fields &&
-      message.ByteSizeLong() <= kFieldsHashBytesMax) {
+  if (command.fingerprint && context_.machine.rules().compares_any_fields && is_small_with_any(*message.GetDescriptor(), request)) {
     context_.world.loop.budget().pay(io::Work::piece_parsed, 1 + request.size() / 64);
     add_fields_hash(command, message, lockstep::detail::encode(message));
   }

@@ -71,7 +71,6 @@ class Methods {
   std::deque<Handler> handlers_;
   std::deque<StreamHandler> stream_handlers_;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
-  std::vector<bool> has_any_;                                         // whether each of those can have an Any
   std::uint64_t opened_count_ = 0;
   bool has_ignored_key_ = false;
   node::Pool<EarlyCall> early_calls_;

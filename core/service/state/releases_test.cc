@@ -267,6 +267,12 @@ TEST_CASE("from feature level 21 on, a retry may encode the value of an Any diff
   CHECK_EQ(cluster.put(0, request_with_any(in_pieces), keyed("nested")), "5");
   CHECK_EQ(cluster.put(0, request_with_any("a", "no.Such"), keyed("opaque")), "6");
   CHECK_EQ(cluster.put(0, request_with_any("b", "no.Such"), keyed("opaque")), rpc::to_text(key_reused()));
+
+  // A request of many messages would take too long to compare, so its retry must have the same bytes.
+  std::string children;
+  for (int i = 0; i < 500; ++i) children += request_of("children {}");
+  for (int attempt = 0; attempt < 2; ++attempt) CHECK_EQ(cluster.put(0, children + reordered, keyed("large")), "7");
+  CHECK_EQ(cluster.put(0, children + canonical, keyed("large")), rpc::to_text(key_reused()));
   CHECK_FALSE(cluster.has_diverged());
 }
 
