@@ -77,15 +77,17 @@ std::string why_far_time_is_refused(const std::string& name, const service::Shap
                                     std::string_view current) {
   const std::vector<service::Datum> data = service::decode_data(shape, bytes).value_or(std::vector<service::Datum>());
   const std::optional<std::vector<service::Datum>> stored = service::decode_data(shape, current);
-  for (std::size_t i = 0; i < data.size(); ++i) {
+  const service::Datum* far = nullptr;
+  for (std::size_t i = 0; i < data.size() && far == nullptr; ++i) {
     const std::int64_t units = data[i].signed_number();
     const bool is_limit = units == INT64_MIN || units == INT64_MAX;
-    if (!service::is_far_time(data[i]) || is_limit || (stored && (*stored)[i].signed_number() == units)) continue;
-    return "the " + name + " has the time " + std::to_string(units) +
-           ", which in the table's unit is thousands of years away; write it like " + service::json_example(*data[i].shape) +
-           ", or if it is meant, replace \"" + name + "\" with \"raw_" + name + "\":\"" + rpc::base64_encode(bytes) + "\"";
+    const bool is_stored = stored && (*stored)[i].signed_number() == units;
+    if (service::is_far_time(data[i]) && !is_limit && !is_stored) far = &data[i];
   }
-  return {};
+  if (far == nullptr) return {};
+  return "the " + name + " has the time " + service::time_text(*far) +
+         ", which in the table's unit is thousands of years away; write it like " + service::json_example(*far->shape) +
+         ", or if it is meant, replace \"" + name + "\" with \"raw_" + name + "\":\"" + rpc::base64_encode(bytes) + "\"";
 }
 
 class Edit {

@@ -53,6 +53,7 @@ def standard_message(value: Any, type_: Descriptor) -> Any:
     if isinstance(value, dict):
         value = from_fields(value, type_)
     if name == 'Timestamp':
+        value = re.sub(r'([-+]\d\d)(\d\d)?$', lambda found: f'{found[1]}:{found[2] or 0}', value)
         return re.sub(r'(\.\d{9})0+', r'\1', value.upper().replace(' ', 'T'))
     if name == 'Duration':
         return value.replace(' ', '')

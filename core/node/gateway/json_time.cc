@@ -50,14 +50,21 @@ class TimeScanner {
     return value;
   }
 
-  // Reads `Z` or an offset such as `-05:00`, and returns how many seconds that zone is ahead of UTC.
+  // Reads `Z` or an offset such as `-05:00`, `-0500` or `-05`, and returns how many seconds that zone is ahead of UTC.
   std::int64_t zone() {
     if (take("Zz")) return 0;
     const bool is_west = take("-");
     if (!is_west) expect("+");
-    const std::int64_t hours = number(1, 2, 23);
-    expect(":");
-    const std::int64_t minutes = 60 * hours + number(1, 2, 59);
+    std::int64_t minutes = 0;
+    if (rest_.find(':') != std::string_view::npos) {
+      minutes = 60 * number(1, 2, 23);
+      expect(":");
+      minutes += number(1, 2, 59);
+    } else {
+      const std::int64_t digits = rest_.size() == 2 ? 100 * number(2, 2, 23) : number(4, 4, 2359);
+      is_valid_ = is_valid_ && digits % 100 < 60;
+      minutes = 60 * (digits / 100) + digits % 100;
+    }
     return is_west ? -60 * minutes : 60 * minutes;
   }
 

@@ -115,6 +115,18 @@ void print_default_values(Options& options) {
 
 tl::unexpected<base::Error> json_refusal(const std::string& why) { return base::fail(base::Code::invalid, base::to_valid_utf8(why)); }
 
+base::Result<std::string> printed_json(const google::protobuf::Descriptor& type, std::string_view bytes, bool with_defaults) {
+  // Printing the bytes keeps the order of map entries, which in a parsed message differs from one process to the next.
+  PrintedTypes resolver;
+  google::protobuf::util::JsonPrintOptions options;
+  if (with_defaults) print_default_values(options);
+  std::string json;
+  const auto status = google::protobuf::util::BinaryToJsonString(&resolver, type_url(type.full_name()), std::string(bytes), &json, options);
+  if (!status.ok()) return json_refusal(without_random_spaces(std::string(status.message())));
+  if (json.empty()) json = "null";  // Protobuf writes nothing for a Value without a kind.
+  return json + "\n";
+}
+
 bool parse_partial(google::protobuf::Message& message, std::string_view bytes) {
   return bytes.size() <= INT_MAX && message.ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
@@ -127,7 +139,7 @@ base::Result<std::string> from_standard_json(const google::protobuf::Descriptor&
 
   // Otherwise a client could store what it cannot read back.
   if (const std::string fault = fault_in_json_form(type, read->bytes); !fault.empty()) return json_refusal(fault);
-  if (read->depth > kAlwaysPrintedDepth && !fields_to_standard_json(type, read->bytes))
+  if (read->depth > kAlwaysPrintedDepth && !printed_json(type, read->bytes, false))
     return json_refusal("it nests more messages than this program's protobuf can print; use gRPC");
 
   const std::unique_ptr<google::protobuf::Message> message = new_message(type);
@@ -163,16 +175,7 @@ base::Result<std::string> to_standard_json(const google::protobuf::Descriptor& t
 base::Result<std::string> fields_to_standard_json(const google::protobuf::Descriptor& type, std::string_view fields) {
   if (const std::string fault = fault_in_json_form(type, fields); !fault.empty()) return json_refusal(fault);
 
-  // Printing the bytes keeps the order of map entries, which in a parsed message differs from one process to the next.
-  PrintedTypes resolver;
-  google::protobuf::util::JsonPrintOptions options;
-  print_default_values(options);
-  std::string json;
-  const auto status =
-      google::protobuf::util::BinaryToJsonString(&resolver, type_url(type.full_name()), std::string(fields), &json, options);
-  if (!status.ok()) return json_refusal(without_random_spaces(std::string(status.message())));
-  if (json.empty()) json = "null";  // Protobuf writes nothing for a Value without a kind.
-  return json + "\n";
+  return printed_json(type, fields, true);
 }
 
 }  // namespace node

@@ -58,6 +58,8 @@ TEST_CASE("JSON stores each kind of field in its ordinary spellings") {
       {R"({"cards":{"-1":{"month":3}},"votes":{"true":1}})", "cards {key: -1 value {month: 3}} votes {key: true value: 1}"},
       {R"({"iban":null,"none":null,"extra":null,"values":[null]})", "none: NULL_VALUE extra {null_value: 0} values {null_value: 0}"},
       {R"({"created":"1969-12-31 18:59:59.5-05:00","ttl":"-0.5s"})", "created {seconds: -1 nanos: 500000000} ttl {nanos: -500000000}"},
+      {R"({"created":"1970-01-01T05:45:00+0545","dates":{"a":"1970-01-01 00:00:00-01"}})",
+       "created {} dates {key: 'a' value {seconds: 3600}}"},
       {R"({"mask":"userName,part.sizeXY","maybeCents":"0"})", "mask {paths: ['user_name', 'part.size_x_y']} maybe_cents {}"},
       {R"({"detail":{"month":3,"@type":"shop.example/json_test.Card"}})",
        R"(detail {type_url: 'shop.example/json_test.Card' value: '\x10\3'})"},
@@ -134,7 +136,7 @@ TEST_CASE("whatever depth JSON accepts, it can print") {
   std::string json = "{}";
   int accepted = 0;
   for (int depth = 1; depth <= 110; ++depth) {
-    json = R"({"part":)" + json + "}";
+    json.insert(0, R"({"part":)").push_back('}');
     const base::Result<std::string> bytes = from_standard_json(*json_test::Fields::descriptor(), json);
     if (!bytes) continue;
     CHECK_EQ(++accepted, depth);
