@@ -31,6 +31,10 @@ base::Status check_report(const EtcdDirectory& own, base::MemberId peer, const I
   const auto refuse = [peer](const std::string& why) {
     return base::fail(base::Code::invalid, "member " + base::to_text(peer) + " " + why);
   };
+  // An etcd that has had a leader is past its first term, and etcdutl writes entries of that term.
+  if (report.has_seen_caller() && own.log.last.term <= base::Term(1)) {
+    return refuse("still runs the cluster as it was before this directory was restored; stop and restore all members, and then start them");
+  }
   if (report.has_seen_caller()) {
     return refuse(
         "has seen this member run lockstepd, so etcd's files here are outdated; remove this member from the cluster, delete its "

@@ -78,6 +78,11 @@ TEST_CASE_FIXTURE(ChoiceFixture, "a member refuses an import that would lose its
     importing(1, 1, 5, 10).set_has_seen_caller(true);
     expected = "member 1 has seen this member run";
   }
+  SUBCASE("only this member has been restored so far") {
+    own.log.last.term = base::Term(1);
+    importing(1, 1, 5, 10).set_has_seen_caller(true);
+    expected = "member 1 still runs the cluster as it was before this directory was restored";
+  }
   SUBCASE("another cluster") {
     waiting(1, 1, 1).set_cluster_id(6);
     expected = "member 1 is not what responds";
