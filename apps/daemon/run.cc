@@ -159,6 +159,7 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
     }
     auto daemon = std::make_unique<Daemon>(*settings, host, *directory, *member, handover);
     signal = daemon->run();
+    program.on_stopped();
     was_ready = daemon->was_ready();
     needs_start = daemon->needs_restart();
     if (!daemon->is_renewal()) continue;

@@ -31,6 +31,7 @@ class ServiceProgram final : public Program {
   base::Result<std::string> check_data(const Settings& settings, const std::string& directory) const override;
   Parsed<Member> make_member(const Settings& settings, const Host& host, bool is_replay) const override;
   std::shared_ptr<io::Redaction> make_redaction() const override;
+  void on_stopped() const override;
 
  private:
   Parsed<bool> check_service(const Settings& settings) const;

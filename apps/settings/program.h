@@ -84,6 +84,8 @@ class Program {
   virtual std::string recorded_value(std::string_view /*flag*/, const std::string& value) const { return value; }
   // Keeps secrets out of flight recordings. Null: all input is recorded as it is.
   virtual std::shared_ptr<io::Redaction> make_redaction() const { return nullptr; }
+  // The member has stopped, and the process may now end or execute another program without running its destructors.
+  virtual void on_stopped() const {}
 
  protected:
   // The program starts with shared_flags(). Its constructor may change them with the functions below.

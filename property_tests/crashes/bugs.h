@@ -94,6 +94,7 @@ __attribute__((no_sanitize("undefined"))) inline std::string misbehave(const std
   if (key == "thread") std::thread(write_to_null).join();
   if (key == "greed") allocate_for_ever();
   if (key == "doomed") kill_soon();
+  if (key == "sudden") std::raise(SIGKILL);
   if (key == "patient") std::this_thread::sleep_for(std::chrono::seconds(1));
   if (key == "hang") wait_for_ever();
   if (key == "fork") crash_in_child();

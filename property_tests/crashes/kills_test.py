@@ -11,6 +11,7 @@ import unittest
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
+from pathlib import Path
 
 import grpc
 from supervised import FAILED_PRECONDITION, CrashTest, SupervisedCluster
@@ -69,6 +70,17 @@ class KillsTest(CrashTest):
             self.wait_for_writes(acknowledged, 50)
         self.assertEqual(len(cluster.ends), 3 * 3)
         self.assert_equal_state(cluster, greed='')
+
+    def test_a_read_that_kills_its_member_at_once_is_refused(self) -> None:
+        cluster = self.cluster(1, bugs={'m0': 'sudden'})
+        self.assertEqual(cluster.call_until_answered('Get', {'value': 'sudden'})['code'], FAILED_PRECONDITION)
+        self.assertGreaterEqual(len(cluster.ends), 3)
+
+    def test_no_file_of_the_notes_is_mapped(self) -> None:
+        """A store into a mapping waits while the disk is frozen, and ends the process if a full disk needs a block for it."""
+        cluster = self.cluster(1)
+        self.assertNotIn('/crashes/', Path(f'/proc/{cluster.processes["m0"].pid}/maps').read_text(encoding='utf-8'))
+        self.assertTrue(Path(self.directory, 'm0/crashes/running-1').exists())
 
     @slow  # type: ignore[misc]
     def test_a_read_that_allocates_without_end_is_refused(self) -> None:

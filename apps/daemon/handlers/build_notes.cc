@@ -13,18 +13,15 @@
 
 namespace shell::inline lockstep_internal {
 
-BuildNotes::BuildNotes(const std::string& data_directory) : directory_(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {
-  auto file = io::real::MappedFile::open(directory_.get(), service::kAppliedNotePath, sizeof(service::AppliedNote));
+BuildNotes::BuildNotes(const std::string& data_directory, io::real::FileMirror& mirror)
+    : directory_(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {
+  const auto file = mirror.add(directory_.get(), service::kAppliedNotePath, sizeof(service::AppliedNote));
   if (file) {
-    note_ = std::move(*file);
+    note_ = reinterpret_cast<service::AppliedNote*>(file->data());
     return;
   }
   const io::LogField error{"error", std::string_view(file.error().detail)};
   io::real::log_from_any_thread(io::Level::warn, "neither this build nor the next can check its replay of the WAL", {&error, 1});
-}
-
-service::AppliedNote* BuildNotes::applied_note() const {
-  return note_ != nullptr ? reinterpret_cast<service::AppliedNote*>(note_->bytes().data()) : nullptr;
 }
 
 // A copy that is cut short lacks its last line, and so counts as missing.

@@ -1,13 +1,12 @@
 // apps/daemon/handlers/build_notes.h: the files from which the next build learns what this member has applied, and by which schema.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <thread>
 
 #include "core/service/crash/applied_note.h"
 #include "io/real/descriptor.h"
-#include "io/real/mapped_file.h"
+#include "io/real/file_mirror.h"
 
 namespace shell::inline lockstep_internal {
 
@@ -16,17 +15,17 @@ inline constexpr const char* kSchemaCopyPath = "crashes/schema-1";
 
 class BuildNotes {
  public:
-  // Requires: this process has the data directory's lock, and has created `crashes`.
-  explicit BuildNotes(const std::string& data_directory);
+  // Requires: this process has the data directory's lock, and has created `crashes`. `mirror` outlives this, and has not started.
+  BuildNotes(const std::string& data_directory, io::real::FileMirror& mirror);
 
-  // Returns null if the disk is full, or cannot map files.
-  service::AppliedNote* applied_note() const;
+  // Returns null if the file cannot be created.
+  service::AppliedNote* applied_note() const { return note_; }
   // Replaces the copy on another thread. An empty text removes it.
   void copy_schema(const std::string& text);
 
  private:
   io::real::Descriptor directory_;
-  std::unique_ptr<io::real::MappedFile> note_;
+  service::AppliedNote* note_ = nullptr;
   std::jthread writer_;
 };
 

@@ -19,17 +19,31 @@ using service::RunningNote;
 
 static_assert(service::kCrashesDirectory == "crashes");
 
-CrashFiles::CrashFiles(const std::string& data_directory, const lockstep::detail::Definition& definition)
-    : directory_(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {
+namespace {
+
+// One kill is ordinary, and should not slow down the next process.
+constexpr std::uint64_t kKillsUntilCaution = 2;
+// It is longer than the longest delay with which Kubernetes restarts a container.
+constexpr std::chrono::minutes kCautionTime(10);
+// A frozen disk costs a cautious process this much, once.
+constexpr base::Duration kNoteTimeout = std::chrono::milliseconds(5);
+
+}  // namespace
+
+CrashFiles::CrashFiles(const std::string& data_directory, const lockstep::detail::Definition& definition, io::real::FileMirror& mirror)
+    : directory_(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)), mirror_(mirror) {
   ::mkdirat(directory_.get(), "crashes", io::real::kDirectoryMode);
-  auto file = io::real::MappedFile::open(directory_.get(), service::kRunningNotePath, sizeof(RunningNote::Memory));
+  const auto file = mirror_.add(directory_.get(), service::kRunningNotePath, sizeof(NoteFile));
   if (!file) {
     const io::LogField error{"error", std::string_view(file.error().detail)};
     io::real::log_from_any_thread(io::Level::warn, "if this process is killed in a handler, its successor will not know", {&error, 1});
     return;
   }
-  file_ = std::move(*file);
-  note_.emplace(*reinterpret_cast<RunningNote::Memory*>(file_->bytes().data()));
+  file_ = reinterpret_cast<NoteFile*>(file->data());
+  note_.emplace(file_->memory);
+  is_cautious_ = file_->kill_count >= kKillsUntilCaution;
+  cautious_until_ = std::chrono::steady_clock::now() + kCautionTime;
+  file_->kill_count = std::min(file_->kill_count, kKillsUntilCaution) + 1;
 
   for (const RunningNote::Slot& death : note_->last_death()) {
     // A library's crash reporter has ended that process, which has logged its signal.
@@ -51,7 +65,21 @@ bool CrashFiles::write_record(const service::CrashRecord& record) const {
 }
 
 void CrashFiles::acquit_all() {
-  if (file_ != nullptr) std::fill(file_->bytes().begin(), file_->bytes().end(), std::byte{0});
+  if (file_ != nullptr) *file_ = {};
+  mirror_.write_now();
+}
+
+// A process that has lived for this long ends the series of kills.
+void CrashFiles::end_caution_if_due() {
+  if (file_ == nullptr || std::chrono::steady_clock::now() < cautious_until_) return;
+  cautious_until_ = std::chrono::steady_clock::time_point::max();
+  is_cautious_ = false;
+  std::atomic_ref(file_->kill_count) = 1;
+}
+
+void CrashFiles::publish_note() {
+  if (is_cautious_.load(std::memory_order_relaxed)) mirror_.write_within(kNoteTimeout);
+  else mirror_.announce_change();
 }
 
 void CrashFiles::remove_record(const service::CrashRecord& record) const {
@@ -65,18 +93,23 @@ void CrashFiles::remove_record(const service::CrashRecord& record) const {
 RunningNote::Slot* CrashFiles::enter(const service::CrashRecord& place, bool is_delivery) {
   std::unique_lock lock(deliveries_mutex_, std::defer_lock);
   if (is_delivery) lock.lock();
-  return note_ ? note_->enter(place, is_delivery ? RunningNote::Activity::delivery : RunningNote::Activity::handler) : nullptr;
+  if (!note_) return nullptr;
+  RunningNote::Slot* const slot = note_->enter(place, is_delivery ? RunningNote::Activity::delivery : RunningNote::Activity::handler);
+  publish_note();
+  return slot;
 }
 
 void CrashFiles::leave(RunningNote::Slot& slot, bool is_delivery) {
   std::unique_lock lock(deliveries_mutex_, std::defer_lock);
   if (is_delivery) lock.lock();
   RunningNote::leave(slot);
+  mirror_.announce_change();
 }
 
 void CrashFiles::set_storing(const std::optional<service::CrashRecord>& place) {
   if (storing_ != nullptr) RunningNote::leave(*storing_);
   storing_ = note_ && place ? note_->enter(*place, RunningNote::Activity::storing) : nullptr;
+  mirror_.announce_change();
 }
 
 bool CrashFiles::is_suspect(const service::CrashRecord& delivery) {
@@ -84,9 +117,15 @@ bool CrashFiles::is_suspect(const service::CrashRecord& delivery) {
   return note_ && note_->is_suspect(delivery);
 }
 
-void CrashFiles::acquit_unfinished() {
+void CrashFiles::on_starting() {
+  if (file_ != nullptr && std::atomic_ref(file_->kill_count) == 0) std::atomic_ref(file_->kill_count) = 1;
+}
+
+void CrashFiles::on_stopping() {
+  if (!note_) return;
   const std::lock_guard lock(deliveries_mutex_);
-  if (note_) note_->acquit_unfinished();
+  note_->acquit_unfinished();
+  std::atomic_ref(file_->kill_count) = 0;
 }
 
 }  // namespace shell

@@ -95,8 +95,10 @@ HandlerMonitor::~HandlerMonitor() {
 
 void HandlerMonitor::record_in(const std::string& data_directory, const lockstep::detail::Definition& definition) {
   flight::FatalSignals::ignore_children();
-  if (!files_) files_.emplace(data_directory, definition);
-  if (!notes_) notes_.emplace(data_directory);
+  if (files_) return files_->on_starting();
+  files_.emplace(data_directory, definition, mirror_);
+  notes_.emplace(data_directory, mirror_);
+  mirror_.start();
 }
 
 void HandlerMonitor::enter(const service::RunningHandler& handler) {
@@ -124,12 +126,14 @@ void HandlerMonitor::set_storing(const std::optional<service::CrashRecord>& plac
 }
 
 void HandlerMonitor::on_stopping() {
-  if (files_) files_->acquit_unfinished();
+  if (files_) files_->on_stopping();
 }
 
 // --- in signal handlers -------------------------------------------------------------------------------
 
 void HandlerMonitor::on_crash(std::string_view text, bool is_from_outside) {
+  // The next build checks its replay up to the last applied entry.
+  mirror_.write_now();
   const service::RunningHandler* const handler = running_handler.exchange(nullptr);
   if (handler == nullptr) return is_from_outside ? void() : blame_waiting_handler();
   // A supervisor may abort a process at any moment, which says nothing about the handler.
@@ -146,6 +150,7 @@ void HandlerMonitor::on_possible_crash(std::string_view signal, const void* fram
   const service::RunningHandler* const handler = running_handler;
   if (handler == nullptr || !handler->record || !files_ || written_record != nullptr) return;
   if (files_->write_record(*handler->record)) written_record = &*handler->record;
+  mirror_.write_now();
 
   if (is_report_pending_ || is_reporting_signal_.exchange(true)) return;
   report_.fill(HandlerReport::Event::has_signal, signal, *handler, frame);
@@ -237,6 +242,7 @@ void HandlerMonitor::watch(base::Duration limit) {
       ::sem_post(&report_written_);
       continue;
     }
+    if (files_) files_->end_caution_if_due();
     const std::uint64_t last_run = std::exchange(run, runs_.load());
     const bool is_same_run = run == last_run && run % 2 == 1;
     run_time = is_same_run ? run_time + kWatchdogInterval : base::Duration();

@@ -26,6 +26,7 @@
 #include "apps/flight/fatal_signals.h"
 #include "core/base/time.h"
 #include "core/service/state/observers.h"
+#include "io/real/file_mirror.h"
 
 namespace shell::inline lockstep_internal {
 
@@ -38,11 +39,13 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   explicit HandlerMonitor(Output output, std::string advice = {});
   ~HandlerMonitor() override;
 
-  // Crash records go into this data directory from now on. Later calls have no effect.
+  // Crash records go into this data directory from now on. Call it for each start of the member.
   void record_in(const std::string& data_directory, const lockstep::detail::Definition& definition);
   // Starts a thread that reports a handler after five seconds. With a `limit`, one that spends more time outside the store's reads counts as
   // crashed. Later calls have no effect.
   void start_watchdog(base::Duration limit);
+  // Brings the notes' files up to date, however long that takes.
+  void write_notes() const { mirror_.write_now(); }
 
   void enter(const service::RunningHandler& handler) override;
   void leave() override;
@@ -71,6 +74,7 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   const std::string advice_;
   const pthread_t loop_thread_ = ::pthread_self();
   const pid_t loop_thread_id_ = ::gettid();
+  io::real::FileMirror mirror_;  // for the notes of the next two
   std::optional<CrashFiles> files_;
   std::optional<BuildNotes> notes_;
   std::atomic<std::uint64_t> runs_ = 0;   // counts each enter() and leave() of the loop's thread, so it is odd within a handler

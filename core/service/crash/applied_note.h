@@ -1,7 +1,8 @@
 // core/service/crash/applied_note.h: notes the last entry that a process has applied, so that another build can check its replay (state/build_check.h).
 //
-// The note lies in memory that survives the process (io/real/mapped_file.h). It has two slots, and each write replaces the older one. So if
-// the process dies during a write, the other slot has the previous entry. A power loss may leave any earlier note, or none.
+// The note lies in memory that a thread copies to a file (io/real/file_mirror.h). It has two slots, and each write replaces the older one. So if
+// the process dies during a write, the other slot has the previous entry. A kill may leave the note of some milliseconds
+// earlier, and a power loss any earlier note, or none.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // core/service/crash/running_note.h: notes which handlers are running, for deaths that can write no crash record, such as an OOM kill.
 //
-// The note lies in memory that survives the process (io/real/mapped_file.h). A *place* is one step of one entry, or one request of a
+// The note lies in memory that a thread copies to a file (io/real/file_mirror.h). A *place* is one step of one entry, or one request of a
 // handler outside the log. Each slot of the note is in one of these states:
 //
 //   free -> running -> free                 The handler has returned.
