@@ -30,11 +30,15 @@ Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Mem
     // A flight recording stores the list joined by commas.
     if (item.find(',') != std::string::npos) return refuse(ExitCode::failed, "--admin-names: a name cannot contain a comma: " + item);
   }
-  if (names.empty() || has_authenticator) return names;
+  const std::vector<io::Address>& listen = member.config.listen_client;
+  const auto socket_count = std::count(names.begin(), names.end(), service::kUnixSocketAdmin);
+  if (socket_count > 0 && std::none_of(listen.begin(), listen.end(), io::is_unix_socket)) {
+    return refuse(ExitCode::failed, "--admin-names=unix: names the clients on a Unix socket; add a unix:// URL to --listen-client-urls");
+  }
+  if (std::cmp_equal(socket_count, names.size()) || has_authenticator) return names;
   if (!boolean_of(settings, "client-cert-auth") || settings.get("trusted-ca-file").empty()) {
     return refuse(ExitCode::failed, "--admin-names lists names in client certificates; also set --client-cert-auth and --trusted-ca-file");
   }
-  const std::vector<io::Address>& listen = member.config.listen_client;
   if (std::all_of(listen.begin(), listen.end(), [](const io::Address& one) { return one.security == io::Security::none; })) {
     return refuse(ExitCode::failed, "--admin-names requires TLS; add an https URL to --listen-client-urls");
   }
@@ -78,10 +82,11 @@ std::string_view sample_value(const google::protobuf::FieldDescriptor& field) {
 ServiceProgram::ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service,
                                bool has_authenticator)
     : Program(std::move(name), service), version_(version), has_authenticator_(has_authenticator), make_service_(std::move(make_service)) {
-  add_flags_after("client-cert-allowed-cn",
-                  {{"admin-names", Kind::text, Support::used, "",
-                    "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
-                    "--client-cert-auth and --trusted-ca-file; default: every client may"}});
+  add_flags_after(
+      "client-cert-allowed-cn",
+      {{"admin-names", Kind::text, Support::used, "",
+        "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
+        "--client-cert-auth and --trusted-ca-file, except for the name `unix:`, which stands for all clients on a Unix socket; default: every client may"}});
   add_flags_after(
       "enable-pprof",
       {{"enable-ui-rows", Kind::boolean, Support::used, "false",
@@ -241,6 +246,10 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
     return service::make_application(world, std::move(made), std::move(own));
   };
   return member;
+}
+
+void ServiceProgram::on_stopped() const {
+  if (monitor_ != nullptr) monitor_->write_notes();
 }
 
 }  // namespace shell

@@ -288,6 +288,18 @@ class Rights(AdminTest):
         self.present('operator')
         self.grow('m1', 'https')
 
+    @only_if(IS_SERVICE and not HAS_AUTHENTICATOR)
+    def test_a_unix_socket_for_administrators(self) -> None:
+        client, socket = local_url(), f'unix://{self.folder}/admin.sock'
+        flags = [f'--data-dir={self.folder}/data', f'--listen-peer-urls={local_url()}', f'--advertise-client-urls={client}',
+                 '--admin-names=unix:']
+        self.assertIn('add a unix:// URL', self.shell(shlex.join([str(SERVER), *flags, f'--listen-client-urls={client}'])).stderr)
+        with ServerProcess([str(SERVER), *flags, f'--listen-client-urls={client},{socket}']) as process:
+            process.wait_for_log()
+            save = shlex.join([str(LOCKSTEP), 'snapshot', 'save', f'{self.folder}/backup', '--endpoints'])
+            self.assertIn('permission denied', self.shell(f'{save} {client}').stderr)
+            self.assertIn('Snapshot saved', self.shell(f'{save} {socket}').stdout)
+
     @only_if(HAS_AUTHENTICATOR)
     def test_bearer_tokens(self) -> None:
         (self.folder / 'key').write_bytes(SECRET)

@@ -48,8 +48,10 @@ def with_tls(manifests: str) -> str:
     page = (ROOT / 'docs/operating/deploying-a-service.md').read_text(encoding='utf-8')
     [diff] = re.findall(r'```diff\n(.*?)```', page, re.DOTALL)
     for hunk in diff.split('@@\n'):
-        context, *added = (line[1:] for line in hunk.splitlines(keepends=True))
-        manifests = manifests.replace(context, ''.join([context, *added]))
+        lines = hunk.splitlines(keepends=True)
+        before, after = (''.join(line[1:] for line in lines if line[0] != omitted) for omitted in '+-')
+        assert before in manifests, before
+        manifests = manifests.replace(before, after)
     return re.sub(r'http(://\S+:(?:2379|2380))', r'https\1', manifests)
 
 
@@ -118,9 +120,24 @@ class DeploymentTest(unittest.TestCase):
         for name in names:
             self.assertEqual(retry(lambda: self.call(name, 'Size'), f'a read on {name}')['ready'], '1')
 
+    def endpoints_variable(self, pod: str) -> str:
+        """The pods of kubelet.py share one root, through which the test reaches their sockets."""
+        return f'ETCDCTL_ENDPOINTS=unix://{self.kubelet.root}/var/tmp/{pod}.sock'
+
+    def check_only_the_pod_takes_backups(self, pod: str) -> None:
+        self.assertIn('permission denied', run(LOCKSTEP, 'snapshot', 'save', self.folder / 'stolen', '--endpoints', client_url(pod)).stderr)
+        backups = self.folder / 'backups'
+        backups.mkdir()
+        (backups / '2020-01-01').touch()
+        os.utime(backups / '2020-01-01', (0, 0))
+        command = [word.replace('/backups', str(backups)) for word in self.get('pod', pod)['spec']['containers'][1]['command']]
+        with ServerProcess(['env', self.endpoints_variable(pod), f'PATH={Path(LOCKSTEP).parent}:/usr/bin', *command]):
+            wait_until(lambda: not (backups / '2020-01-01').exists(), 'the old backup to go')
+        self.assertIn('jobs.Queue', output(LOCKSTEP, 'snapshot', 'status', *backups.iterdir()))
+
     def member(self, *words: str) -> str:
         """The leader refuses a change until its peers have been connected for a while."""
-        command = (LOCKSTEP, 'member', *words, f'--endpoints={client_url(PODS[0])}')
+        command = ('env', self.endpoints_variable(PODS[0]), LOCKSTEP, 'member', *words)
         return str(retry(lambda: output(*command), f'member {words[0]}', interval=1))
 
     def member_id(self, pod: str) -> str:
@@ -141,6 +158,7 @@ class DeploymentTest(unittest.TestCase):
         self.wait_for('readiness', *PODS)
         self.call(PODS[0], 'Put')
         self.check_serves(*PODS)
+        self.check_only_the_pod_takes_backups(PODS[0])
         wait_until(lambda: self.get('pdb', 'queue')['status']['expectedPods'] == 3, 'the budget to cover the pods', interval=0.5)
         self.assertEqual(self.get('pdb', 'queue')['status']['desiredHealthy'], 2)
         selector = self.get('service', 'queue-client')['spec']['selector']

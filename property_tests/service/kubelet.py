@@ -45,7 +45,7 @@ class Pod:
     process: ServerProcess
 
     def probe(self, kind: str) -> bool:
-        [container] = self.description['spec']['containers']
+        container = self.description['spec']['containers'][0]
         probe = container[kind + 'Probe']
         [port] = [port['containerPort'] for port in container['ports'] if port['name'] == probe['httpGet']['port']]
         connection = http.client.HTTPConnection(self.address, port, timeout=probe['timeoutSeconds'])
@@ -64,6 +64,7 @@ class Kubelet:
     def __init__(self, folder: Path, get: Callable[[str, str], Any], programs: list[str]) -> None:
         self.pods: dict[str, Pod] = {}
         self._folder, self._get = folder, get
+        self.root = folder / 'root'
         self._host_names: dict[str, str] = {}  # by pod
         for name in ('programs', 'root/usr', 'root/etc', 'root/dev', 'root/proc'):
             (folder / name).mkdir(parents=True)
@@ -83,7 +84,7 @@ class Kubelet:
 
     def start(self, description: Any) -> None:
         name, spec = description['metadata']['name'], description['spec']
-        [container] = spec['containers']
+        container = spec['containers'][0]
         security = spec['securityContext']
         mount_path = self._prepare_volumes(name, spec)
         variables = self._variables(description)
@@ -139,11 +140,13 @@ class Kubelet:
         return mount_path
 
     def _variables(self, description: Any) -> dict[str, str]:
-        [container] = description['spec']['containers']
+        container = description['spec']['containers'][0]
         variables: dict[str, str] = {}
         for source in container['envFrom']:
             variables |= self._get('configmap', source['configMapRef']['name'])['data']
         for variable in container['env']:
+            if 'valueFrom' not in variable:
+                continue  # only `kubectl exec` needs it
             section, field = variable['valueFrom']['fieldRef']['fieldPath'].split('.')
             variables[variable['name']] = description[section][field]
         return variables

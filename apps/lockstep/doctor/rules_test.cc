@@ -329,6 +329,9 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
        "certificate-ends", "expires in 2 hours"},
       {"no client certificates", [](ClusterFacts& facts) { answer_of(facts, 0).url = "http://10.0.0.1:2379"; }, "open-to-all",
        "can call the service"},
+      {"every client is an administrator",
+       [](ClusterFacts& facts) { answer_of(facts, 0).metrics = Metrics("lockstep_service_open_administration 1\n"); },
+       "open-administration", "--admin-names"},
   };
   for (const Case& one : cases) {
     CAPTURE(one.name);

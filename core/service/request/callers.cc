@@ -89,25 +89,31 @@ tl::expected<std::string, rpc::Status> Callers::identify(const rpc::CallContext&
 // The log says who has edited rows, also if a token has made that client an administrator.
 tl::expected<node::Credential, node::ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
   const bool is_edit = command.starts_with(static_cast<char>(CommandKind::edit));
-  if (!is_edit || is_admin(call.verified_identity())) return node::Credential{std::string(call.verified_identity()), 0};
+  if (!is_edit || has_admin_connection(call)) return node::Credential{std::string(call.verified_identity()), 0};
   tl::expected<std::string, rpc::Status> caller = identify(call);
   if (!caller) return tl::unexpected(node::ErrorId(kUnauthenticated));
   return node::Credential{std::move(*caller), 0};
 }
 
 bool Callers::is_admin(std::string_view name) const {
-  return !name.empty() && std::find(admins_.begin(), admins_.end(), name) != admins_.end();
+  return !name.empty() && name != kUnixSocketAdmin && std::find(admins_.begin(), admins_.end(), name) != admins_.end();
+}
+
+bool Callers::has_admin_connection(const rpc::CallContext& call) const {
+  if (is_admin(call.verified_identity())) return true;
+  const bool trusts_sockets = std::find(admins_.begin(), admins_.end(), kUnixSocketAdmin) != admins_.end();
+  return trusts_sockets && io::is_unix_socket({call.peer_text(), 0});
 }
 
 std::optional<node::ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
-  if (is_admin(call.verified_identity()) || is_every_client_admin()) return std::nullopt;
+  if (has_admin_connection(call) || is_every_client_admin()) return std::nullopt;
   const tl::expected<std::string, rpc::Status> caller = identify(call);
   if (!caller) return unauthenticated(caller.error());
   return is_admin(*caller) ? std::nullopt : std::optional(node::ErrorId::permission_denied);
 }
 
 std::optional<node::ErrorId> Callers::refused_as_any_user(const rpc::CallContext& call) {
-  if (!authenticator_ || is_admin(call.verified_identity())) return std::nullopt;
+  if (!authenticator_ || has_admin_connection(call)) return std::nullopt;
   const tl::expected<std::string, rpc::Status> caller = identify(call);
   return caller ? std::nullopt : std::optional(unauthenticated(caller.error()));
 }

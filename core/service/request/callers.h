@@ -15,6 +15,9 @@
 
 namespace service::inline lockstep_internal {
 
+// Among the administrators' names, this one stands for every client on a Unix socket. The socket's file permissions then control access.
+inline constexpr std::string_view kUnixSocketAdmin = "unix:";
+
 class Callers final : public node::Authenticator {
  public:
   // `admins` are common names of client certificates, or names that the service's authenticator returns. Without any, every client is an
@@ -34,6 +37,8 @@ class Callers final : public node::Authenticator {
 
  private:
   bool is_admin(std::string_view name) const;
+  // Whether the certificate or the socket makes the client an administrator, without the authenticator.
+  bool has_admin_connection(const rpc::CallContext& call) const;
   node::ErrorId unauthenticated(const rpc::Status& cause);
   // Returns an answer (core/node/answer.h) with the caller's name. A replay does not call it, so it must not use the world.
   std::string authenticate(const rpc::CallContext& call, std::string_view certificate_name, base::WallTime now) const;
