@@ -48,6 +48,7 @@ class HealthService::Watcher final : public StreamReceiver {
     if (!service) return finish(kMalformed);
     has_request_ = true;
     is_known_ = health_.names_.contains(*service);
+    name_ = *service;
     if (is_known_) return tell();
     call_.send(encode_response(ServingStatus::service_unknown));
   }
@@ -58,11 +59,14 @@ class HealthService::Watcher final : public StreamReceiver {
   void on_cancelled() override { health_.watchers_.erase(number_); }
 
   void on_change() {
-    if (is_known_) tell();
+    if (is_known_ && health_.is_serving(name_) != was_serving_) tell();
   }
 
  private:
-  void tell() { call_.send(encode_response(overall(health_.serving_))); }
+  void tell() {
+    was_serving_ = health_.is_serving(name_);
+    call_.send(encode_response(overall(was_serving_)));
+  }
   void finish(const Status& status) {
     call_.finish(status);
     health_.watchers_.erase(number_);  // this
@@ -73,6 +77,8 @@ class HealthService::Watcher final : public StreamReceiver {
   const std::uint64_t number_;
   bool has_request_ = false;
   bool is_known_ = false;
+  std::string name_;
+  bool was_serving_ = false;  // in the last message
 };
 
 HealthService::HealthService() = default;
@@ -94,12 +100,17 @@ void HealthService::set_serving(bool serving) {
   for (const auto& [number, watcher] : watchers_) watcher->on_change();
 }
 
+void HealthService::set_services_available(bool are_available) {
+  if (std::exchange(are_services_available_, are_available) == are_available) return;
+  for (const auto& [number, watcher] : watchers_) watcher->on_change();
+}
+
 void HealthService::handle(UnaryCall& call, std::string_view request) {
   if (refusal_) return call.fail(*refusal_);
   const std::optional<std::string_view> service = parse_request(request);
   if (!service) return call.fail(kMalformed);
   if (!names_.contains(*service)) return call.fail({StatusCode::not_found, "unknown service"});
-  call.respond(encode_response(overall(serving_)));
+  call.respond(encode_response(overall(is_serving(*service))));
 }
 
 StreamReceiver* HealthService::open(StreamCall& call) {

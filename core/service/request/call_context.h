@@ -25,6 +25,9 @@ struct CallContext : node::Context {
   CallContext(const node::MemberParts& parts, Machine& its_machine, Callers& its_callers, std::size_t its_unread_bytes_max)
       : Context{parts, its_callers}, machine(its_machine), callers(its_callers), unread_bytes_max(its_unread_bytes_max) {}
 
+  // Whether this member has had no leader for longer than an election takes.
+  bool is_cut_off() const { return leaderless_since && world.clock.now() - *leaderless_since > 3 * config.election_timeout; }
+
   // Runs a read handler as Machine::read() does, if this member may serve reads now. Every failure is returned as an answer.
   std::string read(std::size_t method, std::string& request, std::string_view caller);
   // The error for a method that the cluster does not have yet.

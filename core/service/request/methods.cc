@@ -130,8 +130,7 @@ std::optional<rpc::Status> Methods::read_key(const rpc::CallContext& call, std::
   const std::optional<std::string_view> key = parse_key(*header);
   if (!key) return invalid_key();
   // A stock client keeps sending a share of its calls to a member that is cut off, and each would wait for the request timeout.
-  const base::Instant now = context_.world.clock.now();
-  if (now - context_.leaderless_since.value_or(now) > 3 * context_.config.election_timeout) return status_of(node::ErrorId::no_leader);
+  if (context_.is_cut_off()) return status_of(node::ErrorId::no_leader);
 
   const auto lifetime = std::chrono::ceil<std::chrono::milliseconds>(definition.keys.lifetime);
   command.key = CallKey{*key, key_id(caller, *key), lifetime, definition.keys.count_max};
@@ -141,7 +140,7 @@ std::optional<rpc::Status> Methods::read_key(const rpc::CallContext& call, std::
 
   // A retry of a write that has been executed must be void if it does not find the key, however new its request is.
   command.session = 0;
-  const auto known = std::chrono::floor<std::chrono::milliseconds>(context_.known_time.at(now).time_since_epoch());
+  const auto known = std::chrono::floor<std::chrono::milliseconds>(context_.known_time.at(context_.world.clock.now()).time_since_epoch());
   command.number = is_stored ? 0 : static_cast<std::uint64_t>(known.count());
   return std::nullopt;
 }
