@@ -32,6 +32,9 @@ bool print_history(const History& history) {
   print("History " + history.name + ": " + source_text(history.source) + "; bases: " + std::to_string(history.bases.size()) +
         ", log files: " + std::to_string(history.logs.size()));
   for (const Range& range : ranges_of(history)) print_range(history, range);
+  for (const base::LogIndex entry : history.divergences) {
+    print("  Entry " + to_text(entry) + " reports that a member's state may differ, so only a later hash confirms the base before it.");
+  }
   const std::vector<std::string> faults = faults_of(history);
   for (const std::string& fault : faults) print("  error: " + fault);
   return !faults.empty();
@@ -57,28 +60,44 @@ base::Result<int> show_status(Session& session) {
   return has_fault ? 1 : 0;
 }
 
+// Replays the range. After an error it goes on from the next base. Returns whether the whole range was sound.
+base::Result<bool> verify_and_print(Session& session, const Range& whole) {
+  bool is_sound = true;
+  for (std::optional<Range> range = whole; range;) {
+    const base::LogIndex first = range->base->name.index;
+    base::LogIndex verified;
+    base::LogIndex reached = first;
+    runs::ProgressLine progress("verifying", "entries", true);
+    const base::Result<base::LogIndex> last = verify_range(session, session.history(), *range, [&](Replay& replay) {
+      ASSERT(replay.verified() >= verified);
+      ASSERT(replay.verified() <= replay.index());
+      verified = replay.verified();
+      reached = replay.index();
+      progress.show(reached.since(first), whole.extent.last.since(first));
+    });
+    progress.clear();
+    if (last) {
+      print("Replayed index " + to_text(first) + " to " + to_text(*last) + ". The state equals the members' up to index " +
+            to_text(verified) + ".");
+      break;
+    }
+    if (last.error().code == base::Code::unavailable) return base::fail(last.error());
+    print("  error: " + last.error().detail);
+    is_sound = false;
+    range = rest_of(session.history(), *range, reached);
+  }
+  return is_sound;
+}
+
 base::Result<int> verify(Session& session) {
   bool has_fault = print_history(session.history());
   const base::Result<std::vector<Range>> ranges = session.ranges();
   if (!ranges) return base::fail(ranges.error());
   if (base::Status prepared = session.prepare_replay(); !prepared) return base::fail(prepared.error());
   for (const Range& range : *ranges) {
-    const base::LogIndex first = range.base->name.index;
-    base::LogIndex verified;
-    runs::ProgressLine progress("verifying", "entries", true);
-    const base::Result<base::LogIndex> last = verify_range(session, session.history(), range, [&](Replay& replay) {
-      ASSERT(replay.verified() >= verified);
-      ASSERT(replay.verified() <= replay.index());
-      verified = replay.verified();
-      progress.show(replay.index().since(first), range.extent.last.since(first));
-    });
-    progress.clear();
-    if (!last && last.error().code == base::Code::unavailable) return base::fail(last.error());
-    has_fault = has_fault || !last;
-    if (!last) print("  error: " + last.error().detail);
-    else
-      print("Replayed index " + to_text(first) + " to " + to_text(*last) + ". The state equals the members' up to index " +
-            to_text(verified) + ".");
+    const base::Result<bool> is_sound = verify_and_print(session, range);
+    if (!is_sound) return base::fail(is_sound.error());
+    has_fault = has_fault || !*is_sound;
   }
   return has_fault ? 1 : 0;
 }
@@ -103,7 +122,7 @@ std::vector<runs::Command> reading_commands(const Application& application) {
       .summary = "replay an archive, and compare it with the members' hashes",
       .description =
           "Reads every file of one history, applies its entries, and compares the state with the hashes that the members have "
-          "reported and with each later base. A recorded gap is listed, but is no error." +
+          "reported and with each later base. After an error it goes on from the next base. A recorded gap is listed, but is no error." +
           std::string(kReplayHelp),
       .flags = {kHistoryFlag, kFromFlag, kSkipHashFlag},
       .example = "archive verify /var/lib/lockstep-archive",

@@ -31,6 +31,8 @@ struct Application {
   // Describes a client's command, or returns nullopt if the cluster itself has proposed it. The text has no value unless `with_values`, and
   // never a credential.
   std::function<std::optional<Request>(std::string_view command, bool with_values)> describe;
+  // Returns why a backup of this state would mislead, or nullopt. It may be null.
+  std::function<std::optional<std::string>(node::Machine& machine)> why_unfit = nullptr;
 };
 
 // `archive status`, `list`, `restore` and `verify`. `application` outlives them.

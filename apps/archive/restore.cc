@@ -57,13 +57,19 @@ std::string point_notes(const Session& session, const Target& target, const Poin
 // Returns the sentence to print. Requires: the output has the replay's state.
 base::Result<std::string> confirm_output(const Application& application, Session& session, Replay& replay, const std::string& output) {
   const base::LogIndex point = replay.index();
-  if (session.compares_hashes() && replay.verified() < point && !application.has_keys) {
+  if (session.compares_hashes() && (replay.verified() < point || replay.doubt()) && !application.has_keys) {
     std::fprintf(stderr, "%s: running later entries, up to a member's next hash; if one of them crashes, %s is complete but unconfirmed\n",
                  application.program.c_str(), output.c_str());
   }
-  const base::Result<bool> is_verified = session.compares_hashes() ? verify_point(replay) : false;
+  base::Result<bool> is_verified = session.compares_hashes() ? verify_point(replay) : false;
+  ASSERT(is_verified || replay.has_diverged());
+  if (is_verified && session.compares_hashes() && replay.doubt()) {
+    is_verified = base::fail(
+        base::Code::damaged,
+        "the base may be from a member that had diverged, as entry " + to_text(*replay.doubt()) +
+            " reports, and the archive has no later hash that confirms it; wait for one, or accept the risk with --skip-hash-check");
+  }
   if (!is_verified) {
-    ASSERT(replay.has_diverged());
     const bool is_removed = std::remove(output.c_str()) == 0;
     return base::fail(is_verified.error().code, is_verified.error().detail + (is_removed ? "" : "; do not use " + output));
   }
@@ -101,6 +107,9 @@ base::Result<int> restore(const Application& application, const RestoreOptions& 
   Replay& replay = **reached;
   const std::string point =
       "index " + to_text(replay.index()) + (application.has_keys ? ", revision " + std::to_string(replay.machine().revision()) : "");
+  if (const std::optional<std::string> why = application.why_unfit ? application.why_unfit(replay.machine()) : std::nullopt) {
+    return base::fail(base::Code::not_found, "at " + point + ", " + *why);
+  }
   const base::Status written = replay.write_backup(application.make_backup, [&file](std::string_view bytes) { return file->write(bytes); });
   if (!written) return base::fail(written.error());
   ASSERT(replay.index() == found->index.value_or(replay.index()));

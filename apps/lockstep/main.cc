@@ -57,6 +57,7 @@ runs::CommandTable command_table(const runs::Program& program) {
   using namespace lockstep;
   std::vector<runs::Command> archive_commands = archive::reading_commands(etcd_archive());
   archive_commands.insert(archive_commands.begin(), archive_follow_command());
+  archive_commands.push_back(archive_expired_command());
   return {program.name,
           "Operates, diagnoses and backs up clusters of your own service, of lockstepd and of etcd, and measures and simulates etcd v3 servers. `lockstep --version` prints the version.",
           {{"Operate a cluster",

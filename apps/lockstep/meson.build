@@ -7,7 +7,7 @@ tool_client_lib = static_library('lockstep_tool_client',
   'client/client_flags.cc', 'client/login.cc', 'client/server_process.cc', 'client/session.cc', 'client/value_output.cc',
   'snapshot/advertised_check.cc', 'snapshot/export.cc', 'snapshot/fetch.cc', 'snapshot/hashkv.cc', 'snapshot/member_copy.cc',
   'snapshot/new_data_directory.cc', 'snapshot/restore.cc', 'snapshot/restore_options.cc', 'snapshot/save.cc', 'snapshot/skipping_rows.cc',
-  'snapshot/pending_work.cc', 'snapshot/status.cc',
+  'snapshot/corruption_warning.cc', 'snapshot/pending_work.cc', 'snapshot/status.cc',
   kwargs: library_settings, dependencies: tool_client_deps)
 
 # All other commands.
@@ -15,7 +15,7 @@ subdir('new')
 tool_deps = tool_client_deps + [incident_dep, sim_etcd_dep, sim_import_dep]
 tool_lib = static_library('lockstep_tool',
   'arguments.cc', 'promote_command.cc',
-  'archive/etcd_archive.cc', 'archive/follow_command.cc',
+  'archive/etcd_archive.cc', 'archive/expired_command.cc', 'archive/follow_command.cc',
   'bench/bench_command.cc',
   'cluster/admin_client.cc', 'cluster/admin_commands.cc', 'cluster/admin_errors.cc', 'cluster/admin_options.cc', 'cluster/changes.cc',
   'cluster/crash_commands.cc', 'cluster/member_list.cc', 'cluster/new_member.cc', 'cluster/status_report.cc', 'cluster/upgrade_commands.cc',

@@ -92,9 +92,11 @@ void Archiver::on_timer() {
     });
   }
   if (!base_error_.empty()) return on_member_error(std::exchange(base_error_, {}), false);
-  // One member's clock may be the wrong one. If all of them differ, the archiver stays where it is.
-  if (is_disputed() && is_linearizable_ && download_ == nullptr && disputing_count_ + 1 < options_.members.size()) {
-    ++disputing_count_;
+  // One member's clock may be the wrong one, and a member with the CORRUPT alarm reports no hashes. If no member is better, the archiver
+  // stays where it is, because the entries are sound.
+  const bool prefers_another = is_disputed() || is_member_corrupt_;
+  if (prefers_another && is_linearizable_ && download_ == nullptr && left_count_ + 1 < options_.members.size()) {
+    ++left_count_;
     disconnect();
     member_ = (member_ + 1) % options_.members.size();
   }
@@ -223,7 +225,8 @@ void Archiver::append(Response& response) {
   const std::int64_t member_time = response.wall_time() > 0 ? response.wall_time() : batch.received_at();
   clock_offset_ = base::Duration(member_time - std::clamp(member_time, sent_at.nanoseconds, batch.received_at()));
   batch.set_is_disputed(is_disputed());
-  if (!batch.is_disputed()) disputing_count_ = 0;
+  is_member_corrupt_ = response.is_corrupt();
+  if (!batch.is_disputed() && !is_member_corrupt_) left_count_ = 0;
   if (batch.is_disputed()) {
     warn("the clocks of the archiver and of a member differ, so `archive restore --time` will refuse this period; synchronize them",
          to_text(member()) + " differs by " + base::duration_text(std::chrono::abs(clock_offset_)));
@@ -256,6 +259,8 @@ void Archiver::take_base_if_due(const Response& response) {
   const bool is_outdated =
       is_linearizable_ && (std::chrono::abs(age) >= options_.base_interval || response.software() != newest.software());
   if (!is_detached_ && position().has_usable_base() && !is_outdated) return;
+  // The base of a member that lags would be too old.
+  if (!is_detached_ && response.applied().index() < position().base_needed_from.value()) return;
   world_.observer.log(io::Level::info, "taking a base", {{"member", to_text(member())}, {"software", response.software()}});
   BaseDownloadListener& listener = *this;
   download_ = std::make_unique<BaseDownload>(world_.clock, *channel_, *credentials_, response.software(), writer_, listener);

@@ -116,7 +116,8 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   io::Completion* stopped_ = nullptr;  // from stop() on
   Counts counts_;
   base::Duration clock_offset_{};
-  std::size_t disputing_count_ = 0;  // the members that the archiver has left for their clocks, in a row
+  bool is_member_corrupt_ = false;  // according to its last response
+  std::size_t left_count_ = 0;      // the members that the archiver has left for their clocks or their alarms, in a row
   base::Instant upkeep_begun_at_ = world_.clock.now();
   bool is_upkeep_queued_ = false;
   std::string logged_damage_;

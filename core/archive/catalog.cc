@@ -69,6 +69,14 @@ void drop_overlapping_logs(History& history) {
   logs = std::move(kept);
 }
 
+void collect_divergences(History& history) {
+  for (const std::vector<File>* const files : {&history.bases, &history.logs}) {
+    for (const File& file : *files) {
+      if (file.header.divergence() != 0) history.divergences.insert(base::LogIndex(file.header.divergence()));
+    }
+  }
+}
+
 }  // namespace
 
 base::Result<std::vector<FileName>> list_files(io::Disk& disk) {
@@ -78,8 +86,7 @@ base::Result<std::vector<FileName>> list_files(io::Disk& disk) {
   for (const std::string& text : *texts) {
     if (const std::optional<FileName> name = parse_file_name(text)) names.push_back(*name);
   }
-  const auto order = [](const FileName& name) { return std::tuple(name.history, name.kind != Kind::base, name.index, name.last); };
-  std::sort(names.begin(), names.end(), [&](const FileName& one, const FileName& other) { return order(one) < order(other); });
+  std::sort(names.begin(), names.end());
   return names;
 }
 
@@ -121,6 +128,7 @@ base::Result<std::vector<History>> read_catalog(io::Disk& disk) {
   for (History& history : histories) {
     reject_foreign_files(history);
     drop_overlapping_logs(history);
+    collect_divergences(history);
     history.name = std::to_string(is_one_archive ? history.number % kHistoriesPerArchive : history.number);
     if (history.end_time() != base::WallTime()) ends[archive_of(history.number)] = history.end_time();
   }
@@ -139,6 +147,14 @@ base::Status History::check_formats() const {
     }
   }
   return {};
+}
+
+std::optional<base::LogIndex> History::doubt_at(base::LogIndex index) const {
+  const auto next = divergences.upper_bound(index);
+  if (next == divergences.end()) return std::nullopt;
+  const auto lies_between = [&](const File& base) { return index < base.name.index && base.name.index < *next; };
+  if (std::any_of(bases.begin(), bases.end(), lies_between)) return std::nullopt;
+  return *next;
 }
 
 base::WallTime History::end_time() const {

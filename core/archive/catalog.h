@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,7 @@
 
 namespace archive::inline lockstep_internal {
 
-// Sorted by history, and then with bases first, by index. Other files in the directory are ignored.
+// Returns the names in their order. Other files in the directory are ignored.
 base::Result<std::vector<FileName>> list_files(io::Disk& disk);
 
 // Opens a file as FileReader::open() does, even if a running archiver has sealed it since it was listed.
@@ -46,10 +47,14 @@ struct History {
   std::vector<File> bases;
   std::vector<File> logs;
   std::vector<std::string> warnings;
-  base::WallTime foreign_until;  // the end of the files that have this history's number, but another source
+  base::WallTime foreign_until;          // the end of the files that have this history's number, but another source
+  std::set<base::LogIndex> divergences;  // the entries that say that a member's state differs (LogEntry::reports_divergence)
 
   // Fails if a later release has written a file.
   base::Status check_formats() const;
+  // A member serves its state for a while after it has diverged. So a base or a hash is in doubt if a divergence is reported before the
+  // next base. Returns the entry that reports it, or nullopt if there is no doubt about a base or a hash at this index.
+  std::optional<base::LogIndex> doubt_at(base::LogIndex index) const;
   // Returns when the history's last base or batch was received.
   base::WallTime end_time() const;
 

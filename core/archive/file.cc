@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <tuple>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -41,6 +42,11 @@ bool is_same_source(const LogSource& one, const LogSource& other) {
 
 std::string source_text(const LogSource& source) {
   return base::escaped(source.application()) + ", cluster " + base::hex(source.cluster()) + ", lineage " + base::hex(source.lineage());
+}
+
+bool FileName::operator<(const FileName& other) const {
+  const auto order = [](const FileName& name) { return std::tuple(name.history, name.kind != Kind::base, name.index, name.last); };
+  return order(*this) < order(other);
 }
 
 std::string to_text(const FileName& name) {

@@ -46,6 +46,10 @@ struct FileName {
   std::uint32_t history = 0;
   base::LogIndex index;  // the index of a base's last entry, or of a log file's first
   base::LogIndex last;   // the last index of a sealed log file
+
+  bool operator==(const FileName& other) const = default;
+  // Orders by history, and then with bases first, by index.
+  bool operator<(const FileName& other) const;
 };
 
 std::string to_text(const FileName& name);

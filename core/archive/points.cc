@@ -16,6 +16,7 @@ tl::unexpected<base::Error> stopped_at(base::LogIndex last, base::Code code, con
 // The errors of the temporary store, and an interruption, say nothing about the archive's points.
 tl::unexpected<base::Error> explained(const Replay& replay, const base::Error& error) {
   if (error.code != base::Code::damaged && error.code != base::Code::invalid) return base::fail(error);
+  if (replay.has_diverged() && replay.doubt()) return base::fail(error);
   return stopped_at(replay.has_diverged() ? replay.verified() : replay.index(), error.code, error.detail);
 }
 
@@ -109,10 +110,10 @@ base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const
 }
 
 base::Result<bool> verify_point(Replay& replay) {
-  for (const base::LogIndex point = replay.index(); replay.verified() < point;) {
+  for (const base::LogIndex point = replay.index(); replay.verified() < point || replay.doubt();) {
     base::Result<bool> has_stepped = replay.step();
     if (replay.has_diverged()) return explained(replay, has_stepped.error());
-    if (!has_stepped.value_or(false)) return replay.verified() >= point;
+    if (!has_stepped.value_or(false)) return replay.verified() >= point && !replay.doubt();
   }
   return true;
 }
@@ -125,6 +126,14 @@ std::vector<Range> ranges_of(const History& history, base::LogIndex from) {
     if (ranges.empty() || base.name.index > ranges.back().extent.last) ranges.push_back({&base, history.extent_from(base.name.index)});
   }
   return ranges;
+}
+
+std::optional<Range> rest_of(const History& history, const Range& range, base::LogIndex reached) {
+  for (const File& base : history.bases) {
+    const base::LogIndex index = base.name.index;
+    if (!base.damage && index > range.base->name.index && index >= reached && index <= range.extent.last) return Range{&base, range.extent};
+  }
+  return std::nullopt;
 }
 
 std::vector<std::string> faults_of(const History& history) {

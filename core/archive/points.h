@@ -39,7 +39,9 @@ struct Range {
 // Returns the ranges that can be restored, judging only by the files' names, headers and trailers. It omits the bases before the last one
 // at or before `from`.
 std::vector<Range> ranges_of(const History& history, base::LogIndex from = {});
-// What is wrong with the files, likewise. A recorded gap is not.
+// Returns what is left of the range after its replay has failed at `reached`. That begins at a later base; nullopt if there is none.
+std::optional<Range> rest_of(const History& history, const Range& range, base::LogIndex reached);
+// What is wrong with the files, judging likewise. A recorded gap is not.
 std::vector<std::string> faults_of(const History& history);
 
 // Reads every file of the range, and replays it. Calls `on_point` for each point. Returns the last point.

@@ -53,8 +53,14 @@ base::Result<base::Hash128> check_base(io::Disk& archive, const File& base) {
 
 // --- the base ---------------------------------------------------------------------------------------
 
-Replay::Replay(ReplayHost& host, const History& history, base::LogIndex index)
-    : host_(host), application_(host.make_application()), reader_(host.archive(), history, index), index_(index), verified_(index) {}
+Replay::Replay(ReplayHost& host, const History& history, const FileName& base)
+    : host_(host),
+      history_(history),
+      base_(base),
+      application_(host.make_application()),
+      reader_(host.archive(), history, base.index),
+      index_(base.index),
+      verified_(base.index) {}
 
 Replay::~Replay() {
   if (!machine().is_open()) return;
@@ -64,7 +70,7 @@ Replay::~Replay() {
 }
 
 base::Result<std::unique_ptr<Replay>> Replay::open(ReplayHost& host, const History& history, const File& base) {
-  std::unique_ptr<Replay> replay(new Replay(host, history, base.name.index));
+  std::unique_ptr<Replay> replay(new Replay(host, history, base.name));
   if (base::Status loaded = replay->load(base); !loaded) return base::fail(loaded.error());
   return replay;
 }
@@ -102,6 +108,7 @@ base::Result<bool> Replay::read_entry() {
     if (base::Result<bool> has_batch = reader_.next(); !has_batch || !*has_batch) return has_batch;
     const AppliedState& applied = reader_.batch().applied();
     if (applied.index() < index_.value() || applied.hash().empty() || !host_.compares_hashes()) continue;
+    if (history_.doubt_at(base::LogIndex(applied.index()))) continue;
     hashes_[base::LogIndex(applied.index())] = applied.hash();
     if (base::Status same = compare_hash(); !same) return base::fail(same.error());
   }
@@ -110,11 +117,19 @@ base::Result<bool> Replay::read_entry() {
   return true;
 }
 
+// The hashes up to that entry are ignored, so any confirmation comes after it.
+std::optional<base::LogIndex> Replay::doubt() const { return verified_ == base_.index ? history_.doubt_at(base_.index) : std::nullopt; }
+
 base::Status Replay::compare_hash() {
   if (hashes_.empty() || hashes_.begin()->first != index_) return {};
   const std::string expected = std::move(hashes_.extract(hashes_.begin()).mapped());
   if (expected != node::hash_bytes(machine().state_hash())) {
     has_diverged_ = true;
+    if (doubt()) {
+      return base::fail(base::Code::damaged,
+                        "the file " + to_text(base_) + " is from a member that had diverged, as entry " + to_text(*doubt()) +
+                            " reports, or this is not the build that the members ran; move the file away to replay from an earlier base");
+    }
     return base::fail(base::Code::damaged, "the replay's state after entry " + to_text(index_) + " differs from the member's, although " +
                                                "they were equal after entry " + to_text(verified_) +
                                                "; use the build that the members ran, or --skip-hash-check if that member had diverged");

@@ -1,6 +1,7 @@
 // core/archive/replay.h: builds the state of a base in a scratch store, and applies the archived entries to it.
 //
-// It compares the state with each hash that a member has reported. Its calls block, and run the world's loop meanwhile.
+// It compares the state with each hash that a member has reported, unless that is in doubt (History::doubt_at()). Its calls block, and run
+// the world's loop meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -45,6 +46,8 @@ class Replay final : private replica::StateMachineListener, private io::Completi
   base::LogIndex index() const { return index_; }
   // The last index at which the state has had a member's hash.
   base::LogIndex verified() const { return verified_; }
+  // Returns the entry that puts the base in doubt, unless a later hash has confirmed the replay.
+  std::optional<base::LogIndex> doubt() const;
   // step() has failed because the state differs from a member's.
   bool has_diverged() const { return has_diverged_; }
 
@@ -59,7 +62,7 @@ class Replay final : private replica::StateMachineListener, private io::Completi
   base::Status write_backup(const MakeBackup& make, const std::function<base::Status(std::string_view)>& write);
 
  private:
-  Replay(ReplayHost& host, const History& history, base::LogIndex index);
+  Replay(ReplayHost& host, const History& history, const FileName& base);
 
   void on_durable(const base::StoreMark& /*mark*/) override {}
   void on_room() override {}
@@ -75,6 +78,8 @@ class Replay final : private replica::StateMachineListener, private io::Completi
   base::Status run_job(sqlite::RowSnapshot& rows, const std::function<base::Status(sqlite::Rows&)>& work);
 
   ReplayHost& host_;
+  const History& history_;
+  const FileName base_;
   const std::unique_ptr<node::Application> application_;
   LogReader reader_;
   base::LogIndex index_;

@@ -66,7 +66,7 @@ base::Status Writer::open(base::WallTime now) {
     if (!last) return base::fail(last.error());
     running_offset_ = *last - monotonic_.since_start().count();
   }
-  upkeep_.begin(*histories, histories->back(), {now, running_time()});
+  if (base::Status begun = upkeep_.begin(*histories, histories->back().number, {now, running_time()}); !begun) return begun;
   while (follows_error && upkeep_.is_expiring()) {
     if (const auto stepped = upkeep_.step(); !stepped) return base::fail(stepped.error());
   }
@@ -100,23 +100,30 @@ base::Status Writer::load(const History& history) {
     if (file.summary.last == position_.last && file.summary.last_hash != 0) position_.last_hash = file.summary.last_hash;
   }
   position_.last_time = newest->summary.last_time;
+  position_.divergence = base::LogIndex(newest->header.divergence());
+  position_.base_needed_from = base::LogIndex(newest->header.base_needed_from());
   const base::LogIndex base_index(position_.base.index());
-  if (history.extent_from(base_index).last < position_.last) position_.base_needed_from = base_index.next();
-  return newest->name.kind == FileName::Kind::open_log ? continue_log(*newest) : base::Status();
+  if (history.extent_from(base_index).last < position_.last) {
+    position_.base_needed_from = std::max(position_.base_needed_from, base_index.next());
+  }
+  return newest->name.kind == FileName::Kind::open_log ? continue_log(newest->name, newest->header) : base::Status();
 }
 
-base::Status Writer::continue_log(const File& file) {
-  base::Result<FileReader> reader = FileReader::open(disk_, file.name);
+// Replaces the open file with a copy, whose header is up to date.
+base::Status Writer::continue_log(FileName name, Header header) {
+  base::Result<FileReader> reader = FileReader::open(disk_, name);
   if (!reader) return base::fail(reader.error());
-  if (base::Status opened = open_log(file.header); !opened) return opened;
+  record_position(header);
+  if (base::Status opened = open_log(header); !opened) return opened;
   for (Batch batch;;) {
     const base::Result<bool> has_batch = reader->next(batch);
     if (!has_batch) return base::fail(has_batch.error());
     if (!*has_batch) break;
+    note_special_entries(batch, log_->summary.last.next());  // the headers of releases up to 0.5.0 do not cover them
     if (base::Status written = write(batch); !written) return written;
   }
-  if (log_->summary.last != position_.last) return base::fail(base::Code::io, "two reads of " + to_text(file.name) + " differ");
-  return log_->file.move_to(to_text(file.name));
+  if (log_->summary.last != position_.last) return base::fail(base::Code::io, "two reads of " + to_text(name) + " differ");
+  return log_->file.move_to(to_text(name));
 }
 
 // --- the log ----------------------------------------------------------------------------------------
@@ -128,25 +135,44 @@ Header Writer::header_for(base::LogIndex index, base::WallTime now) const {
   header.set_index(index.value());
   header.set_created_at(now.nanoseconds);
   header.set_running_time(running_time());
+  record_position(header);
   return header;
+}
+
+void Writer::record_position(Header& header) const {
+  header.set_base_needed_from(position_.base_needed_from.value());
+  header.set_divergence(position_.divergence.value());
 }
 
 base::Status Writer::open_log(const Header& header) {
   base::Result<FileWriter> file = FileWriter::create(disk_, kNewLogName, header);
   if (!file) return base::fail(file.error());
   const base::LogIndex first(header.index());
-  log_ = {std::move(*file), {FileName::Kind::open_log, header.history(), first, {}}, {first.previous(), 0, 0, {}, {}}, std::nullopt};
+  const FileName name{FileName::Kind::open_log, header.history(), first, {}};
+  log_ = {std::move(*file), name, header, {first.previous(), 0, 0, {}, {}}, std::nullopt};
   return {};
+}
+
+// Returns whether the batch has an entry after which a new base is needed:
+//   - An amendment: a member may have applied the amended entry without it, and served it so.
+//   - The report of a divergence: the newest base may be from the member that differs.
+bool Writer::note_special_entries(const Batch& batch, base::LogIndex first) {
+  bool has_special_entry = false;
+  base::LogIndex index = first;
+  for (const LogEntry& entry : batch.entries()) {
+    if (entry.reports_divergence()) position_.divergence = std::max(position_.divergence, index);
+    if (entry.reports_divergence() || entry.is_amendment()) {
+      position_.base_needed_from = std::max(position_.base_needed_from, index);
+      has_special_entry = true;
+    }
+    index = index.next();
+  }
+  return has_special_entry;
 }
 
 base::Status Writer::write(const Batch& batch) {
   log_->summary.add(batch);
   if (!log_->first_entry_at && !batch.entries().empty()) log_->first_entry_at = base::WallTime{batch.received_at()};
-  // A member may have applied the amended entry without the amendment, and served it so.
-  base::LogIndex index = log_->summary.last;
-  for (auto entry = batch.entries().rbegin(); entry != batch.entries().rend(); ++entry, index = index.previous()) {
-    if (entry->is_amendment()) position_.base_needed_from = std::max(position_.base_needed_from, index);
-  }
   return log_->file.append(batch.SerializeAsString());
 }
 
@@ -161,6 +187,7 @@ base::Status Writer::append(Batch batch) {
   }
   const bool is_new_file = !log_;
   base::Status written;
+  if (note_special_entries(batch, position_.last.next()) && !is_new_file) written = continue_log(log_->name, log_->header);
   if (is_new_file) {
     Header header = header_for(position_.last.next(), now);
     header.set_previous_index(last_archived_.value());
@@ -306,7 +333,7 @@ base::Status Writer::check_presence() {
 base::Status Writer::begin_upkeep(base::WallTime now) {
   ASSERT(is_open_);
   if (position_.has_upkeep || position_.base.index() == 0) return {};
-  const base::Result<std::vector<History>> histories = read_catalog(disk_);
+  base::Result<std::vector<History>> histories = read_catalog(disk_);
   if (!histories) return base::fail(histories.error());
   for (const History& history : *histories) {
     if (history.number != position_.history) continue;
@@ -314,10 +341,10 @@ base::Status Writer::begin_upkeep(base::WallTime now) {
     if (position_.has_usable_base() && extent.last < position_.last) {
       mark_damaged({FileName::Kind::log, history.number, extent.last.next(), position_.last}, extent.reason);
     }
-    upkeep_.begin(*histories, history, {now, running_time()});
-    position_.has_upkeep = !upkeep_.is_idle();
   }
-  return {};
+  base::Status begun = upkeep_.begin(std::move(*histories), position_.history, {now, running_time()});
+  position_.has_upkeep = !upkeep_.is_idle();
+  return begun;
 }
 
 base::Status Writer::continue_upkeep() {

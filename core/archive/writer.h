@@ -5,6 +5,7 @@
 // Invariants:
 //   - A file gets a name of the archive only after its content is durable. Until then it has one of two temporary names.
 //   - At most one log file is open. Each of its batches is durable when append() returns.
+//   - The header of a log file covers its entries: it says from where a base is needed, so a restart reads no sealed file for that.
 //   - A file is removed only when a later base is durable and has been verified (upkeep.h).
 //
 // A failed sync may leave bytes in the page cache that the disk lacks. So open() continues the open file in a copy, both after an error and
@@ -39,10 +40,11 @@ struct Position {
   std::uint64_t last_hash = 0;  // the hash of that entry; 0: unknown
   base::WallTime last_time;     // when the newest batch was received
   Header base;                  // the header of the history's newest base; empty if it has none
-  // An older base does not lead to `last`: a gap, an amendment or a damaged file lies between them.
+  // An older base may not lead to `last`: a gap, an amendment, a divergence or a damaged file lies between them.
   base::LogIndex base_needed_from;
-  bool has_upkeep = false;  // Writer::continue_upkeep() has work
-  std::string damage;       // the last that was found
+  base::LogIndex divergence;  // the last entry that reports one
+  bool has_upkeep = false;    // Writer::continue_upkeep() has work
+  std::string damage;         // the last that was found
 
   bool has_usable_base() const { return base.index() > 0 && base::LogIndex(base.index()) >= base_needed_from; }
 };
@@ -89,6 +91,7 @@ class Writer {
   struct OpenLog {
     FileWriter file;
     FileName name;
+    Header header;
     Summary summary;
     std::optional<base::WallTime> first_entry_at;
   };
@@ -100,8 +103,10 @@ class Writer {
   };
 
   base::Status load(const History& history);
-  base::Status continue_log(const File& file);
+  base::Status continue_log(FileName name, Header header);
   base::Status open_log(const Header& header);
+  bool note_special_entries(const Batch& batch, base::LogIndex first);
+  void record_position(Header& header) const;
   base::Status write(const Batch& batch);
   base::Status end_log();
   void mark_damaged(const FileName& name, const std::string& why);

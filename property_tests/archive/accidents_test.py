@@ -5,10 +5,12 @@ usage: accidents_test.py LOCKSTEPD LOCKSTEP [TEST...]
 """
 import re
 import shutil
+import subprocess
 import sys
 import unittest
+from pathlib import Path
 
-from archive_rig import Archiver, command, now_text, requests_of, wait_until
+from archive_rig import Archiver, ServerProcess, command, now_text, requests_of, wait_until
 from etcd_case import LOCKSTEP, LOCKSTEPD, ArchiveCase, state_of
 from etcdctl import etcdctl, retry_etcdctl
 from forms import slow
@@ -90,6 +92,34 @@ class AccidentsTest(ArchiveCase):
         self.assertIn('moved, removed or replaced', archiver.process.output())
 
     @slow  # type: ignore[misc]
+    def test_a_standby_without_its_first_copy_gives_no_empty_backup(self) -> None:
+        with Member(LOCKSTEPD, str(self.folder / 'source')) as source:
+            pass
+        standby = Member(LOCKSTEPD, str(self.folder / 'standby'), ['--enable-log-api', '--standby-source', source.client_url])
+        self.enterContext(ServerProcess(standby.command()))
+        self.follow(standby.client_url)
+        self.assertIn('a standby that has not loaded', self.restore('--latest', code=1))
+        self.assertIn('no data for a backup', command(LOCKSTEP, 'snapshot', 'save', self.backup, '--endpoints', standby.client_url, code=5))
+
+    def test_a_bucket_loses_only_files_that_a_base_in_it_replaces(self) -> None:
+        cluster = self.start(1)
+        archiver = self.follow(cluster.endpoints, '--base-interval=1s')
+
+        def bases_after_a_write() -> list[Path]:
+            etcdctl(cluster.endpoints, 'put', 'a', '1')
+            return sorted(self.archive.glob('base-*'))
+        wait_until(lambda: len(bases_after_a_write()) >= 3, 'three bases')
+        archiver.finish()
+        bases = sorted(self.archive.glob('base-*'))
+        bucket = '\r\n'.join(path.name for path in bases)
+
+        def expired(names: str, retention: str) -> list[str]:
+            words = [LOCKSTEP, 'archive', 'expired', str(self.archive), '--retention', retention]
+            return subprocess.run(words, input=names, capture_output=True, text=True, check=True).stdout.split()
+        self.assertEqual(expired(bucket, '1ms'), [])
+        bases[0].unlink()
+        self.assertEqual([expired(bucket, '1ms'), expired(bucket, '1h'), expired(bases[0].name, '1ms')], [[bases[0].name], [], []])
+
     def test_the_writes_of_a_standby_are_listed(self) -> None:
         source = self.enterContext(Member(LOCKSTEPD, str(self.folder / 'source')))
         etcdctl(source.client_url, 'put', 'a', '1')

@@ -7,6 +7,7 @@ It is skipped unless kube-apiserver, kube-controller-manager, kubectl, weed and 
 """
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -19,6 +20,7 @@ from archive_rig import Archiver, ServerProcess, ServiceCluster, command, reques
 from certificates import Authority
 
 LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
+ROOT = Path(__file__).resolve().parents[2]
 TIMEOUT = 180
 S3 = {'RCLONE_CONFIG_S3_TYPE': 's3', 'RCLONE_CONFIG_S3_PROVIDER': 'SeaweedFS', 'RCLONE_CONFIG_S3_ENDPOINT': 'http://127.0.0.1:8333',
       'RCLONE_CONFIG_S3_ACCESS_KEY_ID': 'key', 'RCLONE_CONFIG_S3_SECRET_ACCESS_KEY': 'secret', 'AWS_CA_BUNDLE': '', 'NO_PROXY': '*'}
@@ -101,12 +103,17 @@ class NamespaceTest(unittest.TestCase):
         for base in archiver.directory.glob('base-*'):
             os.utime(base, (0, 0))  # as old as that of an idle cluster
         retry(lambda: command(*rclone, 'copy', *upload), 'the upload', timeout=TIMEOUT, interval=1)
-        command(*rclone, 'touch', 's3:archive/expired', '--timestamp', '2020-01-01T00:00:00')
-        command(*rclone, 'touch', 's3:archive/recent')
-        command(*rclone, 'sync', *upload, '--min-age', '8d')
+        history = next(archiver.directory.glob('base-*')).name.split('-')[1]
+        expired, foreign = f'base-{history}-{0:014}', f'base-001-{1:014}'
+        for name in (expired, foreign):
+            command(*rclone, 'touch', f's3:archive/{name}')
+        [daily_job] = re.findall(r'rclone lsf .*', (ROOT / 'docs/operating/archive.md').read_text(encoding='utf-8'))
+        daily_job = daily_job.replace('lockstep archive', f'{LOCKSTEP} archive').replace('168h', '1ms')
+        command(*rclone[:-1], 'bash', '-o', 'pipefail', '-c', daily_job.replace('/var/lib/lockstep-archive', str(archiver.directory)))
         copy = self.folder / 'copy'
         command(*rclone, 'copy', 's3:archive', copy)
-        self.assertEqual([(copy / name).exists() for name in ('expired', 'recent')], [False, True])
+        self.assertEqual([(copy / name).exists() for name in (expired, foreign)], [False, True])
+        (copy / foreign).unlink()
         command(LOCKSTEP, 'archive', 'verify', copy)
         # The first write creates the namespace, and the second marks it for deletion.
         found = requests_of(LOCKSTEP, copy, '--prefix', '/registry/namespaces/shop')

@@ -81,6 +81,37 @@ class ServiceTest(unittest.TestCase):
         index = requests_of(FAULTY, self.archive)[0]['index']
         self.assertEqual([re.findall('"table":"([^"]*)"', row) for row in self.restored_dump('--index', index)[1]], [['$skipped']])
 
+    def diverge(self, *flags: str) -> tuple[ServiceCluster, str]:
+        """Returns a cluster whose first member has another row than the others, and the endpoints of those."""
+        cluster = ServiceCluster(FAULTY, str(self.folder), 3, flags=('--enable-log-api', *flags))
+        plain_command = cluster.command
+        cluster.command = lambda name: ['env', f'FAULTY_BUGS={"changed" if name == "m0" else ""}', *plain_command(name)]
+        self.enterContext(cluster).wait_until_ready()
+        cluster.post('m1', '/faulty.Rows/Put', {'key': 'random', 'value': 'sound'})
+        return cluster, cluster.client_url('m1')
+
+    @slow  # type: ignore[misc]
+    def test_the_archiver_replaces_the_base_of_a_member_that_repairs_itself(self) -> None:
+        cluster, sound = self.diverge()
+        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.endpoints))
+        archiver.catch_up()
+        wait_until(lambda: 'may differ' in command(LOCKSTEP, 'archive', 'status', self.archive), 'the report of the divergence')
+        archiver.finish()
+        self.assertEqual(self.restored_dump('--latest')[1], self.dump('--endpoints', sound)[1])
+
+    @slow  # type: ignore[misc]
+    def test_a_corrupt_member_gives_a_backup_only_to_an_operator_who_insists(self) -> None:
+        cluster, _ = self.diverge('--self-repair=off')
+        wait_until(lambda: 'CORRUPT' in str(cluster.post('m0', '/faulty.Rows/Get', {})), 'the alarm')
+        backup = self.folder / 'backup'
+        save = (LOCKSTEP, 'snapshot', 'save', backup, '--endpoints', cluster.client_url('m0'))
+        restore = (LOCKSTEP, 'snapshot', 'restore', backup, '--data-dir', self.folder / 'restored')
+        self.assertIn('--allow-corrupt', command(*save, code=5))
+        self.assertIn('Warning: the backup was saved during the CORRUPT alarm', command(*save, '--allow-corrupt'))
+        self.assertIn('Warning: the backup was saved during the CORRUPT alarm', command(LOCKSTEP, 'snapshot', 'status', backup))
+        self.assertIn('--allow-corrupt', command(*restore, code=1))
+        command(*restore, '--allow-corrupt')
+
     def test_a_crash_after_the_point_does_not_lose_the_backup(self) -> None:
         cluster, archiver = self.start(1)
         archiver.finish()  # so no hash lies between the two writes

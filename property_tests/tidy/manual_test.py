@@ -57,7 +57,7 @@ class Manual(unittest.TestCase):
 
     def test_an_upload_makes_no_request_for_each_old_file(self) -> None:
         uploads = re.findall(r'rclone \w+ /var/lib/lockstep-archive .*', read(ROOT / 'docs/operating/archive.md'))
-        self.assertEqual(['--size-only' in upload for upload in uploads], [True, True])
+        self.assertEqual(['--size-only' in upload for upload in uploads], [True])
 
     def test_no_two_pods_of_a_campaign_write_the_same_shard(self) -> None:
         self.assertIn('\n  podReplacementPolicy: Failed', read(ROOT / 'apps/examples/campaigns/job.yaml'))

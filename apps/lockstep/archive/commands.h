@@ -7,6 +7,7 @@ namespace lockstep {
 
 // This command works for lockstepd and for every service.
 runs::Command archive_follow_command();
+runs::Command archive_expired_command();
 // Describes etcd to archive::reading_commands().
 const archive::Application& etcd_archive();
 

@@ -130,10 +130,16 @@ std::unique_ptr<node::BackupSource> make_etcd_backup(node::Machine& machine, bas
                                               etcd::BackupMoment{applied, static_cast<etcd::StateMachine&>(machine).cleared()});
 }
 
+std::optional<std::string> why_etcd_is_unfit(node::Machine& machine) {
+  if (static_cast<etcd::StateMachine&>(machine).standby().state().phase() != standby::COPYING) return std::nullopt;
+  return "the cluster is a standby that has not loaded its source's data yet; choose a later point, or restore the source's archive";
+}
+
 }  // namespace
 
 const archive::Application& etcd_archive() {
-  static const archive::Application application{"lockstep", "etcd", true, make_replaying_etcd, make_etcd_backup, describe_etcd_command};
+  static const archive::Application application{
+      "lockstep", "etcd", true, make_replaying_etcd, make_etcd_backup, describe_etcd_command, why_etcd_is_unfit};
   return application;
 }
 

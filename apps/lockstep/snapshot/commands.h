@@ -18,6 +18,7 @@ inline constexpr SnapshotExit kSnapshotInterrupted = 5;  // also for any failed 
 inline constexpr SnapshotExit kSnapshotBadArguments = 128;
 
 inline constexpr runs::Flag kWriteOutFlag{"write-out", "FORMAT", "output format: simple, json, fields or table", "simple", 'w'};
+inline constexpr std::string_view kAllowCorruptFlag = "allow-corrupt";
 
 // Prints the error, and returns `code`.
 inline int snapshot_error(SnapshotExit code, std::string_view text) {

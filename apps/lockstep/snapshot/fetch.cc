@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "core/api/maintenance.pb.h"
+#include "core/node/maintenance/snapshot_operation.h"
 
 namespace lockstep {
 
@@ -46,11 +47,12 @@ base::Status SnapshotChecksum::check() const {
   return {};
 }
 
-SnapshotFetch::SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file)
+SnapshotFetch::SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file, bool allows_corrupt)
     : clock_(world.world().clock),
       client_(client),
       address_(client.endpoints.front()),
       file_(file),
+      allows_corrupt_(allows_corrupt),
       session_(world, address_, 0, kSnapshotSilence, *this),
       channel_(session_.connect()) {}
 
@@ -74,7 +76,9 @@ base::Status SnapshotFetch::perform() {
 
 void SnapshotFetch::request_snapshot() {
   if (++tries_ == 1) set_timeout(client_.command_timeout);
-  channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", session_.call_options(), *this);
+  rpc::CallOptions options = session_.call_options();
+  if (allows_corrupt_) options.metadata.emplace_back(node::kAllowCorruptMetadata, "true");
+  channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", options, *this);
   channel_.send(*this, etcdserverpb::SnapshotRequest().SerializeAsString());
   channel_.half_close(*this);
 }

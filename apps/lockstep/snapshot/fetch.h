@@ -31,7 +31,7 @@ class SnapshotChecksum {
 class SnapshotFetch final : private SessionListener, private rpc::ClientCall, private io::Timer {
  public:
   // All arguments must outlive this object. Requires: `client` has one endpoint.
-  SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file);
+  SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file, bool allows_corrupt = false);
 
   // Blocks until the whole snapshot is written and verified.
   base::Status perform();
@@ -52,6 +52,7 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall, pr
   const ClientOptions& client_;
   const io::Address address_;
   PartFile& file_;
+  const bool allows_corrupt_;
   SnapshotChecksum checksum_;
   std::string version_;
   std::uint64_t received_bytes_ = 0;

@@ -12,6 +12,7 @@
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/snapshot/advertised_check.h"
 #include "apps/lockstep/snapshot/commands.h"
+#include "apps/lockstep/snapshot/corruption_warning.h"
 #include "apps/lockstep/snapshot/new_data_directory.h"
 #include "apps/lockstep/snapshot/pending_work.h"
 #include "apps/lockstep/snapshot/restore_options.h"
@@ -133,6 +134,11 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
   const base::Result<service::BackupFile> file = service::BackupFile::open(source, flags.has("skip-hash-check"));
   if (!file) return base::fail(file.error().code, flags.words()[0] + ": " + file.error().detail);
   const service::BackupSummary& summary = file->summary();
+  if (summary.may_be_corrupt && !flags.has(kAllowCorruptFlag)) {
+    return base::fail(base::Code::invalid,
+                      "the backup was saved during the CORRUPT alarm, and may lack acknowledged writes; "
+                      "use another backup, or insist with --allow-corrupt");
+  }
   const base::Result<RestoreOptions> options = restore_options(flags, summary.service);
   if (!options) return base::fail(options.error());
   base::Result<NewDataDirectory> place = NewDataDirectory::create(options->data_directory, options->log_directory, summary.service);
@@ -171,7 +177,10 @@ int restore_snapshot(const runs::Flags& flags) {
     return snapshot_usage_error(options->file + " is not the backup of a service, so it has no timers, tasks or outboxes; remove --hold");
   }
   const base::Status restored = is_service ? restore_service(flags, *source) : restore_etcd(*options, source);
-  if (restored) return kSnapshotGood;
+  if (restored) {
+    warn_of_corruption(options->file);
+    return kSnapshotGood;
+  }
   return snapshot_error(is_interrupted != 0 ? kSnapshotInterrupted : kSnapshotFailed, restored.error().detail);
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "apps/lockstep/client/client_flags.h"
+#include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstepd/options.h"
 #include "apps/settings/values.h"
 #include "core/base/utf8.h"
@@ -23,6 +24,7 @@ std::vector<runs::Flag> restore_flags() {
       {"bump-revision", "N", "add N to the revision, so that clients never see it go backwards; etcd only; requires --mark-compacted", "0"},
       {"mark-compacted", "", "mark older revisions as compacted, so that watchers resynchronize; etcd only; requires --bump-revision"},
       {"hold", "", "run no timers, tasks or outboxes until `snapshot release`; services only; must be the same for all members"},
+      {kAllowCorruptFlag, "", "restore a service's backup even if it was saved with this flag during the CORRUPT alarm"},
       {"initial-memory-map-size", "BYTES", ""},
   });
 }

@@ -7,6 +7,7 @@
 
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/snapshot/commands.h"
+#include "apps/lockstep/snapshot/corruption_warning.h"
 #include "apps/lockstep/snapshot/fetch.h"
 
 namespace lockstep {
@@ -16,6 +17,7 @@ namespace {
 struct SaveOptions {
   std::string file;
   ClientOptions client;  // has one endpoint
+  bool allows_corrupt = false;
 };
 
 // [a b], as Go prints a list.
@@ -30,6 +32,7 @@ base::Result<SaveOptions> save_options(const runs::Flags& flags) {
   SaveOptions out;
   if (flags.words().size() != 1 || flags.words()[0].empty()) return runs::usage_error("snapshot save expects one argument <filename>");
   out.file = flags.words()[0];
+  out.allows_corrupt = flags.has(kAllowCorruptFlag);
   // Ignoring it would save whatever runs at the default endpoint.
   if (!flag_or_variable(flags, "discovery-srv").empty() && !flags.is_given("endpoints")) {
     return runs::usage_error("--discovery-srv is not supported; name one member with --endpoints");
@@ -55,7 +58,7 @@ base::Result<std::string> save(const SaveOptions& options) {
   if (!client.token.empty()) world.login().take_token(client.token);
   base::Result<PartFile> file = PartFile::create(options.file);
   if (!file) return base::fail(file.error());
-  SnapshotFetch fetch(world, client, *file);
+  SnapshotFetch fetch(world, client, *file, options.allows_corrupt);
   if (const base::Status fetched = fetch.perform(); !fetched) return base::fail(fetched.error());
   if (const base::Status finished = file->finish(); !finished) return base::fail(finished.error());
   return fetch.version();
@@ -68,6 +71,7 @@ int save_snapshot(const runs::Flags& flags) {
                           options.error().detail);
   const base::Result<std::string> version = save(*options);
   if (!version) return snapshot_error(kSnapshotInterrupted, version.error().detail);
+  warn_of_corruption(options->file);
   std::printf("Snapshot saved at %s\n", options->file.c_str());
   if (!version->empty()) std::printf("Server version %s\n", version->c_str());
   return kSnapshotGood;
@@ -89,6 +93,7 @@ runs::Command snapshot_save_command() {
           {"dial-timeout", "TIME", "timeout for connecting and logging in, such as 2s"},
           {"command-timeout", "TIME", "timeout for the transfer, such as 5m (default: none)"},
           {"auth-jwt-token", "TOKEN", "JWT to authenticate with, instead of --user"},
+          {kAllowCorruptFlag, "", "save a service's backup even if the CORRUPT alarm concerns the member; the file is marked"},
           {"discovery-srv", "DOMAIN", "not supported; name the member with --endpoints", "", 'd'},
       }),
       .example = "snapshot save backup.db --endpoints 127.0.0.1:2379",

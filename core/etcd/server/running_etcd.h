@@ -37,6 +37,9 @@ class RunningEtcd final : public node::RunningApplication, private InitialCheckL
   void on_leader(base::MemberId leader) override { lessor_.on_leader(leader); }
   void add_metrics(node::MetricsText& text) override;
   void add_status(etcdserverpb::StatusResponse& response) override;
+  bool has_data_for_backup() const override { return !context_.refused_by_standby(true); }
+  // As in etcd. The backup has the alarms, so a cluster that is restored from it takes no write until an operator disarms them.
+  bool serves_reads_if_corrupt() const override { return true; }
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
   void refuse_requests() override { lessor_.stop(); }

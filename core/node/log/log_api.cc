@@ -8,7 +8,9 @@
 #include "core/base/hash.h"
 #include "core/node/cluster/level_monitor.h"
 #include "core/node/lineage/claim.h"
+#include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/request/running_application.h"
+#include "core/replica/command.h"
 #include "io/work_list.h"
 
 namespace node::inline lockstep_internal {
@@ -17,6 +19,12 @@ namespace {
 
 // A page ends with the entry that exceeds this.
 constexpr std::size_t kLogPageBytes = 256U << 10U;
+
+bool is_divergence_report(const base::Entry& entry) {
+  if (entry.kind != base::EntryKind::command) return false;
+  const base::Result<replica::DecodedCommand> command = replica::decode_command(entry.bytes());
+  return command && reports_divergence(command->bytes);
+}
 
 }  // namespace
 
@@ -106,7 +114,8 @@ void LogApi::respond(rpc::UnaryCall& call, base::LogIndex first) {
   lockstep::records::AppliedState& applied = *response.mutable_applied();
   applied.set_index(machine.applied().value());
   applied.set_revision(machine.revision());
-  if (!machine.is_within_entry()) applied.set_hash(hash_bytes(machine.state_hash()));
+  response.set_is_corrupt(may_be_corrupt(machine));
+  if (!machine.is_within_entry() && !response.is_corrupt()) applied.set_hash(hash_bytes(machine.state_hash()));
   if (first > log.first_index() && first.previous() <= machine.applied()) {
     const base::Entry& previous = log.at(first.previous());
     response.set_previous_hash(entry_hash(previous.id.term, previous.bytes()));
@@ -132,6 +141,7 @@ void LogApi::add_entries(base::LogIndex first, lockstep::records::FollowResponse
     served.set_data(std::string(entry.bytes()));
     for (const std::string_view amendment : *amendments) served.add_amendments(std::string(amendment));
     served.set_is_amendment(gate != nullptr && replica::entry_amended_by(entry, *gate).has_value());
+    served.set_reports_divergence(is_divergence_report(entry));
     bytes += entry.bytes().size() + kEntryOverheadBytes;
   }
   context_.loop.budget().pay(io::Work::row_copied, static_cast<std::uint64_t>(response.entries_size()));

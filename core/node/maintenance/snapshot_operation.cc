@@ -10,6 +10,7 @@
 #include "core/base/release.h"
 #include "core/base/varint.h"
 #include "core/node/backup/store_snapshot.h"
+#include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/request/authenticator.h"
 #include "core/node/request/running_application.h"
 #include "io/measure_list.h"
@@ -28,6 +29,14 @@ constexpr std::size_t kSentAtOnce = 8;          // chunks per turn
 constexpr base::Duration kLookInterval = std::chrono::seconds(1);
 
 io::LogField total_bytes(const BackupSource& file) { return {"total-bytes", static_cast<std::int64_t>(file.size())}; }
+
+rpc::Status refusal_for_corruption(SnapshotContent content) {
+  const std::string override_advice = content == SnapshotContent::backup ? ", or insist with --allow-corrupt" : "";
+  return {rpc::StatusCode::data_loss,
+          "lockstep: the CORRUPT alarm is active, and this member may lack acknowledged writes; "
+          "use a member that the alarm does not concern" +
+              override_advice};
+}
 
 }  // namespace
 
@@ -64,6 +73,9 @@ void SnapshotOperation::begin() {
   if (content_ == SnapshotContent::backup && !context_.application->has_data_for_backup()) {
     return finish({rpc::StatusCode::unavailable, "lockstep: this new cluster has no data for a backup yet; try again when it serves"});
   }
+  const bool insists = context_.application->serves_reads_if_corrupt() || call_->metadata(kAllowCorruptMetadata).has_value();
+  allows_corrupt_ = content_ == SnapshotContent::backup && insists;
+  if (!allows_corrupt_ && may_be_corrupt(context_.machine)) return finish(refusal_for_corruption(content_));
   is_measured_ = false;
   began_at_ = context_.world.clock.now();
   sent_ = 0;
@@ -74,6 +86,7 @@ void SnapshotOperation::begin() {
 
 void SnapshotOperation::on_moment(base::EntryId applied) {
   const bool is_backup = content_ == SnapshotContent::backup;
+  is_marked_ = allows_corrupt_ && may_be_corrupt(context_.machine);
   file_ = is_backup ? context_.application->make_backup(applied) : std::make_unique<StoreSnapshot>(applied, state_hash());
   work_on();
 }
@@ -107,6 +120,11 @@ void SnapshotOperation::run_slice() {
   }
   if (!send_some()) return slices_.add(*this);
   if (has_more_) return work_on();
+  // The alarm comes some seconds after the divergence, so it also concerns a file that was begun before it.
+  if (!is_marked_ && may_be_corrupt(context_.machine)) {
+    return on_unreadable(
+        {rpc::StatusCode::data_loss, "lockstep: the CORRUPT alarm was raised while this member sent its state; try again"});
+  }
   const std::string checksum = file_->checksum();
   context_.world.observer.log(io::Level::info, "sending database sha256 checksum to client",
                               {total_bytes(*file_), {"checksum-size", static_cast<std::int64_t>(checksum.size())}});

@@ -6,11 +6,14 @@
 // The file is a consistent view that includes everything applied before the request. Its size must be known before the first byte is sent,
 // so the store is read twice. The file is produced only as fast as the client reads it. An open read keeps the store from discarding old
 // data, so the backup is aborted if the client reads nothing for a minute, or if too much old data builds up (storage/sqlite/sources.h).
+//
+// Invariant: no file ends with its checksum while the member may be corrupt, unless the file says so.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "core/node/backup/backup_source.h"
 #include "core/node/maintenance/store_reading.h"
@@ -19,6 +22,9 @@
 #include "core/node/request/slice_queue.h"
 
 namespace node::inline lockstep_internal {
+
+// With this metadata a client insists on the backup of a member that may be corrupt. Any value will do.
+inline constexpr std::string_view kAllowCorruptMetadata = "lockstep-allow-corrupt";
 
 enum class SnapshotContent : std::uint8_t {
   backup,
@@ -68,6 +74,8 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   rpc::StreamCall* call_ = nullptr;  // null: idle, or the client has gone
   SnapshotContent content_ = SnapshotContent::backup;
   bool has_request_ = false;
+  bool allows_corrupt_ = false;
+  bool is_marked_ = false;  // the file says that the member may be corrupt
   base::Instant began_at_;
   std::unique_ptr<BackupSource> file_;
   bool is_measured_ = false;

@@ -70,6 +70,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
     if (!message.marks().empty()) states[one.member] = hashes_of(message);
     reports[one.member] = std::move(message);
   }
+  announce_repairs(reports);
   std::set<base::MemberId> learners;
   for (const raft::Member& member : context_.replica.configuration().members) {
     if (member.is_learner) learners.insert(member.id);
@@ -100,6 +101,16 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   // A member that has settled an undecided difference may have a copy of either side, and may have restarted since.
   if (known.contains(base::MemberId::none) || !repair(*difference, reports)) alarm_.raise(difference->member);
   if (!context_.is_stopping) context_.application->on_state_difference(difference->member, last_equal_index(states, known));
+}
+
+// The leader that has asked for a repair may be gone, or may be the repaired member. So each leader announces the repairs that members
+// report. A repeated notice only costs the archiver a base.
+void StateCheck::announce_repairs(const Reports& reports) {
+  for (const auto& [member, report] : reports) {
+    const std::pair store(member, report.store_generation());
+    if (!report.has_diverged_recently() || announced_.contains(store)) continue;
+    return alarm_.announce_repair(member, [this, store] { announced_.insert(store); });
+  }
 }
 
 // Members that a crashed handler blocks may be waiting for this leader's snapshot, so a majority must have caught up without it.
@@ -148,7 +159,8 @@ bool StateCheck::repair(const StateDifference& difference, const Reports& report
 
 void StateCheck::on_damage_reported(bool is_confirmed) {
   const base::MemberId member = std::exchange(fencing_, base::MemberId::none);
-  if (!is_confirmed) alarm_.raise(member);
+  // The member may take long to return, or may never do so.
+  is_confirmed ? alarm_.announce_repair(member, [] {}) : alarm_.raise(member);
 }
 
 void StateCheck::break_off() {

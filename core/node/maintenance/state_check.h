@@ -2,13 +2,17 @@
 //
 // The check does not read the store: members remember their hash at some log indices, and it must be equal on all of them. At the first
 // difference the leader has the member that differs from a majority of the voters repair itself. If that is not allowed, or the member does
-// not confirm it, the leader raises the CORRUPT alarm for it; without a majority, for ID 0.
+// not confirm it, the leader raises the CORRUPT alarm for it; without a majority, for ID 0. A repair raises
+// no alarm, so the leader announces it in the log.
 //
 // A missing response is not a difference, because the member may be down or run an earlier version. Members with an alarm are skipped.
 // A leader that has one hands over, because repairs wait for a sound leader.
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/api/checks.pb.h"
@@ -32,6 +36,7 @@ class StateCheck final : public LeaderCheck, private DamageNoticeListener {
   void break_off() override;
   void on_damage_reported(bool is_confirmed) override;
   using Reports = std::map<base::MemberId, lockstep::records::StateMarks>;
+  void announce_repairs(const Reports& reports);
   void hand_over(const MemberStates& states);
   bool repair(const StateDifference& difference, const Reports& reports);
 
@@ -40,6 +45,7 @@ class StateCheck final : public LeaderCheck, private DamageNoticeListener {
   base::MemberId fencing_;         // the member that is being asked to fence its store
   base::MemberId repaired_;        // the last one that was asked
   base::Instant repaired_at_;
+  std::set<std::pair<base::MemberId, std::uint64_t>> announced_;  // the repaired members, with the generations of their new stores
   DamageNotice notice_{context_.world, *this};
 };
 

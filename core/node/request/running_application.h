@@ -54,9 +54,11 @@ class RunningApplication {
   virtual void add_stored_metrics(MetricsText& /*text*/) {}
   virtual void add_status(etcdserverpb::StatusResponse& /*response*/) {}
   virtual void add_upgrade_status(lockstep::UpgradeStatus& /*status*/) const {}
-  // Returns false while a new cluster serves only administrators.
+  // Returns false while a new cluster, or a standby before its first copy, serves only administrators.
   virtual bool has_data_for_backup() const { return true; }
-  // Creates a backup source for the store's rows as they are after the entry `applied`.
+  // Whether a member that may be corrupt (corrupt_alarm.h) still serves reads. If it does not, it refuses backups too.
+  virtual bool serves_reads_if_corrupt() const { return false; }
+  // Creates a backup source for the store's rows as they are after the entry `applied`. If the member may be corrupt, the file says so.
   virtual std::unique_ptr<BackupSource> make_backup(base::EntryId applied) = 0;
 
   // The member is stopping, so nothing that takes long may start or continue. Each of these may be called twice.

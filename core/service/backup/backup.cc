@@ -13,12 +13,13 @@ namespace {
 
 class ServiceBackup final : public node::BackupSource {
  public:
-  explicit ServiceBackup(base::EntryId applied) : snapshot_(applied, std::vector{sqlite::Bucket::key, Header::kBucket}) {}
+  ServiceBackup(base::EntryId applied, std::uint32_t version)
+      : version_(version), snapshot_(applied, std::vector{sqlite::Bucket::key, Header::kBucket}) {}
 
   base::Result<bool> measure_some(sqlite::Rows& rows) override { return snapshot_.measure_some(rows); }
 
   std::uint64_t size() const override {
-    const std::uint64_t bytes = kBackupMagic.size() + sizeof(kBackupVersion) + sizeof(std::uint64_t) + snapshot_.size();
+    const std::uint64_t bytes = kBackupMagic.size() + sizeof(version_) + sizeof(std::uint64_t) + snapshot_.size();
     return (bytes + node::kChecksumAlignment - 1) / node::kChecksumAlignment * node::kChecksumAlignment;
   }
 
@@ -27,7 +28,7 @@ class ServiceBackup final : public node::BackupSource {
     if (written_ == 0) {
       base::ByteWriter writer(out);
       writer.raw(kBackupMagic);
-      writer.u32(kBackupVersion);
+      writer.u32(version_);
       writer.u64(snapshot_.size());
     }
     base::Result<bool> has_more = snapshot_.write_some(rows, bytes, out);
@@ -43,6 +44,7 @@ class ServiceBackup final : public node::BackupSource {
   std::size_t bytes() const override { return 0; }
 
  private:
+  const std::uint32_t version_;
   node::StoreSnapshot snapshot_;
   std::uint64_t written_ = 0;
   node::Sha256 sum_;
@@ -50,6 +52,8 @@ class ServiceBackup final : public node::BackupSource {
 
 }  // namespace
 
-std::unique_ptr<node::BackupSource> make_backup_source(base::EntryId applied) { return std::make_unique<ServiceBackup>(applied); }
+std::unique_ptr<node::BackupSource> make_backup_source(base::EntryId applied, std::uint32_t version) {
+  return std::make_unique<ServiceBackup>(applied, version);
+}
 
 }  // namespace service

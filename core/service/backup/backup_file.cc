@@ -38,8 +38,12 @@ tl::unexpected<base::Error> later_backup(const std::string& what) {
   return base::fail(base::Code::invalid, "the backup " + what + "; use the `lockstep` of the release that wrote it, or another copy");
 }
 
-// Returns the size of the snapshot that follows the prefix.
-base::Result<std::uint64_t> read_prefix(base::Source& source, std::uint64_t file_bytes) {
+struct BackupPrefix {
+  std::uint32_t version = 0;
+  std::uint64_t snapshot_bytes = 0;
+};
+
+base::Result<BackupPrefix> read_prefix(base::Source& source, std::uint64_t file_bytes) {
   std::string prefix;
   if (base::Status read = node::read_whole(source, 0, std::min<std::uint64_t>(file_bytes, kBackupPrefixBytes), prefix); !read) {
     return base::fail(read.error());
@@ -52,14 +56,14 @@ base::Result<std::uint64_t> read_prefix(base::Source& source, std::uint64_t file
   base::ByteReader reader(prefix);
   reader.raw(kBackupMagic.size());
   const std::uint32_t version = reader.u32();
-  if (reader.ok() && version != kBackupVersion) {
-    return later_backup("has format version " + std::to_string(version) + ", but this release reads only version " +
-                        std::to_string(kBackupVersion));
+  if (reader.ok() && version != kBackupVersion && version != kCorruptBackupVersion) {
+    return later_backup("has format version " + std::to_string(version) + ", but this release reads only up to version " +
+                        std::to_string(kCorruptBackupVersion));
   }
   const std::uint64_t snapshot_bytes = reader.u64();
   if (!reader.ok()) return damaged_backup("is truncated after " + std::to_string(file_bytes) + " bytes");
   if (snapshot_bytes > kRestoredCounterMax) return damaged_backup("states an impossible size");
-  return snapshot_bytes;
+  return BackupPrefix{version, snapshot_bytes};
 }
 
 base::Status check_envelope(base::Source& source, std::uint64_t file_bytes, std::uint64_t snapshot_bytes, bool skips_checksum) {
@@ -170,17 +174,24 @@ bool looks_like_backup(base::Source& source) {
   return !head.empty() && kBackupMagic.starts_with(std::string_view(head).substr(0, kBackupMagic.size()));
 }
 
+bool is_marked_corrupt(base::Source& source) {
+  const base::Result<BackupPrefix> prefix = read_prefix(source, source.size().value_or(0));
+  return prefix && prefix->version == kCorruptBackupVersion;
+}
+
 base::Result<BackupFile> BackupFile::open(base::Source& source, bool skips_checksum) {
   const base::Result<std::uint64_t> file_bytes = source.size();
   if (!file_bytes) return base::fail(file_bytes.error());
-  const base::Result<std::uint64_t> snapshot_bytes = read_prefix(source, *file_bytes);
-  if (!snapshot_bytes) return base::fail(snapshot_bytes.error());
-  if (base::Status whole = check_envelope(source, *file_bytes, *snapshot_bytes, skips_checksum); !whole) return base::fail(whole.error());
-  BackupFile file(source, *snapshot_bytes);
+  const base::Result<BackupPrefix> prefix = read_prefix(source, *file_bytes);
+  if (!prefix) return base::fail(prefix.error());
+  if (base::Status whole = check_envelope(source, *file_bytes, prefix->snapshot_bytes, skips_checksum); !whole)
+    return base::fail(whole.error());
+  BackupFile file(source, prefix->snapshot_bytes);
   base::Result<BackupSummary> summary = file.read_rows(nullptr);
   if (!summary) return base::fail(summary.error());
   file.summary_ = std::move(*summary);
   file.summary_.file_bytes = *file_bytes;
+  file.summary_.may_be_corrupt = prefix->version == kCorruptBackupVersion;
   return file;
 }
 

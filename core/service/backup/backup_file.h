@@ -16,6 +16,8 @@ namespace service::inline lockstep_internal {
 
 // Whether the file begins like a service's backup, even one that was cut short or converted as text. BackupFile::open() explains those.
 bool looks_like_backup(base::Source& source);
+// Returns BackupSummary::may_be_corrupt, from the file's first bytes alone.
+bool is_marked_corrupt(base::Source& source);
 
 struct BackupSummary {
   std::string service;  // its full name: letters, digits, `_` and `.`
@@ -26,6 +28,7 @@ struct BackupSummary {
   bool is_held = false;         // Header::is_held
   node::Level level = {};       // the feature level at which a restore begins
   bool holds_only_outboxes = false;
+  bool may_be_corrupt = false;  // an operator has insisted on it during the CORRUPT alarm
 };
 
 class BackupFile {

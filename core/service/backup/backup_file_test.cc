@@ -147,7 +147,7 @@ TEST_CASE("a damaged backup gets an error that names the cause") {
       {"\xEF\xBB\xBF" + good, "converted as if it were text"},
       {utf16, "converted as if it were text"},
       {good.substr(0, 28) + std::string(8, '\xff') + good.substr(36), "states an impossible size"},
-      {made_with([](MadeBackup& b) { b.version = 2; }), "has format version 2, but this release reads only version 1"},
+      {made_with([](MadeBackup& b) { b.version = 3; }), "has format version 3, but this release reads only up to version 2"},
       {made_with([](MadeBackup& b) { b.change_snapshot = [](std::string& s) { s[4] = 3; }; }), "snapshot has format version 3"},
       {made_with([](MadeBackup& b) { b.change_snapshot = [](std::string& s) { s.clear(); }; }), "ends before its last row"},
       {made_with([](MadeBackup& b) { b.change_snapshot = [](std::string& s) { s.pop_back(); }; }), "ends before its last row"},

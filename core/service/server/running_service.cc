@@ -1,9 +1,11 @@
 #include "core/service/server/running_service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/node/gateway/json_gateway.h"
 #include "core/node/log/log_api.h"
+#include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/metrics/metrics_text.h"
 #include "core/node/request/quota.h"
 #include "core/node/server/client_port.h"
@@ -18,6 +20,7 @@
 #include "core/service/recovery/unfinished_work.h"
 #include "core/service/reflection/reflection.h"
 #include "core/service/request/methods.h"
+#include "core/service/ui/rows_endpoint.h"
 #include "core/service/ui/ui.h"
 
 namespace service::inline lockstep_internal {
@@ -35,6 +38,12 @@ void add_json(node::ClientPort& port, CallContext& context, const google::protob
   }
   port.server().add_http("/" + std::string(service.full_name()) + "/",
                          port.make<node::JsonGateway>(context, port.server(), routes, node::GatewayStyle{true, true}));
+}
+
+bool listens_beyond_loopback(const node::Config& config) {
+  const auto is_remote = [](const io::Address& address) { return !io::is_unix_socket(address) && !is_loopback_host(address.host); };
+  return std::any_of(config.listen_client.begin(), config.listen_client.end(), is_remote) ||
+         std::any_of(config.listen_http.begin(), config.listen_http.end(), is_remote);
 }
 
 }  // namespace
@@ -68,6 +77,7 @@ void RunningService::on_timer() {
   if (context_.is_stopped) return;
   context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
   ticker_.schedule_tick();
+  update_health();
 
   // A new cluster may need its operator to finish its hooks and fills.
   const Machine& machine = context_.machine;
@@ -125,8 +135,15 @@ void RunningService::on_leader(base::MemberId leader) {
   if (leader == context_.machine.member()) context_.machine.set_led_term(context_.replica.status().term);
   if (leader != base::MemberId::none) context_.leaderless_since.reset();
   else if (!context_.leaderless_since) context_.leaderless_since = context_.world.clock.now();
+  update_health();
   ticker_.on_leader(leader);
   for (OutboxSender& sender : senders_) sender.on_leader(leader);
+}
+
+// Clients that check health then use the other members. An alarm without a member concerns them all, so it is left to the calls to report it.
+void RunningService::update_health() {
+  const bool is_corrupt = node::has_corrupt_alarm(context_.machine, context_.machine.member());
+  if (health_ != nullptr) health_->set_services_available(!context_.is_cut_off() && !is_corrupt);
 }
 
 void RunningService::on_applied() {
@@ -153,7 +170,8 @@ void RunningService::add_to(node::ClientPort& port) {
   port.add<EditService>(context_, has_edits_);
   if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
   port.add<Reflection>(context_.world.loop.budget());
-  port.health().add_names_of(port.server());
+  health_ = &port.health();
+  health_->add_names_of(port.server());
   add_ui(port, context_, has_ui_rows_);
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());
@@ -171,6 +189,8 @@ void RunningService::add_metrics(node::MetricsText& text) {
              machine.stored_schema() != nullptr ? machine.stored_schema()->generation : 0);
   text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
              context_.waiters.size());
+  text.gauge("lockstep_service_open_administration", "1 if every client may administer the cluster, also from other machines.",
+             callers_.is_every_client_admin() && listens_beyond_loopback(context_.config));
   text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
   if (definition.keys_since != kNoVersion) {
     text.gauge("lockstep_service_idempotency_keys", "Stored idempotency keys.", machine.tables().size(machine.schema().keys()));
@@ -205,7 +225,9 @@ void RunningService::add_stored_metrics(node::MetricsText& text) {
   }
 }
 
-std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId applied) { return make_backup_source(applied); }
+std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId applied) {
+  return make_backup_source(applied, node::may_be_corrupt(context_.machine) ? kCorruptBackupVersion : kBackupVersion);
+}
 
 void RunningService::stop() {
   context_.world.clock.disarm(*this);

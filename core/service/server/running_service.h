@@ -9,6 +9,7 @@
 #include "core/node/cluster/level_monitor.h"
 #include "core/node/request/running_application.h"
 #include "core/node/tracing/request_observer.h"
+#include "core/rpc/health.h"
 #include "core/service/leader/divergence_search.h"
 #include "core/service/leader/outbox_sender.h"
 #include "core/service/leader/ticker.h"
@@ -62,6 +63,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   bool has_data_for_backup() const override { return context_.machine.is_founded(); }
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
+  void on_port_closing() override { health_ = nullptr; }
   void on_timer() override;
   void on_leader(base::MemberId leader) override;
 
@@ -72,11 +74,13 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_all_changed() override;
 
   void schedule_leader_work();
+  void update_health();
 
   const bool has_ui_rows_;
   const bool has_edits_;
   const lockstep::Time time_at_start_;  // the cluster time in the store that this process has opened
   Callers callers_;
+  rpc::HealthService* health_ = nullptr;  // while the client port exists
   CallContext context_;
   const std::string version_path_;
   const node::AgreedLevel version_;

@@ -27,23 +27,35 @@ inline base::Status restore_backup(TestMember& member, const BackupFile& file, R
   return restore_rows(member.machine.world().disk, member.machine.world().random, rows, target, progress);
 }
 
-inline std::string save_backup(TestCluster& cluster, std::size_t member) {
-  struct Download final : rpc::ClientCall {
-    void on_message(std::string_view bytes) override {
-      etcdserverpb::SnapshotResponse message;
-      REQUIRE(message.ParseFromString(std::string(bytes)));
-      file += message.blob();
-    }
-    void on_status(const rpc::Status& end) override { status = end; }
-    std::string file;
-    std::optional<rpc::Status> status;
-  } download;
-  rpc::Channel channel(cluster.client.world(), cluster.address(member), {}, nullptr);
-  channel.open_stream("/etcdserverpb.Maintenance/Snapshot", {}, download);
-  channel.send(download, "");
-  channel.half_close(download);
-  cluster.wait_until([&] { return download.status.has_value(); });
-  REQUIRE(download.status->code == rpc::StatusCode::ok);
+// It begins at once, on a connection of its own.
+struct Download final : rpc::ClientCall {
+  Download(TestCluster& its_cluster, std::size_t member, const rpc::CallOptions& options = {},
+           std::string_view path = "/etcdserverpb.Maintenance/Snapshot")
+      : cluster(its_cluster), channel(cluster.client.world(), cluster.address(member), {}, nullptr) {
+    channel.open_stream(path, options, *this);
+    channel.send(*this, "");
+    channel.half_close(*this);
+  }
+  void on_message(std::string_view bytes) override {
+    etcdserverpb::SnapshotResponse message;
+    REQUIRE(message.ParseFromString(std::string(bytes)));
+    file += message.blob();
+  }
+  void on_status(const rpc::Status& end) override { status = end; }
+  rpc::Status wait() {
+    cluster.wait_until([this] { return status.has_value(); });
+    return *status;
+  }
+
+  TestCluster& cluster;
+  std::string file;
+  std::optional<rpc::Status> status;
+  rpc::Channel channel;
+};
+
+inline std::string save_backup(TestCluster& cluster, std::size_t member, const rpc::CallOptions& options = {}) {
+  Download download(cluster, member, options);
+  REQUIRE(download.wait().code == rpc::StatusCode::ok);
   return download.file;
 }
 

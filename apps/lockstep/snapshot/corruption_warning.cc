@@ -1,0 +1,42 @@
+#include "apps/lockstep/snapshot/corruption_warning.h"
+
+#include <cstdio>
+#include <string_view>
+
+#include "apps/client/backup_source.h"
+#include "core/api/maintenance.pb.h"
+#include "core/base/text.h"
+#include "core/etcd/restore/backup_file.h"
+#include "core/node/parse.h"
+#include "core/service/backup/backup_file.h"
+
+namespace lockstep {
+
+namespace {
+
+// etcd's backups have all alarms, but do not say which member has written them.
+void warn_of_alarms(BackupSource& source) {
+  const base::Result<etcd::BackupFile> file = etcd::BackupFile::open(source);
+  if (!file) return;
+  static_cast<void>(file->visit("alarm", [](std::string_view key, std::string_view /*value*/) -> base::Status {
+    etcdserverpb::AlarmMember alarm;
+    if (!node::parse(alarm, key) || alarm.alarm() != etcdserverpb::CORRUPT) return {};
+    const std::string whom = alarm.memberid() == 0 ? "an unknown member" : "member " + base::hex(alarm.memberid());
+    std::fprintf(stderr, "Warning: the backup has a CORRUPT alarm for %s. If it is from that member, it may lack acknowledged writes\n",
+                 whom.c_str());
+    return {};
+  }));
+}
+
+}  // namespace
+
+void warn_of_corruption(const std::string& path) {
+  base::Result<BackupSource> source = BackupSource::open(path);
+  if (!source) return;
+  if (!service::looks_like_backup(*source)) return warn_of_alarms(*source);
+  if (service::is_marked_corrupt(*source)) {
+    std::fprintf(stderr, "Warning: the backup was saved during the CORRUPT alarm, and may lack acknowledged writes\n");
+  }
+}
+
+}  // namespace lockstep

@@ -1,0 +1,95 @@
+#include "core/archive/writer.h"
+
+#include <doctest/doctest.h>
+#include <cstdint>
+#include <optional>
+#include <set>
+
+#include "core/archive/points.h"
+#include "io/sim/simulation.h"
+
+namespace archive {
+namespace {
+
+// An archive whose log begins after entry 10. It needs no base, because nothing is replayed.
+struct WriterFixture {
+  WriterFixture() {
+    restart();
+    LogSource source;
+    source.set_application("etcd");
+    REQUIRE(writer->begin_history(source, 1).has_value());
+    REQUIRE(writer->skip_to(base::LogIndex(10)).has_value());
+  }
+
+  void restart() {
+    writer.emplace(disk, WriterOptions{});
+    REQUIRE(writer->open({1}).has_value());
+  }
+
+  void append(const LogEntry& entry = {}) {
+    Batch batch;
+    batch.set_received_at(1);
+    *batch.add_entries() = entry;
+    REQUIRE(writer->append(batch).has_value());
+  }
+
+  io::sim::Simulation simulation{1};
+  io::Disk& disk = simulation.add_node("archiver").world().disk;
+  std::optional<Writer> writer;
+};
+
+File base_at(std::uint64_t index) { return {{FileName::Kind::base, 1, base::LogIndex(index), {}}, {}, {}, std::nullopt}; }
+
+TEST_CASE_FIXTURE(WriterFixture, "the report of a divergence is in a header as soon as it is archived") {
+  LogEntry report;
+  report.set_reports_divergence(true);
+  SUBCASE("in a new file") { REQUIRE(writer->skip_to(base::LogIndex(11)).has_value()); }
+  SUBCASE("in an open file") { append(); }
+  append(report);
+  CHECK_EQ(writer->position().base_needed_from, base::LogIndex(12));
+  CHECK(read_catalog(disk)->back().divergences == std::set{base::LogIndex(12)});
+
+  append();
+  REQUIRE(writer->seal().has_value());
+  restart();
+  CHECK_EQ(writer->position().last, base::LogIndex(13));
+  CHECK_EQ(writer->position().divergence, base::LogIndex(12));
+}
+
+TEST_CASE_FIXTURE(WriterFixture, "a restarted archiver still needs the base that an amendment in a sealed file calls for") {
+  LogEntry amendment;
+  amendment.set_is_amendment(true);
+  append();
+  append(amendment);
+  append();
+  REQUIRE(writer->seal().has_value());
+  restart();
+  CHECK_EQ(writer->position().base_needed_from, base::LogIndex(12));
+  CHECK(read_catalog(disk)->back().divergences.empty());
+}
+
+TEST_CASE("a divergence puts the base before it in doubt, and the hashes since that base") {
+  History history;
+  history.bases = {base_at(10), base_at(20), base_at(30)};
+  history.divergences = {base::LogIndex(30)};
+  for (const std::uint64_t index : {10U, 19U, 30U, 31U}) CHECK_FALSE(history.doubt_at(base::LogIndex(index)).has_value());
+  for (const std::uint64_t index : {20U, 29U}) CHECK(history.doubt_at(base::LogIndex(index)) == base::LogIndex(30));
+}
+
+TEST_CASE("after an error, a verification goes on from the next sound base of its range") {
+  History history;
+  history.bases = {base_at(10), base_at(20), base_at(30), base_at(40), base_at(60)};
+  history.bases[2].damage = base::Error{base::Code::damaged, "damaged"};
+  const auto next = [&history](std::size_t base, std::uint64_t reached) -> std::uint64_t {
+    const Range range{&history.bases[base], {base::LogIndex(50), Extent::End::gap, ""}};
+    const std::optional<Range> rest = rest_of(history, range, base::LogIndex(reached));
+    return rest ? rest->base->name.index.value() : 0;
+  };
+  CHECK_EQ(next(0, 10), 20);
+  CHECK_EQ(next(0, 20), 20);
+  CHECK_EQ(next(1, 20), 40);
+  CHECK_EQ(next(1, 41), 0);
+}
+
+}  // namespace
+}  // namespace archive
