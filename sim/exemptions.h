@@ -102,6 +102,8 @@ enum class Exemption : std::uint8_t {
   token_forgotten,
   jwt_with_wrong_clocks,
   backup_may_be_stale,
+  backup_before_alarm,
+  archive_without_sound_member,
   import_refused,
   import_retried,
   promotion_without_level,

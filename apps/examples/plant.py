@@ -76,6 +76,12 @@ SWITCHED = {
                                    'if (command.kind == CommandKind::skip && !(BUG && records_.empty())) skips_.push_back(command);'),
     # A blocked member accepts the snapshot of any member that has applied the entry.
     'trusts-any-state': ('core/service/recovery/state_poll.cc', 'if (node::is_state_confirmed(', 'if (BUG || node::is_state_confirmed('),
+    # The backup of a member with the CORRUPT alarm looks like any other.
+    'corrupt-backup-not-marked': ('core/service/server/running_service.cc', 'node::may_be_corrupt(context_.machine) ?',
+                                  '!BUG && node::may_be_corrupt(context_.machine) ?'),
+    # The archiver keeps the base that a diverged member has given it.
+    'archive-keeps-diverged-base': ('core/archive/writer.cc', 'if (entry.reports_divergence() || entry.is_amendment())',
+                                    'if ((!BUG && entry.reports_divergence()) || entry.is_amendment())'),
     # Deaths that leave no record are not counted, so a member restarts for ever.
     'features-kills-not-noted': ('core/service/crash/running_note.cc', 'slot.is_running = 1;', 'slot.is_running = BUG ? 0 : 1;'),
     # One kill in a handler blocks the member.
@@ -361,7 +367,7 @@ def plant_one(name: str, source: Path, others: list[Path], output: Path) -> None
 
 
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
-    patterns = ('lockstep/*.cc', 'core/service/**/*.cc')
+    patterns = ('lockstep/*.cc', 'core/service/**/*.cc', 'core/archive/*.cc')
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
@@ -376,7 +382,7 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     joined = ''.join(f'#line 1 "{path.relative_to(root)}"\n{text}' for path, text in texts.items())
     output.write_text(SWITCH + joined + MAIN, encoding='utf-8')
     # A meson.build changes when a source is added.
-    inputs = [*texts, *(root / folder / 'meson.build' for folder in ('lockstep', 'core/service'))]
+    inputs = [*texts, *(root / folder / 'meson.build' for folder in ('lockstep', 'core/service', 'core/archive'))]
     depfile.write_text(f'{output}: ' + ' '.join(str(path).replace(' ', '\\ ') for path in inputs) + '\n', encoding='utf-8')
 
 

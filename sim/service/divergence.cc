@@ -3,19 +3,26 @@
 #include <array>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "core/api/kv.pb.h"
+#include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/server/server.h"
+#include "core/service/backup/backup_file.h"
 #include "core/service/server/application.h"
 #include "core/service/state/machine.h"
 #include "lockstep/service.h"
 #include "sim/addresses.h"
 #include "sim/alarms.h"
+#include "sim/exemptions.h"
+#include "sim/node/archive/archive_oracle.h"
 #include "sim/node/client/caller.h"
 #include "sim/plan/swarm.h"
+#include "sim/service/backups.h"
+#include "sim/service/copy_taker.h"
 #include "sim/service/crash_oracle.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -27,6 +34,11 @@ constexpr const char* kDivergedCount = "diverged_members";  // the first ones
 constexpr const char* kCrashesSound = "crashes_sound_members";
 constexpr const char* kRepairsDivergence = "repairs_divergence";
 constexpr const char* kWritesBetween = "writes_before_crash";
+constexpr const char* kTakesCopies = "takes_copies";  // with a second client
+constexpr const char* kArchiverDelay = "archiver_delay_ms";
+
+// The cluster has had time to find the divergence after the faults, and the archiver to take a base.
+constexpr base::Duration kCopiesEnd = std::chrono::seconds(45);
 
 // It borrows the name and the messages of a service that every simulator links.
 class Payments final : public lockstep::Service {
@@ -58,7 +70,47 @@ struct Divergence {
   bool is_fixed = false;
   std::map<std::uint32_t, base::LogIndex> blocked = {};  // the sound members, and their entries
   Counts counts = {};
+
+  // These are for runs with copies.
+  std::map<std::uint32_t, base::LogIndex> alarmed_from = {};  // the members that the CORRUPT alarm concerns
+  std::map<base::LogIndex, base::Hash128> sound_states = {};
+  std::optional<std::map<std::string, std::string>> archive = {};
 };
+
+// Only a diverged member's backup has the payment without its receipt.
+void check_backup(Divergence& run, std::uint32_t member, const std::string& bytes) {
+  struct Keys final : node::RowConsumer {
+    base::Status take(const sqlite::RowView& row) override {
+      if (row.bucket == sqlite::Bucket::key) found.emplace(::service::decode_row(row.value)->key);
+      return {};
+    }
+    std::set<std::string> found;
+  } keys;
+  base::MemorySource source(bytes);
+  const base::Result<::service::BackupFile> file = ::service::BackupFile::open(source);
+  if (!file || !file->visit(keys)) return run.findings.safety(ServiceBackups::kName, "a backup cannot be read");
+
+  ++run.counts[file->summary().may_be_corrupt ? "backups_marked" : "backups"];
+  if (file->summary().may_be_corrupt || !keys.found.contains("payment") || keys.found.contains("receipt")) return;
+  const bool precedes_alarm = !run.alarmed_from.contains(member) || file->summary().applied < run.alarmed_from.at(member);
+  if (precedes_alarm && run.findings.exempt(Exemption::backup_before_alarm)) return;
+  run.findings.safety(ServiceBackups::kName,
+                      "member " + member_name(member) + " has the CORRUPT alarm, but its backup lacks a row without saying so");
+}
+
+// Returns what is wrong with a restore to the archive's end, or an empty string.
+std::string check_archive(Divergence& run) {
+  const base::Result<ArchivedState> end = state_at_end(*run.archive, std::nullopt, [](const io::World& world) {
+    return ::service::make_application(world, std::make_unique<Payments>(false, [](bool /*has_row*/) {}), {});
+  });
+  if (end && !end->is_in_doubt) {
+    ++run.counts["archives_restored"];
+    const auto sound = run.sound_states.find(end->index);
+    return sound != run.sound_states.end() && sound->second == end->hash ? "" : "the archive restores the state of a diverged member";
+  }
+  if (run.alarmed_from.size() == run.plan.members && run.findings.exempt(Exemption::archive_without_sound_member)) return {};
+  return "the archive cannot be restored although most members are sound (" + (end ? "its base is in doubt" : end.error().detail) + ")";
+}
 
 struct LastRecord final : ::service::HandlerWatch {
   void enter(const ::service::RunningHandler& handler) override { record = *handler.record; }
@@ -94,6 +146,7 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
     for (std::uint32_t one = 0; one < run_.plan.members; ++one) config.initial_cluster.push_back({member_name(one), {peer_url(one)}});
     config.election_timeout = std::chrono::milliseconds(500);
     config.build = is_fixed_ ? "fixed" : "faulty";
+    config.has_log_api = run_.size(kTakesCopies) > 0;
     if (run_.size(kRepairsDivergence) > 0) config.self_repair = node::RepairMode::store;
     options.tuning.log_segment_bytes = 64U << 10U;
     options.handler_watch = watch_;
@@ -105,7 +158,7 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
   }
 
   void audit(bool has_row) {
-    if (is_fixed_ || has_row != (run_.size(kCrashesSound) > 0) || std::exchange(is_dead_, true)) return;
+    if (is_fixed_ || run_.size(kTakesCopies) > 0 || has_row != (run_.size(kCrashesSound) > 0) || std::exchange(is_dead_, true)) return;
     ++run_.counts[is_sound() ? "crashes_of_sound_members" : "crashes_of_diverged_members"];
     if (write_crash_record(world_.disk, watch_->record) && is_sound()) run_.blocked[member_] = watch_->record.entry;
     run_.machines->crash_handler(member_);
@@ -114,8 +167,11 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
   void on_event(const io::Event& event) override {
     const bool is_installed = std::holds_alternative<io::Installed>(event);
     if (is_installed) ++run_.counts["snapshots_installed"];
-    if (is_dead_ || !is_sound() || (!is_installed && !std::holds_alternative<io::Applied>(event))) return;
+    if (is_dead_ || (!is_installed && !std::holds_alternative<io::Applied>(event))) return;
+    if (node::may_be_corrupt(*machine_)) run_.alarmed_from.try_emplace(member_, machine_->applied());
+    if (!is_sound()) return;
 
+    run_.sound_states[machine_->applied()] = machine_->state_hash();
     if (run_.blocked.contains(member_) && machine_->applied() >= run_.blocked[member_]) run_.blocked.erase(member_);
     if (machine_->tables().contains(0, "payment") && !machine_->tables().contains(0, "receipt")) {
       run_.findings.safety(CrashOracle::kName,
@@ -152,6 +208,7 @@ class DivergenceClient final : public io::sim::Program {
         caller_(node.world(), {std::move(members), run.plan.faults_until, {}, "divergence-server", "divergence-next-server"},
                 std::chrono::seconds(1)) {
     write();
+    if (run_.size(kTakesCopies) > 0) return;
     alarms_.after(run.plan.faults_until - std::chrono::milliseconds(1), [this] {
       run_.is_fixed = true;
       for (std::uint32_t member = 0; member < run_.plan.members; ++member) run_.machines->restart(member);
@@ -164,7 +221,7 @@ class DivergenceClient final : public io::sim::Program {
     request.set_key(acknowledged_ == 0 ? "payment" : acknowledged_ == 1 + run_.size(kWritesBetween) ? "audit" : "other");
     caller_.ask("/etcdserverpb.KV/Put", request.SerializeAsString(), [this](const rpc::Status& status, std::string_view /*response*/) {
       if (status.code == rpc::StatusCode::ok) ++acknowledged_;
-      if (!run_.is_fixed) alarms_.after(std::chrono::milliseconds(30), [this] { write(); });
+      if (!run_.is_fixed && !run_.archive) alarms_.after(std::chrono::milliseconds(30), [this] { write(); });
     });
   }
 
@@ -182,10 +239,14 @@ class DivergenceRun final : public Tenant {
   std::unique_ptr<io::sim::Program> start_member(io::sim::Node& node, std::uint32_t member, MemberHost& host) override {
     return std::make_unique<DivergenceMember>(node.world(), member, run_, host);
   }
-  std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t /*client*/) override {
+  std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t client) override {
     std::vector<io::Address> members;
     for (std::uint32_t member = 0; member < run_.plan.members; ++member) members.push_back(client_address(member));
-    return std::make_unique<DivergenceClient>(node, run_, std::move(members));
+    if (client == 0) return std::make_unique<DivergenceClient>(node, run_, std::move(members));
+    CopyPlan copies{std::move(members), std::chrono::milliseconds(run_.size(kArchiverDelay)), kCopiesEnd,
+                    [this](std::uint32_t member, const std::string& bytes) { check_backup(run_, member, bytes); },
+                    [this](std::map<std::string, std::string> files) { run_.archive = std::move(files); }};
+    return std::make_unique<CopyTaker>(node, std::move(copies));
   }
   std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& /*node*/, std::uint32_t /*member*/, MemberHost& host,
                                                      Findings& /*findings*/) override {
@@ -193,8 +254,12 @@ class DivergenceRun final : public Tenant {
     return std::make_unique<io::sim::Program>();
   }
   std::optional<Waiting> unanswered() const override {
+    if (run_.size(kTakesCopies) > 0 && !run_.archive) return Waiting{"the archiver has not stopped"};
     if (run_.blocked.empty()) return std::nullopt;
     return Waiting{"member " + member_name(run_.blocked.begin()->first) + " is still blocked with a fixed build"};
+  }
+  void at_end(Findings& findings) override {
+    if (const std::string wrong = run_.archive ? check_archive(run_) : ""; !wrong.empty()) findings.safety(ArchiveOracle::kName, wrong);
   }
 
   bool reports_raft_events() const override { return false; }
@@ -223,6 +288,11 @@ class DivergenceScenario final : public Scenario {
     plan.sizes[kWritesBetween] = 1 + decisions.below(kWritesBetween, {}, 100);
     if (decisions.below(kCrashesSound, {}, 4) > 0) plan.sizes[kCrashesSound] = 1;
     if (decisions.below(kRepairsDivergence, {}, 2) > 0) plan.sizes[kRepairsDivergence] = 1;
+    if (decisions.below(kTakesCopies, {}, 3) == 0) {
+      plan.clients = 2;
+      plan.sizes[kTakesCopies] = 1;
+      plan.sizes[kArchiverDelay] = 1 + decisions.below(kArchiverDelay, {}, 8000);
+    }
 
     constexpr std::array kKinds = {ActionKind::power_loss, ActionKind::process_kill, ActionKind::pause, ActionKind::partition};
     for (auto id = static_cast<std::uint32_t>(decisions.below("divergence-faults", {}, 12)); id > 0; --id) {
@@ -237,8 +307,10 @@ class DivergenceScenario final : public Scenario {
   }
 
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
-    if (2 * Divergence{plan, findings}.size(kDivergedCount) >= plan.members || plan.clients != 1) {
-      return base::fail(base::Code::invalid, "the scenario `divergence` needs one client, and a majority that has not diverged");
+    const Divergence run{plan, findings};
+    if (2 * run.size(kDivergedCount) >= plan.members || plan.clients != 1 + run.size(kTakesCopies) || run.size(kArchiverDelay) > 20'000) {
+      return base::fail(base::Code::invalid,
+                        "the scenario `divergence` needs a majority that has not diverged, and one client, or two for copies");
     }
     return std::make_unique<DivergenceRun>(plan, findings);
   }

@@ -110,6 +110,10 @@ endforeach
 
 test('planted_trusts-any-state', python, suite: 'sim', timeout: 900, env: {'LOCKSTEP_BUG': 'trusts-any-state'},
   args: [files('../mistakes_test.py'), planted_sim_exe, 'crashed handlers', 'divergence'])
+foreach bug, oracle : {'corrupt-backup-not-marked': 'backups', 'archive-keeps-diverged-base': 'archive'}
+  test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
+    args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'divergence'])
+endforeach
 
 test('service_bugs', python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
 test('service_findings', python, args: [files('service_bugs_test.py'), planted_sim_exe, 'FindingsTest'], suite: ['process', 'slow'], timeout: 300)

@@ -15,7 +15,8 @@ namespace {
 constexpr base::Duration kClockAhead = std::chrono::hours(400 * 24);
 constexpr base::Duration kClockBehind = -std::chrono::hours(77);
 
-// Requires: the disk has no faults.
+}  // namespace
+
 std::map<std::string, std::string> files_on(io::Disk& disk) {
   std::map<std::string, std::string> files;
   const std::vector<std::string> names = *disk.list("");
@@ -26,8 +27,6 @@ std::map<std::string, std::string> files_on(io::Disk& disk) {
   }
   return files;
 }
-
-}  // namespace
 
 class ArchiveClients::Process final : public io::sim::Program, private archive::ArchiverListener, private io::Completion {
  public:

@@ -17,6 +17,9 @@
 
 namespace sim::inline lockstep_internal {
 
+// Returns the files by their names. Requires: the disk has no faults.
+std::map<std::string, std::string> files_on(io::Disk& disk);
+
 class ArchiveClients final : public ClientKind {
  public:
   // `make` creates the application that replays the archive. `plan` and `findings` outlive this.

@@ -72,7 +72,10 @@ base::Result<ArchivedState> state_at_end(const std::map<std::string, std::string
   archive::Warnings warnings;
   const base::Result<std::unique_ptr<archive::Replay>> replay = replay_to(host, *point, warnings);
   if (!replay) return base::fail(replay.error());
-  return ArchivedState{(*replay)->index(), (*replay)->machine().state_hash()};
+  ArchivedState state{(*replay)->index(), (*replay)->machine().state_hash()};
+  if (const base::Result<bool> is_verified = verify_point(**replay); !is_verified) return base::fail(is_verified.error());
+  state.is_in_doubt = (*replay)->doubt().has_value();
+  return state;
 }
 
 void ArchiveOracle::on_applied(base::LogIndex index, const base::Hash128& state) {

@@ -30,6 +30,7 @@ using MakeApplication = std::function<std::unique_ptr<node::Application>(const i
 struct ArchivedState {
   base::LogIndex index;
   base::Hash128 hash;
+  bool is_in_doubt = false;  // Replay::doubt(); the command then writes no backup
 };
 // Restores the end of a history from these files, as `archive restore --latest` does.
 base::Result<ArchivedState> state_at_end(const std::map<std::string, std::string>& files, std::optional<std::uint64_t> history,
