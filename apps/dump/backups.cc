@@ -13,6 +13,7 @@
 #include "apps/dump/sources.h"
 #include "apps/runs/progress_line.h"
 #include "core/api/maintenance.pb.h"
+#include "core/node/maintenance/snapshot_operation.h"
 #include "core/node/parse.h"
 #include "core/rpc/client.h"
 #include "core/service/backup/backup.h"
@@ -42,6 +43,7 @@ class Download final : private rpc::ClientCall {
     rpc::CallOptions call;
     if (options.command_timeout) call.deadline = heard_at_ + *options.command_timeout;
     if (!options.token.empty()) call.metadata.emplace_back("token", options.token);
+    if (options.allows_corrupt) call.metadata.emplace_back(node::kAllowCorruptMetadata, "true");
     channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", call, *this);
     channel_.send(*this, {});
     channel_.half_close(*this);
@@ -112,7 +114,10 @@ base::Result<Origin> read_backup(base::Source& backup, const service::Schema& sc
   base::Status read = schema.check_data("the data", file->summary().service, 0);
   if (read) read = file->visit(consumer);
   if (!read) return base::fail(read.error());
-  return Origin{file->summary().applied};
+  Origin origin{file->summary().applied};
+  if (file->summary().may_be_corrupt)
+    origin.notes.emplace_back("the rows were saved during the CORRUPT alarm, and may lack acknowledged writes");
+  return origin;
 }
 
 base::Result<lockstep::BackupSource> download_backup(client::Setup& cluster, const DownloadOptions& options) {

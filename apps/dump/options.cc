@@ -124,6 +124,7 @@ std::vector<runs::Flag> dump_flags() {
   };
   std::ranges::copy(connection_flags(), std::back_inserter(flags));
   flags.push_back({"command-timeout", "TIME", "timeout for the download from one member, such as 5m (default: none)"});
+  flags.push_back({"allow-corrupt", "", "download from a member even if the CORRUPT alarm concerns it"});
   return flags;
 }
 
@@ -139,6 +140,7 @@ base::Result<Options> read_options(const runs::Flags& flags, const std::vector<s
   options.sqlite_path = flags.text("sqlite");
   if (flags.is_given("sqlite") && options.sqlite_path.empty()) return runs::bad_value({"sqlite", ""}, "a file");
   if (has_endpoints) {
+    options.download.allows_corrupt = flags.has("allow-corrupt");
     if (const base::Status read = read_cluster(flags, options); !read) return base::fail(read.error());
     return options;
   }

@@ -31,6 +31,7 @@ struct DownloadOptions {
   std::string token;  // empty: none
   base::Duration dial_timeout{};
   std::optional<base::Duration> command_timeout;
+  bool allows_corrupt = false;
 };
 // Saves the backup of the first member that sends one in a temporary file. A member must keep old pages until it has sent its backup, so
 // the rows are not decoded meanwhile.
