@@ -13,8 +13,9 @@ DRAWN = {
     'core/peer/options.h': ['Options'],
     'core/etcd/config.h': ['Tuning', 'StandbyLimits'],
     'core/etcd/limits.h': ['Limits'],
+    'core/service/batch_limits.h': ['Limits'],
 }
-DRAWN_IN = ('sim/node/sizes/', 'sim/etcd/sizes/', 'sim/etcd/standby/standby_scenario.cc')
+DRAWN_IN = ('sim/node/sizes/', 'sim/etcd/sizes/', 'sim/etcd/standby/standby_scenario.cc', 'sim/service/sizes.cc')
 
 # A member derives the fields of these structs from its configuration and its tuning.
 DERIVED = {

@@ -21,6 +21,9 @@ constexpr std::string_view kSessionTimeout = "session_timeout_ms";
 constexpr std::uint64_t kSessionTimeoutMin = 200;
 constexpr std::uint64_t kSessionTimeoutMax = 6000;
 constexpr std::string_view kUnreadBytes = "unread_bytes_max";
+constexpr std::string_view kReadsWoken = "reads_woken_at_once";
+constexpr std::string_view kCursorSteps = "cursor_slice_steps";
+constexpr std::string_view kErasedRows = "erased_rows_per_step";
 constexpr std::string_view kKeyLifetime = "idempotency_key_lifetime_ms";
 constexpr std::string_view kKeyCount = "idempotency_key_count_max";
 
@@ -33,6 +36,9 @@ constexpr std::array kOwnSizes = {
     OwnSize{kSessionTimeout, kSessionTimeoutMin, kSessionTimeoutMax},
     OwnSize{kStreamWindowSize, 32, 256},
     OwnSize{kUnreadBytes, 1, 128},
+    OwnSize{kReadsWoken, 1, 2},
+    OwnSize{kCursorSteps, 1, 4},
+    OwnSize{kErasedRows, 1, 7},
     OwnSize{kOutboxInFlightSize, 1, 3},
     OwnSize{kOutboxFaultsSize, 5, 80},
     OwnSize{kWrongBuildsSize, 1, 90},
@@ -62,6 +68,9 @@ void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::D
   if (has_streams && decisions.happens("plan-small-stream-buffers", {}, 500'000)) {
     draw_own_size(decisions, kStreamWindowSize, plan);
     draw_own_size(decisions, kUnreadBytes, plan);
+  }
+  if (decisions.happens("plan-small-batches", {}, 400'000)) {
+    for (const std::string_view name : {kReadsWoken, kCursorSteps, kErasedRows}) draw_own_size(decisions, name, plan);
   }
   if (definition.keys_since != lockstep::detail::kNoVersion && decisions.happens("plan-keys", {}, 800'000)) {
     draw_own_size(decisions, kKeysSize, plan);
@@ -98,7 +107,10 @@ base::Result<Settings> settings_of(const Plan& plan) {
                         "`" + name + "` must be in [" + std::to_string(size->min) + ", " + std::to_string(size->max) + "]");
     }
     if (name == kSessionTimeout) settings.session_timeout = std::chrono::milliseconds(value);
-    if (name == kUnreadBytes) settings.options.unread_bytes_max = value;
+    if (name == kUnreadBytes) settings.options.limits.unread_bytes_max = value;
+    if (name == kReadsWoken) settings.options.limits.reads_woken_at_once = value;
+    if (name == kCursorSteps) settings.options.limits.cursor_slice_steps = value;
+    if (name == kErasedRows) settings.options.limits.erased_rows_per_step = value;
   }
   return settings;
 }

@@ -1,5 +1,6 @@
 #include "core/service/leader/drop_eraser.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <vector>
@@ -10,20 +11,20 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-constexpr std::uint64_t kErasedRowsPerStep = 256;
 constexpr std::uint64_t kErasedTimersPerStep = 8;  // each may be read from the disk
 constexpr base::Duration kRestAfterErasing = std::chrono::milliseconds(4);
 
 }  // namespace
 
-std::optional<std::string> next_erase_command(const Machine& machine) {
+std::optional<std::string> next_erase_command(const Machine& machine, const Limits& limits) {
   const StoredSchema* const stored = machine.stored_schema();
   if (stored == nullptr || !machine.rules().stores_schema || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
   if (machine.header().is_held) return std::nullopt;  // a held copy keeps what its operator may want to look at
   const std::vector<TableId> tables = unerased_tables(machine.tables(), *stored);
   if (tables.empty()) return std::nullopt;
   const std::string& name = machine.tables().name(tables.front());
-  return encode({CommandKind::erase_dropped, 0, has_deadlines(*stored, name) ? kErasedTimersPerStep : kErasedRowsPerStep, name});
+  const std::uint64_t rows = limits.erased_rows_per_step;
+  return encode({CommandKind::erase_dropped, 0, has_deadlines(*stored, name) ? std::min(kErasedTimersPerStep, rows) : rows, name});
 }
 
 void DropEraser::on_leader(base::MemberId leader) {
@@ -42,7 +43,7 @@ void DropEraser::on_timer() {
   const Machine& machine = context_.machine;
   if (context_.is_stopped || context_.leadership.leader() != machine.member() || step_.is_pending()) return;
   const bool may_propose = machine.has_accepted_build() && context_.machine.crash_gate().pending() == nullptr;
-  const std::optional<std::string> command = may_propose ? next_erase_command(machine) : std::nullopt;
+  const std::optional<std::string> command = may_propose ? next_erase_command(machine, context_.limits) : std::nullopt;
 
   // A row that goes may cost the store a whole page, which is far more than its step costs the loop.
   if (command && machine.backend().newest_batch() > machine.backend().stored_batch() + 1) return pause_erasing();

@@ -15,7 +15,7 @@
 namespace service::inline lockstep_internal {
 
 // Returns nullopt if there is nothing to erase now.
-std::optional<std::string> next_erase_command(const Machine& machine);
+std::optional<std::string> next_erase_command(const Machine& machine, const Limits& limits = {});
 
 class DropEraser final : public node::BackgroundTask, private io::Timer {
  public:

@@ -8,12 +8,6 @@
 
 namespace service::inline lockstep_internal {
 
-namespace {
-
-constexpr std::uint64_t kCursorSliceSteps = 256;  // about one quantum of the slice queue
-
-}  // namespace
-
 void CursorStream::on_running() {
   call_->set_response_metadata(kCursorHeader, context_.machine.schema().definition().methods[method_].position_field);
   context_.slices.add(*this);
@@ -26,7 +20,7 @@ void CursorStream::on_ended() {
 }
 
 void CursorStream::run_slice() {
-  io::Slice slice = io::Slice::beside_others(context_.loop.budget(), kCursorSliceSteps);
+  io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.limits.cursor_slice_steps);
   while (slice.take(io::Work::call_begun)) {
     if (!has_room()) return context_.waiters.leave(*this);
     const std::string answer = context_.read(method_, request_, caller_);

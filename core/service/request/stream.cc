@@ -49,7 +49,7 @@ void Stream::on_read_allowed() {
 }
 
 bool Stream::has_room() {
-  if (call_->has_room(context_.unread_bytes_max)) return true;
+  if (call_->has_room(context_.limits.unread_bytes_max)) return true;
   call_->want_room();
   return false;
 }

@@ -11,8 +11,6 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-constexpr std::size_t kReadsWokenAtOnce = 64;
-
 // The line has its name, and the index has each key again.
 std::size_t bytes_of(const WaitLine& line) { return 2 * line.name.size() + line.links.size() * (sizeof(WaitLink) + sizeof(WaitRange)); }
 
@@ -153,7 +151,7 @@ void Waiters::wake(Waiter& waiter) {
 
 void Waiters::wake_next(WaitLine& line) {
   const bool is_of_reads = Kind{line.name.front()} == Kind::read;
-  const std::size_t woken_max = is_of_reads ? kReadsWokenAtOnce : std::max<std::size_t>(line.notifications, 1);
+  const std::size_t woken_max = is_of_reads ? reads_woken_at_once_ : std::max<std::size_t>(line.notifications, 1);
   while (!line.notified.is_empty() && line.woken < woken_max) wake(line.notified.front());
   if (line.notified.is_empty()) line.notifications = std::min(line.notifications, line.woken);
 }

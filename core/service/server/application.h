@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/node/server/application.h"
+#include "core/service/batch_limits.h"
 #include "core/service/state/build_check.h"
 #include "core/service/state/observers.h"
 #include "io/world.h"
@@ -21,8 +22,7 @@ struct Options {
   SkippedChecks skipped_checks = {};
   bool has_edits = false;    // see recovery/edit_service.h
   bool has_ui_rows = false;  // see ui/rows_endpoint.h
-  // A stream with this much unread output gets no further message.
-  std::size_t unread_bytes_max = 64U << 10U;
+  Limits limits = {};
 
   bool skips_crashed_entries = true;                 // automatically, if all members agree (crash/judgement.h)
   std::shared_ptr<HandlerWatch> handler_watch = {};  // null: a crash leaves no record
