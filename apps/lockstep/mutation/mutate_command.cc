@@ -33,7 +33,7 @@ constexpr std::size_t kSpareShare = 2;
 constexpr int kUnitTestSeconds = 300;
 
 // The test programs of the folder, or of its nearest parent that has any. The paths are relative to the build directory.
-std::vector<std::string> unit_tests_of(const fs::path& build, const std::string& folder) {
+std::vector<std::string> nearest_tests_of(const fs::path& build, const std::string& folder) {
   const Json tests = Json::parse(read_file(build / "meson-info/intro-tests.json"), nullptr, false);
   for (fs::path at = folder; !at.empty(); at = at.parent_path()) {
     std::set<std::string> out;
@@ -46,6 +46,17 @@ std::vector<std::string> unit_tests_of(const fs::path& build, const std::string&
     if (!out.empty()) return {out.begin(), out.end()};
   }
   return {};
+}
+
+// The tests of core/node that need a whole member lie with its two applications.
+std::vector<std::string> unit_tests_of(const fs::path& build, const std::string& folder) {
+  std::vector<std::string> tests = nearest_tests_of(build, folder);
+  if (!folder.starts_with("core/node")) return tests;
+  for (const char* const application : {"core/service", "core/etcd"}) {
+    const std::vector<std::string> more = nearest_tests_of(build, application);
+    tests.insert(tests.end(), more.begin(), more.end());
+  }
+  return tests;
 }
 
 struct Numbered {

@@ -12,12 +12,13 @@ struct Strategy {
   std::string_view program;   // in the build directory
   // A simulator's flags. Or a test program's command, in which $program, $seed and $seconds are set.
   std::string_view command;
-  unsigned weight;  // follows docs/scoreboard.md
+  unsigned weight;                 // follows docs/scoreboard.md
+  std::string_view variable = {};  // NAME=VALUE, for a simulator that has several services
 };
 
 inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
 
-inline constexpr std::array<Strategy, 27> kStrategies = {{
+inline constexpr std::array<Strategy, 37> kStrategies = {{
     {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
     {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
     {"focused", "cluster", kSimulatorProgram, "--scenario cluster --focused", 5},
@@ -45,6 +46,17 @@ inline constexpr std::array<Strategy, 27> kStrategies = {{
     {"seeds", "life", kSimulatorProgram, "--scenario life", 1},
     {"seeds", "service", "apps/examples/queue/jobs_sim", "", 2},
     {"sweep", "service", "apps/examples/queue/jobs_sim", "--sweep", 1},
+    // No patch names this scenario. These services have the features that the queue lacks, so mutants of core/service need them.
+    {"seeds", "features", "property_tests/service/features_sim", "--scenario cluster", 3},
+    {"seeds", "features", "property_tests/service/features_sim", "--scenario crashes", 3},
+    {"seeds", "features", "property_tests/service/features_sim", "--scenario archive", 1},
+    {"seeds", "features", "property_tests/service/features_sim", "--scenario divergence", 1},
+    {"seeds", "features", "property_tests/service/accounts_sim", "--scenario life", 2},
+    {"seeds", "features", "property_tests/service/keys_sim", "--scenario life", 2},
+    {"seeds", "features", "property_tests/service/reminders_sim", "--scenario life", 2},
+    {"seeds", "features", "property_tests/evolution/profiles_sim", "--scenario life", 2},
+    {"seeds", "features", "property_tests/evolution/profiles_sim", "--scenario life", 2, "STOCK=1"},
+    {"seeds", "features", "property_tests/evolution/profiles_sim", "--scenario life", 1, "PROFILES_LAST=1"},
 }};
 
 }  // namespace lockstep

@@ -117,7 +117,7 @@ void SwitchSearch::survey_program(const Strategy& strategy, std::uint64_t second
 void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seconds) {
   const std::uint64_t first = options_.seeds.first + used_seeds_[&strategy];
   if (first >= options_.seeds.last) return;
-  const std::string program = word_of(build_ / strategy.program);
+  const std::string program = "env " + std::string(strategy.variable) + " " + word_of(build_ / strategy.program);
   const fs::path log = file_of(strategy, ".log");
   pool_.add("LOCKSTEP_SURVEY=" + word_of(file_of(strategy, ".survey")) + " " + program + " sim " + std::string(strategy.command) + " " +
                 options_.simulator_flags + " --seeds " + std::to_string(first) + ".." + std::to_string(options_.seeds.last) +
