@@ -57,6 +57,7 @@ struct Workload {
   std::vector<Action> actions = {};
   std::vector<Check> checks = {};
   std::vector<Fake> fakes = {};
+  std::vector<std::string> writable_tables = {};
 };
 
 int run_simulation(const Workload& workload, int argc, char** argv);
@@ -132,6 +133,8 @@ class Simulation {
 
   // In the scenario `life`, an operator erases rows of this table with `edit`. Your handlers and checks must cope with that.
   void operator_may_erase(std::string table) { workload_.erasable_tables.push_back(std::move(table)); }
+  // Likewise, the operator creates and changes rows of this table. It combines the keys and the values that the table has had.
+  void operator_may_write(std::string table) { workload_.writable_tables.push_back(std::move(table)); }
 
   // Names the service's previous release, which has a lower version. Some runs begin with it on some members, and upgrade them. Until the
   // cluster has adopted the new version, both must do the same in every write.

@@ -128,6 +128,13 @@ enum class Exemption : std::uint8_t {
   call_at_lost_member,
   streams_with_memory_limit,
   repeated_crashes_outside_log,
+  series_of_kills_blames,
+  old_note_blames,
+  no_wrong_write_with_crashes,
+  retry_held_by_network,
+  erasure_waits_for_schema,
+  call_waits_for_state,
+  timer_behind_other_work,
 
   // What plans withhold, and checks that no run makes
   slow_scans_hastened,
@@ -135,7 +142,6 @@ enum class Exemption : std::uint8_t {
   standby_keeps_quorums,
   standby_link_secured,
   standby_recopy_is_fast,
-  service_waits_unchecked,
   no_read_crash_before_skips,
 };
 

@@ -82,6 +82,17 @@ SWITCHED = {
     # The archiver keeps the base that a diverged member has given it.
     'archive-keeps-diverged-base': ('core/archive/writer.cc', 'if (entry.reports_divergence() || entry.is_amendment())',
                                     'if ((!BUG && entry.reports_divergence()) || entry.is_amendment())'),
+    # Kills at one place add up, although it has returned between them.
+    'features-kills-add-up': ('core/service/crash/running_note.cc', '  slot.deaths = 0;', '  if (!BUG) slot.deaths = 0;'),
+    # The leader fires each timer a tenth of a second late.
+    'timer-is-late': ('core/service/leader/ticker.cc', 'remaining = timer->at - header.now;',
+                      'remaining = timer->at - header.now + std::chrono::milliseconds(BUG ? 100 : 0);'),
+    # No change wakes a waiting write. It succeeds all the same, because its client tries another member after some seconds.
+    'writes-never-woken': ('core/service/request/waiters.cc', 'void Waiters::wake_next(WaitLine& line) {',
+                           'void Waiters::wake_next(WaitLine& line) {\n  if (BUG && Kind{line.name.front()} != Kind::read) return;'),
+    # An edit does not create a row.
+    'last-profiles-edit-creates-nothing': ('core/service/state/edits.cc', '    if (row.erases()) continue;',
+                                           '    if (row.erases() || (BUG && row.expected_digest().empty())) continue;'),
     # Deaths that leave no record are not counted, so a member restarts for ever.
     'features-kills-not-noted': ('core/service/crash/running_note.cc', 'slot.is_running = 1;', 'slot.is_running = BUG ? 0 : 1;'),
     # One kill in a handler blocks the member.
@@ -231,7 +242,7 @@ SWITCHED = {
     'features-blocked-for-ever': ('core/service/request/live_query.cc', '{ query_->join(*this); }', '{ if (!BUG) query_->join(*this); }'),
     # A cursor runs its handler before it knows that there is room for the message.
     'features-dropped-message': ('core/service/request/cursor_stream.cc', '    if (!has_room()) return context_.waiters.leave(*this);',
-                                 '    if (BUG && !call_->has_room(context_.unread_bytes_max)) context_.read(method_, request_, caller_);\n'
+                                 '    if (BUG && !call_->has_room(context_.limits.unread_bytes_max)) context_.read(method_, request_, caller_);\n'
                                  '    if (!has_room()) return context_.waiters.leave(*this);'),
     # The client resumes a cursor from its first position.
     'features-resumes-from-start': ('core/service/client/stream_client.cc', '    lockstep::detail::copy_position(',

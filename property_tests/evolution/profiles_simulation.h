@@ -43,6 +43,7 @@ struct LastProfilesSimulation : lockstep::Simulation<LastProfiles> {
     upgrade_from<Profiles>();
     for (const char* const method : {"Put", "Load", "Get"}) action(method, 1, profile_call(method));
     operator_may_erase("people");
+    operator_may_write("people");
   }
 };
 

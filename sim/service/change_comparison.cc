@@ -7,6 +7,27 @@
 
 namespace sim::service::inline lockstep_internal {
 
+std::string apply_and_compare(const Definition& definition, const Changes& member, const Changes& reference, Tables& rows) {
+  // Only the rows that either side touches are copied.
+  Tables found;
+  for (const Changes* const changes : {&member, &reference}) {
+    for (const Change& change : *changes) {
+      if (std::optional<std::string> old = find_row(rows, change.table, change.key)) found[change.table][change.key] = std::move(*old);
+    }
+  }
+  Tables expected = found;
+  apply_changes(reference, expected);
+  apply_changes(reference, rows);
+
+  // The reference does not model the bytes of a stored response.
+  Changes comparable = member;
+  for (Change& change : comparable) {
+    if (change.value && ::service::stores_responses(change.table)) change.value->clear();
+  }
+  apply_changes(comparable, found);
+  return difference_text(definition, found, expected);
+}
+
 void ChangeComparison::on_change(const std::string& member, const std::string& table, std::string_view key,
                                  std::optional<std::string_view> value) {
   open_[member].push_back({table, std::string(key), value ? std::optional<std::string>(*value) : std::nullopt});

@@ -1,6 +1,6 @@
-// sim/service/change_comparison.h: names the first row in which two members have applied an entry differently.
+// sim/service/change_comparison.h: names the first row in which two members, or a member and the reference, apply an entry differently.
 //
-// StateOracle finds the same difference, but it sees only hashes.
+// StateOracle finds a difference between members too, but it sees only hashes.
 #pragma once
 
 #include <map>
@@ -13,6 +13,10 @@
 #include "sim/service/rows.h"
 
 namespace sim::service::inline lockstep_internal {
+
+// Applies the reference's changes of one entry to `rows`. Returns how a member's changes would have left them differently, or an empty
+// string. The order of the changes, and those that change nothing, do not count.
+std::string apply_and_compare(const Definition& definition, const Changes& member, const Changes& reference, Tables& rows);
 
 class ChangeComparison {
  public:

@@ -32,6 +32,7 @@ void ClientStreams::read(OperationName name, const Call& call, Callback done) {
   const auto found = std::find_if(streams_.begin(), streams_.end(),
                                   [&call](const Stream& stream) { return stream.is_of_action && stream.call.stream == call.stream; });
   Stream& stream = found != streams_.end() ? *found : open(name, call);
+  oracle_.streams().on_reading(stream.id, now());
   stream.reader->read({}, call.timeout, [this, &stream, then = std::move(done)](const StreamReader::Event& event) {
     const bool is_known = on_event(stream, event);
     then(event, is_known);
@@ -41,7 +42,7 @@ void ClientStreams::read(OperationName name, const Call& call, Callback done) {
 bool ClientStreams::on_event(Stream& stream, const StreamReader::Event& event) {
   switch (event.kind) {
     case StreamReader::Event::Kind::message: oracle_.streams().on_message(stream.id, event.message); return true;
-    case StreamReader::Event::Kind::timeout: return false;
+    case StreamReader::Event::Kind::timeout: oracle_.streams().on_read_abandoned(stream.id); return false;
     case StreamReader::Event::Kind::end: break;
   }
   const bool is_known = oracle_.on_stream_ended(stream.id, stream.call, event.status);
@@ -79,6 +80,7 @@ void ClientStreams::keep_reading(Stream& stream) {
   base::Duration delay = std::chrono::milliseconds(is_slow ? io::below(draw, kDelayMsMax) : 0);
   // A stream that is blocked until after the faults cannot be repaired by a reconnection.
   if (is_slow && draw % kStalledOneIn == 0) delay += plan_.faults_until - now();
+  oracle_.streams().on_reading(stream.id, now() + delay);
   stream.reader->read(delay, std::nullopt, [this, &stream](const StreamReader::Event& event) {
     on_event(stream, event);
     if (event.kind == StreamReader::Event::Kind::message) keep_reading(stream);

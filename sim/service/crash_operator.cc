@@ -23,9 +23,10 @@ namespace {
 using std::chrono::milliseconds;
 
 // The lines are in the order of BugKind.
-constexpr std::array<std::string_view, 16> kCrashLines = {
-    "crash entry",       "crash timer", "crash handler", "crash members", "crash replay",  "crash read", "crash tick",   "crash memory",
-    "crash read-memory", "crash kills", "crash hook",    "crash fill",    "crash storing", "throw once", "throw always", "throw calls"};
+constexpr std::array<std::string_view, 17> kCrashLines = {
+    "crash entry",   "crash timer",  "crash handler",     "crash members", "crash replay",        "crash read",
+    "crash tick",    "crash memory", "crash read-memory", "crash kills",   "crash hook",          "crash fill",
+    "crash storing", "throw once",   "throw always",      "throw calls",   "crash repeated-kills"};
 constexpr std::string_view kManualAlarmLine = "manual alarm";
 constexpr base::Duration kOperatorPollInterval = milliseconds(100);
 constexpr base::Duration kOperatorTimeout = std::chrono::seconds(2);
@@ -252,6 +253,10 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
     const std::uint64_t other = decisions.below("plan-crash-leaves-no-record", {has_one_kind ? 0 : left}, 4 * kWithoutRecord.size());
     if (other < kWithoutRecord.size()) kind = kWithoutRecord[other];
     lines.push_back({plan.clients, left, at, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
+  }
+  if (decisions.happens("plan-repeated-kills", {}, 250'000)) {
+    const base::Duration when = decisions.between("plan-repeated-kills-at", {}, {}, plan.faults_until);
+    lines.push_back({plan.clients, 40, when, std::string(kCrashLines[static_cast<std::size_t>(BugKind::repeated_kills)])});
   }
   constexpr std::array kOthers = {BugKind::storing, BugKind::throw_once, BugKind::throw_always, BugKind::throw_always,
                                   BugKind::throw_calls};

@@ -72,26 +72,48 @@ void CrashOracle::on_crash_outside_log(std::string_view handler) {
 void CrashOracle::on_death_without_record(std::uint32_t member, const ::service::CrashRecord& place) {
   ++counts_["deaths_without_record"];
   ++deaths_[{member, place_of(place)}];
+  ++open_deaths_[{member, place_of(place)}];
+  auto& [handler, length] = series_[member];
+  length = place.is_of_entry() ? 0 : std::exchange(handler, place.handler) == place.handler ? length + 1 : 1;
   auto& [last, count] = last_deaths_[member];
   count = std::exchange(last, place_of(place)) == place_of(place) ? count + 1 : 1;
   if (count > 3) findings_.safety(kName, "a member dies again and again in one handler, and does not notice", {.index = place.entry});
 }
 
+void CrashOracle::on_death_while_storing(std::uint32_t member, const ::service::CrashRecord& place) {
+  storing_.emplace(member, place_of(place));
+  on_death_without_record(member, place);
+}
+
 void CrashOracle::on_returned_at(std::uint32_t member, const ::service::CrashRecord& place) {
+  if (!storing_.contains({member, place_of(place)})) open_deaths_.erase({member, place_of(place)});
   if (last_deaths_.contains(member) && last_deaths_[member].first == place_of(place)) on_deaths_settled(member);
 }
 
-// The member counts only consecutive deaths. But a power loss can bring back an old note with its count, so this check uses the totals.
+int CrashOracle::deaths_since_return(std::uint32_t member, const ::service::CrashRecord& place) const {
+  const auto found = open_deaths_.find({member, place_of(place)});
+  return found != open_deaths_.end() ? found->second : 0;
+}
+
+void CrashOracle::on_old_note(std::uint32_t member) {
+  on_deaths_settled(member);
+  has_old_note_.insert(member);
+}
+
 void CrashOracle::on_blamed(std::uint32_t member, const ::service::CrashRecord& place) {
   on_deaths_settled(member);
-  if (deaths_[{member, place_of(place)}] >= 3) return;
+  if (deaths_since_return(member, place) >= 3) return;
   // Clients can vary their requests, so ten deaths in one handler outside the log suffice too (docs/operating/crashes.md).
+  if (series_[member].first == place.handler && series_[member].second >= 10 && findings_.exempt(Exemption::series_of_kills_blames)) return;
+
+  // An old note may count deaths that a return has cleared since, but no more than the member has had in all.
   int deaths_in_handler = 0;
   for (const auto& [where, count] : deaths_) {
     const auto& [entry, request, step, build, handler] = where.second;
     if (where.first == member && entry == place.entry && build == place.build && handler == place.handler) deaths_in_handler += count;
   }
-  if (!place.is_of_entry() && deaths_in_handler >= 10) return;
+  const bool do_totals_suffice = deaths_[{member, place_of(place)}] >= 3 || (!place.is_of_entry() && deaths_in_handler >= 10);
+  if (has_old_note_.contains(member) && do_totals_suffice && findings_.exempt(Exemption::old_note_blames)) return;
   findings_.safety(kName, "a member blames a handler for kills that were not its fault", {.index = place.entry});
 }
 

@@ -4,7 +4,8 @@
 //   - No member completes a handler that the cluster has skipped.
 //   - A member that was down while work threw, and until that error was confirmed, does not run that work.
 //   - A handler that always crashes outside the log is disabled after a few crashes of each member.
-//   - A member blames a handler after three deaths without a record at one place, or ten in one read handler, and never after fewer.
+//   - A member blames a handler after three deaths without a record at one place that has not returned between them, or after ten
+//     consecutive ones in one read handler, and never after fewer.
 //
 // What a committed entry does is open until a member has applied it, since a later entry may skip its handler. So this class holds the
 // committed entries back from the reference until then.
@@ -55,11 +56,16 @@ class CrashOracle {
   void on_crash_outside_log(std::string_view handler);
 
   void on_death_without_record(std::uint32_t member, const ::service::CrashRecord& place);
+  // The handler has returned, but its write is not stored. So it returns again after each such death, which does not clear them.
+  void on_death_while_storing(std::uint32_t member, const ::service::CrashRecord& place);
   void on_returned_at(std::uint32_t member, const ::service::CrashRecord& place);
   // The member has made a record from its note.
   void on_blamed(std::uint32_t member, const ::service::CrashRecord& place);
   // The member's earlier deaths need not count any more.
   void on_deaths_settled(std::uint32_t member) { last_deaths_.erase(member); }
+  // A power loss has brought back an earlier note of the member, with its counts.
+  void on_old_note(std::uint32_t member);
+  int deaths_since_return(std::uint32_t member, const ::service::CrashRecord& place) const;
 
  private:
   using Place = std::tuple<base::LogIndex, std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t>;
@@ -80,7 +86,12 @@ class CrashOracle {
   std::map<std::string, std::pair<base::LogIndex, base::LogIndex>> absences_;  // the commit index before and after each member's last one
   std::map<std::string, std::uint32_t, std::less<>> crashes_outside_log_;      // by handler, since it was last enabled
   std::map<std::pair<std::uint32_t, Place>, int> deaths_;                      // without a record, by member
-  std::map<std::uint32_t, std::pair<Place, int>> last_deaths_;                 // those in a row, by member
+  std::map<std::pair<std::uint32_t, Place>, int> open_deaths_;                 // those since the place has last returned there
+  std::map<std::uint32_t, std::pair<std::uint64_t, int>>
+      series_;                                                  // the handler of a member's last deaths outside the log, and their number
+  std::set<std::pair<std::uint32_t, Place>> storing_;           // the places with a death after their return
+  std::set<std::uint32_t> has_old_note_;                        // members
+  std::map<std::uint32_t, std::pair<Place, int>> last_deaths_;  // those in a row, by member
 };
 
 }  // namespace sim::service

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +34,23 @@ class Editor final : public io::sim::Program {
  private:
   std::uint64_t draw_below(std::uint64_t limit) { return io::below(node_.world().random.draw("editor", {++draw_count_}), limit); }
 
+  // Gives each key that the table has had some value that it has had. So a row that is gone comes back, and the others change.
+  void add_writes(const ::service::StoredSchema& schema, const std::string& table, std::vector<lockstep::EditRequest::Row>& choices) {
+    if (!why_not_editable(schema, table, false).empty()) return;
+    const Tables& tables = context_.oracle.tables();
+    Table& seen = seen_[table];
+    if (const auto rows = tables.find(table); rows != tables.end()) seen.insert(rows->second.begin(), rows->second.end());
+
+    for (const auto& [key, first_value] : seen) {
+      const std::optional<std::string> current = find_row(tables, table, key);
+      lockstep::EditRequest::Row& row = choices.emplace_back();
+      row.set_table(table);
+      row.set_key(key);
+      if (current) row.set_expected_digest(::service::row_digest(schema.find(table)->kind, *current));
+      row.set_value(std::next(seen.begin(), static_cast<std::ptrdiff_t>(draw_below(seen.size())))->second);
+    }
+  }
+
   void preview() {
     const std::optional<::service::StoredSchema>& schema = context_.oracle.replay().schema();
     if (!schema) return;
@@ -48,6 +67,7 @@ class Editor final : public io::sim::Program {
         row.set_erases(erases);
       }
     }
+    for (const std::string& table : context_.workload.writable_tables) add_writes(*schema, table, choices);
     if (choices.empty()) return;
 
     // It may name a row twice, which the member must refuse.
@@ -64,6 +84,7 @@ class Editor final : public io::sim::Program {
   Alarms alarms_;
   Caller caller_;
   std::uint64_t draw_count_ = 0;
+  Tables seen_;  // each key with the first value that this operator has seen
 };
 
 }  // namespace

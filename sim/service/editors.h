@@ -3,7 +3,8 @@
 //   edit rows   looks at up to three rows, and sends their edit up to two seconds later
 //
 // No operator knows which values a user's service can bear. So the edit puts the values that it has seen, which would undo a write if a member
-// ignored the expectation. It erases only what Simulation::operator_may_erase() allows. The replay (replay.h) is its oracle.
+// ignored the expectation. It erases, creates and changes rows only where Simulation::operator_may_erase() and operator_may_write() allow it.
+// The replay (replay.h) is its oracle.
 #pragma once
 
 #include <cstdint>

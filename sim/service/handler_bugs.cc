@@ -36,7 +36,7 @@ void HandlerBugs::read_note(std::uint32_t member, io::Disk& disk) {
   if (draw < 4) note.on_disk = note.memory;
   if (draw == 4 && now_() < plan_.faults_until) {
     note.memory = note.on_disk;
-    crashes_.on_deaths_settled(member);
+    crashes_.on_old_note(member);
   }
 
   for (const ::service::CrashRecord& record : note.open.emplace(note.memory).records()) {
@@ -79,13 +79,15 @@ void HandlerBugs::settle_armed(const ::service::RunningHandler& handler) {
   Bug& bug = bugs_.emplace_back(Bug{*armed, build_, std::string(handler.name), handler.entry, handler.record->step});
   if (bug.kind == BugKind::members) bug.members = base::mix64(plan_.seed, handler.entry.value());
   if (bug.kind == BugKind::read_memory) bug.request = handler.record->request_id;
-  if (bug.kind == BugKind::kills) kills_left_ = 12;
+  if (bug.kind == BugKind::kills || bug.kind == BugKind::repeated_kills) kills_left_ = 12;
+  if (bug.kind == BugKind::repeated_kills) repeats_kills_ = true;
   if (bug.kind == BugKind::storing) stored_with_kills_.insert(handler.entry);
   armed_.erase(armed);
 }
 
 bool HandlerBugs::hits(const Bug& bug, std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler) const {
-  if (build > bug.last_build || bug.handler != handler.name || bug.kind == BugKind::kills) return false;
+  if (build > bug.last_build || bug.handler != handler.name || bug.kind == BugKind::kills || bug.kind == BugKind::repeated_kills)
+    return false;
   if (bug.kind == BugKind::read_memory) return bug.request == handler.record->request_id;
   if (bug.kind == BugKind::handler || bug.kind == BugKind::read || bug.kind == BugKind::fill) return true;
   if (bug.entry != handler.entry || bug.step != handler.record->step) return false;
@@ -142,9 +144,19 @@ bool HandlerBugs::strike_at_lost_row(std::uint32_t member, const ::service::Cras
 }
 
 bool HandlerBugs::kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler) {
-  if (kills_left_ == 0 || handler.entry <= killed_in_[member]) return false;
+  if (kills_left_ == 0) return false;
+  if (repeats_kills_) {
+    // The third kill in a row would count as a crash. Reads are rarer than entries, so they get a larger share.
+    const int death_count = crashes_.deaths_since_return(member, *handler.record);
+    const bool is_drawn = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now_().count())) % 16 == 0;
+    const bool may_strike = handler.record->is_of_entry() ? is_drawn || death_count == 1 : oracle_.replay().allows_skips();
+    if (death_count >= 2 || !may_strike) return false;
+    ++oracle_.counts()[handler.record->is_of_entry() ? "innocent_kills_in_entries" : "innocent_kills_outside_the_log"];
+  } else if (handler.entry <= killed_in_[member]) {
+    return false;
+  }
   --kills_left_;
-  killed_in_[member] = handler.entry;
+  killed_in_[member] = std::max(killed_in_[member], handler.entry);
   crashes_.on_death_without_record(member, *handler.record);
   end_process(member);
   return true;
@@ -179,7 +191,7 @@ void HandlerBugs::on_applied(std::uint32_t member, base::LogIndex index) {
   if (const std::optional<::service::CrashRecord> place = std::exchange(notes_[member].stores, std::nullopt)) {
     ++oracle_.counts()["kills_while_storing"];
     notes_[member].open->enter(*place, ::service::RunningNote::Activity::storing);
-    crashes_.on_death_without_record(member, *place);
+    crashes_.on_death_while_storing(member, *place);
     oracle_.on_late_fault(now_());
     machines_->on_killed_after_handler(member);
     machines_->restart(member);

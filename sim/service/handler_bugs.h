@@ -47,6 +47,7 @@ enum class BugKind : std::uint8_t {
   throw_once,   // these three are Exceptions::Kind
   throw_always,
   throw_calls,
+  repeated_kills,  // as `kills`, but also outside the log, and up to twice in a row at one place
 };
 
 // If a plan sets this size to 1, a fix is deployed during half of the skips.
@@ -121,6 +122,7 @@ class HandlerBugs {
   std::vector<Bug> bugs_;
   std::map<std::uint32_t, Note> notes_;  // by member
   std::uint32_t kills_left_ = 0;
+  bool repeats_kills_ = false;
   std::map<std::uint32_t, base::LogIndex> killed_in_;  // the last entry, by member
   std::set<base::LogIndex> doomed_;
   std::set<base::LogIndex> stored_with_kills_;

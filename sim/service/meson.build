@@ -12,7 +12,7 @@ sim_service_lib = static_library('lockstep_sim_service',
   'change_comparison.cc', 'copy_taker.cc', 'crash_operator.cc', 'crash_oracle.cc', 'divergence.cc', 'handler_bugs.cc',
   'editors.cc', 'exceptions.cc', 'limit_oracle.cc', 'replay_keys.cc', 'replay_schema.cc', 'wrong_build.cc',
   'backups.cc', 'members.cc', 'replay_earlier_work.cc', 'replay_work.cc', 'restored_service.cc', 'service_run.cc',
-  'upgrades_in_turn.cc', 'work_oracle.cc',
+  'upgrades_in_turn.cc', 'wait_oracle.cc', 'work_oracle.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: [sim_service_lib, reference_lib], include_directories: root_inc, dependencies: sim_service_deps)
 

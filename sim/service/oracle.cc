@@ -12,7 +12,9 @@
 #include "sim/oracles/progress.h"
 #include "sim/report/words.h"
 #include "sim/service/action_run.h"
+#include "sim/service/change_comparison.h"
 #include "sim/service/crash_oracle.h"
+#include "sim/service/inspection.h"
 #include "sim/service/migration_check.h"
 #include "sim/service/sizes.h"
 #include "sim/service/wrong_build.h"
@@ -96,6 +98,7 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   const Replay::Effect& effect = committed.effect;
   ++counts_[count_name(effect.fate)];
   states_.add(effect.changes, reference_.moment, now);
+  waits_.on_applied(entry.id.term, effect, reference_.moment.now);
   if (is_simulated_) outboxes_.on_committed(index, effect, now);
   if (is_simulated_) work_.on_applied(index, effect);
   committed.settled = reference_.take_settled();
@@ -105,6 +108,7 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   limits_.on_committed(entry.id, kind, reference_.tables());
   if (replay_.version() > version_before && counts_.contains("writes_executed")) counts_["upgrades_after_writes"] = 1;
   if (effect.is_edited) ++counts_[*effect.is_edited ? "edits_applied" : "edits_refused"];
+  if (effect.has_created_row) ++counts_["edits_that_create_rows"];
   if (replay_.erasing_since() == index) ++counts_["drops_with_rows"];
   if (effect.result) ++counts_["outbox_results"];
   had_corrupt_alarm_ = had_corrupt_alarm_ || replay_.has_alarm(etcdserverpb::CORRUPT);
@@ -131,6 +135,10 @@ void ServiceOracle::on_first_applied(base::LogIndex index, const Changes& change
   if (effect_of(index) == nullptr) return;
   const Committed& committed = log_[index.value() - 1];
   work_.check_changes(entries_[index.value() - 1].entry, changes, committed.settled, committed.version);
+  const std::string difference = apply_and_compare(definition_, changes, committed.effect.changes, applied_rows_);
+  if (difference.empty()) return;
+  findings_.safety(Inspection::kName, "entry " + base::to_text(index) + " leaves other rows than the log gives (" + difference + ")",
+                   {.index = index});
 }
 
 // Whether an attempt may have reached a member after half of its key's lifetime. A frozen member has it in its socket at once.
@@ -146,7 +154,9 @@ bool ServiceOracle::may_arrive_late(const Call& call, const EqualWrites& writes,
     return action.kind == ActionKind::cut_link || action.kind == ActionKind::no_descriptors;
   };
   const auto is_of_network = [](const auto& rate) { return !rate.first.starts_with("disk."); };
-  return std::ranges::any_of(plan_.actions, holds_requests) || std::ranges::any_of(plan_.rates, is_of_network) || !plan_.pins.empty();
+  const bool may_be_held =
+      std::ranges::any_of(plan_.actions, holds_requests) || std::ranges::any_of(plan_.rates, is_of_network) || !plan_.pins.empty();
+  return may_be_held && findings_.exempt(Exemption::retry_held_by_network);
 }
 
 // Any entry with a call's key may give that call its response.
@@ -423,7 +433,21 @@ std::optional<base::Duration> ServiceOracle::wait_limit(const Call& call) const 
   return limit;
 }
 
+// A call for a method that the cluster lacks waits for the upgrade.
+void ServiceOracle::report_waits(base::Duration now) {
+  waits_.advance(now);
+  for (const auto& [client, open] : calls_) {
+    if (open.call.method->since > open.version_before) continue;
+    if (open.is_orphaned && findings_.exempt(Exemption::call_at_lost_member)) continue;
+    const std::optional<base::Duration> since = open.call.method->may_wait ? open.ready_since : open.began;
+    if (since) waits_.on_call_waiting(*since, now);
+  }
+  const std::optional<base::Duration> owed_since = waits_.take_stream_check(now);
+  if (owed_since && streams_.has_starved_reader(*owed_since)) waits_.on_stream_waiting();
+}
+
 void ServiceOracle::check_progress(base::Duration now) {
+  report_waits(now);
   const bool is_corrupt = replay_.has_alarm(etcdserverpb::CORRUPT);
   if (is_corrupt && now > faults_until_ && findings_.exempt(Exemption::limits_wait_for_alarm)) faults_until_ = now;
   const bool is_full = replay_.has_alarm(etcdserverpb::NOSPACE) || replay_.has_timer_without_space();
@@ -464,11 +488,11 @@ void ServiceOracle::at_end(base::Duration now) {
   if (!neglected.empty() && !is_excused && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
   const std::string unfinished = has_had_space && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
   if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
-  // Founders with different builds pass their versions without a schema, and the leader erases nothing until it has one.
-  const bool awaits_schema = !replay_.schema() && !plan_.speaks_later.empty();
-  const base::LogIndex dropped = awaits_schema ? base::LogIndex() : replay_.erasing_since();
+  const base::LogIndex dropped = replay_.erasing_since();
   const bool is_erasure_late = has_settled && dropped != base::LogIndex() && log_[dropped.value() - 1].at < settled_at;
-  if (is_erasure_late) stall_ = {WorkOracle::kName, "the rows of a dropped table are never erased", {.index = dropped}};
+  const bool awaits_schema = !replay_.schema() && !plan_.speaks_later.empty();
+  if (is_erasure_late && !(awaits_schema && findings_.exempt(Exemption::erasure_waits_for_schema)))
+    stall_ = {WorkOracle::kName, "the rows of a dropped table are never erased", {.index = dropped}};
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
   reference_.finish();
 }

@@ -6,6 +6,8 @@
 //   - The response to a stale read is the reference's at some moment that is not before the client's earlier responses.
 //   - A call fails exactly if the service's authenticator rejects it, and it is then not executed.
 //   - An error of the framework is one that the run's faults can explain.
+// Under `store`:
+//   - The first member that applies an entry changes the rows that the reference changes.
 // Under `retries`:
 //   - A call is executed at most once. One with an idempotency key may be executed again only if an attempt arrives after half of the key's
 //     lifetime, however long a member or the log then holds it.
@@ -15,7 +17,7 @@
 // Under `waiting calls`:
 //   - After the faults, a call does not go on waiting while its handler would succeed, and a call that never waits gets a response.
 //
-// It also owns the oracles of streams, outboxes and kept work.
+// It also owns the oracles of streams, outboxes, waits and kept work.
 #pragma once
 
 #include <algorithm>
@@ -43,6 +45,7 @@
 #include "sim/service/replay.h"
 #include "sim/service/rows.h"
 #include "sim/service/stream_oracle.h"
+#include "sim/service/wait_oracle.h"
 #include "sim/service/work_oracle.h"
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
@@ -81,6 +84,7 @@ class ServiceOracle {
   void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
   // The first member has applied this entry, with these changes.
   void on_first_applied(base::LogIndex index, const Changes& changes);
+  WaitOracle& waits() { return waits_; }
   LimitOracle& limits() { return limits_; }
   // The last entry that every member must have applied by now.
   base::LogIndex settled_index() const { return settled_index_; }
@@ -169,6 +173,7 @@ class ServiceOracle {
   bool may_arrive_late(const Call& call, const EqualWrites& writes, base::Duration now) const;
   void check_not_early(const Replay::Timer& timer, base::Duration now);
   void check_progress(base::Duration now);
+  void report_waits(base::Duration now);
   std::optional<base::Duration> wait_limit(const Call& call) const;
   void end_call(std::uint32_t client, base::Duration now);
   void reject(const OpenCall& open, const std::string& what, base::LogIndex index = {});
@@ -182,7 +187,9 @@ class ServiceOracle {
   Replay replay_{definition_, reference_};
   WorkOracle work_;
   LimitOracle limits_{plan_, definition_, findings_, counts_};
+  WaitOracle waits_{plan_, replay_, findings_, counts_};
   std::vector<CrashOracle::Decided> entries_;
+  Tables applied_rows_;  // after the last entry that any member has applied
   PastStates states_;
   StreamOracle streams_{definition_, reference_, states_, findings_, counts_};
   OutboxOracle outboxes_{definition_, findings_};

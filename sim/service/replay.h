@@ -68,6 +68,7 @@ class Replay {
     std::vector<Timer> fired = {};
     std::optional<Result> result = {};
     std::optional<bool> is_edited = {};  // set for an edit: whether it has changed its rows
+    bool has_created_row = false;        // by an edit
     std::uint64_t write_count = 0;       // lockstep::Write::index after the entry
     std::vector<WorkEvent> work = {};
     bool has_other_work = false;  // it runs or discards work that is not part of an upgrade

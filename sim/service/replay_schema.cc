@@ -131,7 +131,10 @@ void Replay::edit(const ::service::Command& command, std::string_view caller) {
     if (schema_->is_dropped(row.table()) || row.expected_digest() != (current ? to_text(base::hash128(*current)) : "")) return;
     rows.push_back({row.table(), row.key(), row.erases() ? std::nullopt : std::optional(row.value())});
   }
+  const auto is_new = [this](const Change& row) { return row.value && !find_row(reference_.tables(), row.table, row.key); };
+  const bool creates_row = std::ranges::any_of(rows, is_new);
   const Execution execution = reference_.edit(rows);
+  effect_.has_created_row = creates_row && !execution.changes.empty();
   effect_.is_edited = !execution.changes.empty();
   record_effects(execution);
   for (const Change& row : execution.changes) set_parked({row.table, row.key}, std::nullopt);

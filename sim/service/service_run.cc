@@ -156,6 +156,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   void use(Machines& machines) override {
     NodeRun::use(machines);
     bugs_.use(machines);
+    oracle_.waits().report_to([&machines](const ClientWait& wait) { machines.on_waited(wait); });
   }
   // A real member keeps both notes in files.
   void on_disk_wiped(std::uint32_t member) override {
@@ -248,7 +249,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     // The last kind has a draw of its own, so that most starts of a regression trace keep their builds.
     if (draw(5) % 10 == 0) kind = WrongBuild::Kind::late_hook;
     // An operator's skip ends the check of a replay, as the manual says.
-    if (kind == WrongBuild::Kind::write && has_crashes_) return;
+    if (kind == WrongBuild::Kind::write && has_crashes_ && findings_.exempt(Exemption::no_wrong_write_with_crashes)) return;
     events.wrong_build = WrongBuild::make(kind, notes.in_memory.read(), oracle_, findings_);
     if (events.wrong_build == nullptr) return;
     settings.options.libraries = "wrong " + std::to_string(draw(4));

@@ -35,6 +35,7 @@ bool StreamOracle::find_step(Stream& stream, const Answer& answer, bool is_end) 
 void StreamOracle::on_message(Id id, const std::string& message) {
   Stream& stream = streams_.at(id);
   ++counts_["stream_messages"];
+  stream.reading_since.reset();
   if (stream.check.call().rejection) return reject(stream, "a message, although the authenticator rejects it");
   // This checks the handler itself.
   if (stream.check.call().method->since <= reference_.moment.version) reference_.perform(stream.check.call());
@@ -81,6 +82,14 @@ bool StreamOracle::lags(const Stream& stream, base::Duration since) {
     if (!unchanged.empty() && unchanged.front().answer == steps.front().answer) return false;
   } while (states_.advance(state));
   return true;
+}
+
+bool StreamOracle::has_starved_reader(base::Duration since) {
+  return std::ranges::any_of(streams_, [&](const auto& one) {
+    const Stream& stream = one.second;
+    const bool is_served = !stream.check.call().rejection && stream.check.call().method->since <= stream.state.moment.version;
+    return is_served && stream.reading_since && *stream.reading_since <= since && lags(stream, since);
+  });
 }
 
 std::optional<StreamOracle::Lag> StreamOracle::at_end(std::optional<base::Duration> caught_up_to) {

@@ -31,6 +31,11 @@ class StreamOracle {
   Id on_opened(OperationName name, const Call& call, base::Duration now, SinceRefused since_refused);
   // Counts the time limit of each stream from its last refusal.
   void excuse_refused(base::Duration now);
+  // The client asks for the next message at this time, and waits until on_message() or on_read_abandoned().
+  void on_reading(Id id, base::Duration at) { streams_.at(id).reading_since = at; }
+  void on_read_abandoned(Id id) { streams_.at(id).reading_since.reset(); }
+  // Whether a client has been waiting since then for a message that the log has had since then.
+  bool has_starved_reader(base::Duration since);
   void on_message(Id id, const std::string& message);
   // Call it when a stream ends with the status OK, or with an error that no fault explains.
   void on_ended(Id id, const rpc::Status& status);
@@ -52,6 +57,7 @@ class StreamOracle {
     base::Duration opened_at{};  // or when it was last refused
     PastState state;             // the earliest that can have given the last message
     SinceRefused since_refused;
+    std::optional<base::Duration> reading_since = {};
   };
 
   bool find_step(Stream& stream, const Answer& answer, bool is_end);

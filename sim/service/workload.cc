@@ -188,6 +188,10 @@ base::Result<Workload> Workload::make(const lockstep::detail::Workload& given, :
     if (find_table(workload.definition(), table) == nullptr)
       wrong = "operator_may_erase() names \"" + table + "\", which the service lacks";
   }
+  for (const std::string& table : given.writable_tables) {
+    if (find_table(workload.definition(), table) == nullptr)
+      wrong = "operator_may_write() names \"" + table + "\", which the service lacks";
+  }
   if (!wrong.empty()) return base::fail(base::Code::invalid, wrong);
   return workload;
 }

@@ -8,6 +8,8 @@ planted_sim_exe = executable('planted_sim', planted_source, service_ui_assets, i
 foreach bug, expected : {
   'old-stamp': ['linearizability', 'sim'],
   'coarse-stamp': ['timers', 'long'],
+  'timer-is-late': ['steady progress', 'long'],
+  'writes-never-woken': ['steady progress', 'long'],
   'one-tick': ['timers', 'long'],
   'again': ['linearizability', 'sim'],
   'new-session': ['retries', 'long'],
@@ -47,6 +49,7 @@ foreach bug, oracle : {
   'features-reads-not-counted': 'crashed handlers',
   'features-kills-not-noted': 'crashed handlers',
   'features-one-kill-blocks': 'crashed handlers',
+  'features-kills-add-up': 'crashed handlers',
 }
   test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'crashes'])
@@ -103,6 +106,7 @@ foreach bug, oracle : {
   'stock-late-hook-accepted': 'builds',
   'stock-finalization-ignored': 'level',
   'last-profiles-edit-skips-index': 'store',
+  'last-profiles-edit-creates-nothing': 'store',
 }
   test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'life'])

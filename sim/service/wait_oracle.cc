@@ -1,0 +1,73 @@
+#include "sim/service/wait_oracle.h"
+
+#include <algorithm>
+
+#include "core/service/client/client.h"
+#include "sim/exemptions.h"
+#include "sim/oracles/steady_progress_oracle.h"
+
+namespace sim::service::inline lockstep_internal {
+
+namespace {
+
+constexpr base::Duration kStallMax = SteadyProgressOracle::kStallMax;
+static_assert(WaitOracle::kStreamInterval > kStallMax);
+
+}  // namespace
+
+void WaitOracle::advance(base::Duration now) {
+  const bool has_alarm = replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE);
+  is_busy_ = has_alarm || !replay_.is_founded() || replay_.has_upgrade_work() || replay_.needs_operator();
+  if (is_busy_) busy_until_ = now;
+}
+
+// The leader has one round of ticks in flight at a time. So the exact limit applies to a timer that is set, and whose leader has had no tick
+// to commit, for as long before its deadline as a commit may take.
+void WaitOracle::on_applied(base::Term term, const Replay::Effect& effect, lockstep::Time cluster_time) {
+  if (std::exchange(term_, term) != term) has_stamp_ = false;
+  if (judge_ && !effect.fired.empty()) {
+    const Replay::Timer& timer = effect.fired.front();
+    const bool was_ticker_idle = has_stamp_ && !is_busy_ && ticker_busy_until_ + kStallMax <= timer.deadline;
+    if (was_ticker_idle && timer.duration >= kStallMax && timer.waits_for.empty()) {
+      ++counts_["timer_deadlines_judged"];
+      judge_({.member = ClientWait::kLeader,
+              .what = "a timer that is due",
+              .waited = cluster_time - timer.deadline,
+              .survives_election = true,
+              .allowance = kTimerLateMax - kStallMax});
+    } else {
+      findings_.exempt(Exemption::timer_behind_other_work);
+    }
+  }
+  if (!has_stamp_ || is_busy_ || effect.what == "tick") ticker_busy_until_ = cluster_time;
+  has_stamp_ = has_stamp_ || cluster_time != cluster_time_;
+  cluster_time_ = cluster_time;
+}
+
+void WaitOracle::on_call_waiting(base::Duration since, base::Duration now) {
+  if (now - since <= kStallMax) return;
+  if (busy_until_ > since && findings_.exempt(Exemption::call_waits_for_state)) since = busy_until_;
+  report_client_wait("a response", now - since);
+}
+
+std::optional<base::Duration> WaitOracle::take_stream_check(base::Duration now) {
+  if (!judge_ || now - std::max(streams_checked_at_, busy_until_) < kStreamInterval) return std::nullopt;
+  streams_checked_at_ = now;
+  return now - kStreamInterval;
+}
+
+void WaitOracle::on_stream_waiting() { report_client_wait("a stream's next message", kStreamInterval); }
+
+// A client fails over by itself, so any member may have its call. It notices a member that has vanished only by its timeout.
+void WaitOracle::report_client_wait(std::string_view what, base::Duration waited) {
+  if (!judge_) return;
+  const bool may_be_refused = plan_.sizes.contains("held_call_bytes") || plan_.sizes.contains("memory_limit_bytes");
+  if (may_be_refused && findings_.exempt(Exemption::waits_with_memory_limit)) return;
+  judge_({.member = ClientWait::kLeader,
+          .what = what,
+          .waited = waited,
+          .lead_time = ::service::Client::kAttemptTimeoutMax,
+          .needs = ClientWait::Needs::all_members});
+}
+
+}  // namespace sim::service
