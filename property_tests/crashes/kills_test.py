@@ -76,6 +76,16 @@ class KillsTest(CrashTest):
         self.assertEqual(cluster.call_until_answered('Get', {'value': 'sudden'})['code'], FAILED_PRECONDITION)
         self.assertGreaterEqual(len(cluster.ends), 3)
 
+    @slow  # type: ignore[misc]
+    def test_kills_in_a_row_disable_no_quick_read(self) -> None:
+        cluster = self.cluster(1)
+        for _ in range(24):
+            for number in range(20):
+                cluster.call_until_answered('Get', {'key': str(number)})
+            with cluster.lock:
+                cluster.kill('m0')
+        self.assertNotIn('code', cluster.call_until_answered('Get', {'key': 'a'}))
+
     def test_no_file_of_the_notes_is_mapped(self) -> None:
         """A store into a mapping waits while the disk is frozen, and ends the process if a full disk needs a block for it."""
         cluster = self.cluster(1)

@@ -23,8 +23,8 @@ namespace {
 
 // One kill is ordinary, and should not slow down the next process.
 constexpr std::uint64_t kKillsUntilCaution = 2;
-// It is longer than the longest delay with which Kubernetes restarts a container.
-constexpr std::chrono::minutes kCautionTime(10);
+// Handlers are several times slower meanwhile. A start replays its entries at once, and clients repeat their calls within seconds.
+constexpr std::chrono::minutes kCautionTime(1);
 // A frozen disk costs a cautious process this much, once.
 constexpr base::Duration kNoteTimeout = std::chrono::milliseconds(5);
 
@@ -103,7 +103,8 @@ void CrashFiles::leave(RunningNote::Slot& slot, bool is_delivery) {
   std::unique_lock lock(deliveries_mutex_, std::defer_lock);
   if (is_delivery) lock.lock();
   RunningNote::leave(slot);
-  mirror_.announce_change();
+  // Otherwise the file of a cautious process would nearly always name a handler, and any kill would be blamed on that.
+  publish_note();
 }
 
 void CrashFiles::set_storing(const std::optional<service::CrashRecord>& place) {
