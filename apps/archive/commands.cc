@@ -32,8 +32,9 @@ bool print_history(const History& history) {
   print("History " + history.name + ": " + source_text(history.source) + "; bases: " + std::to_string(history.bases.size()) +
         ", log files: " + std::to_string(history.logs.size()));
   for (const Range& range : ranges_of(history)) print_range(history, range);
-  for (const base::LogIndex entry : history.divergences) {
-    print("  Entry " + to_text(entry) + " reports that a member's state may differ, so only a later hash confirms the base before it.");
+  for (const auto& [entry, agreed] : history.divergences) {
+    print("  Entry " + to_text(entry) + " reports that a member's state may differ, so no base or hash before it is trusted from " +
+          (agreed != base::LogIndex() ? "index " + to_text(agreed.next()) : "the last base") + " on.");
   }
   const std::vector<std::string> faults = faults_of(history);
   for (const std::string& fault : faults) print("  error: " + fault);
@@ -67,15 +68,21 @@ base::Result<bool> verify_and_print(Session& session, const Range& whole) {
     const base::LogIndex first = range->base->name.index;
     base::LogIndex verified;
     base::LogIndex reached = first;
+    std::optional<base::LogIndex> doubt;
     runs::ProgressLine progress("verifying", "entries", true);
     const base::Result<base::LogIndex> last = verify_range(session, session.history(), *range, [&](Replay& replay) {
       ASSERT(replay.verified() >= verified);
       ASSERT(replay.verified() <= replay.index());
       verified = replay.verified();
       reached = replay.index();
+      doubt = replay.doubt();
       progress.show(reached.since(first), whole.extent.last.since(first));
     });
     progress.clear();
+    if (last && doubt && session.compares_hashes()) {
+      print("  error: no hash confirms the base at index " + to_text(first) + ", which entry " + to_text(*doubt) + " puts in doubt");
+      return false;
+    }
     if (last) {
       print("Replayed index " + to_text(first) + " to " + to_text(*last) + ". The state equals the members' up to index " +
             to_text(verified) + ".");

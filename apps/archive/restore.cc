@@ -73,6 +73,7 @@ base::Result<std::string> confirm_output(const Application& application, Session
     const bool is_removed = std::remove(output.c_str()) == 0;
     return base::fail(is_verified.error().code, is_verified.error().detail + (is_removed ? "" : "; do not use " + output));
   }
+  if (replay.doubt()) session.warn("the base may be from a member that had diverged, as entry " + to_text(*replay.doubt()) + " reports");
   if (!*is_verified) return "No member's hash confirms the replay after index " + to_text(replay.verified()) + ".\n";
   ASSERT(replay.verified() >= point);
   return "The replay has reached a state with a member's hash at index " + to_text(replay.verified()) + ".\n";

@@ -52,6 +52,7 @@ struct CheckJob {
   if (!service::looks_like_backup(*source)) fail_check(job, "it is not the backup of a service; `lockstep snapshot save` writes one");
   const base::Result<service::BackupFile> backup = service::BackupFile::open(*source);
   if (!backup) fail_check(job, backup.error().detail);
+  if (backup->summary().may_be_corrupt) std::fputs("warning: the backup was saved during the CORRUPT alarm, and may lack rows\n", stderr);
   const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(job.directory);
   if (!directory) fail_check(job, directory.error().detail);
 

@@ -80,8 +80,8 @@ SWITCHED = {
     'corrupt-backup-not-marked': ('core/service/server/running_service.cc', 'node::may_be_corrupt(context_.machine) ?',
                                   '!BUG && node::may_be_corrupt(context_.machine) ?'),
     # The archiver keeps the base that a diverged member has given it.
-    'archive-keeps-diverged-base': ('core/archive/writer.cc', 'if (entry.reports_divergence() || entry.is_amendment())',
-                                    'if ((!BUG && entry.reports_divergence()) || entry.is_amendment())'),
+    'archive-keeps-diverged-base': ('core/archive/writer.cc', 'if (agreed || entry.is_amendment())',
+                                    'if ((!BUG && agreed) || entry.is_amendment())'),
     # Kills at one place add up, although it has returned between them.
     'features-kills-add-up': ('core/service/crash/running_note.cc', '  slot.deaths = 0;', '  if (!BUG) slot.deaths = 0;'),
     # The leader fires each timer a tenth of a second late.

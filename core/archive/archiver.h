@@ -5,7 +5,7 @@
 // A member's error leads to `connecting` with the next member, and the disk's to `opening`. A base is downloaded beside the polls, from the
 // same member. The archiver keeps no state outside the archive, so after a crash it begins with `opening`.
 //
-// Invariant: until stop(), exactly one of these is pending: the timer, a login or poll, or the writer's callback that arms the timer.
+// Invariant: until stop(), exactly one of these is pending: the timer, a request, or the writer's callback that arms the timer.
 //
 // A poll is linearizable once the archiver has caught up. Only such a response shows that the cluster has another history, because any
 // other may come from a member that lags. Its times also limit when each entry was committed.
@@ -92,6 +92,9 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   void continue_upkeep();
   void note_damage();
   void log_in();
+  void request_alarms();
+  void on_alarms(const rpc::Status& status);
+  void note_corruption(Response& response);
   void on_login(const rpc::Status& status);
   void poll();
   void on_response(Response& response);
@@ -129,6 +132,11 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   std::size_t refusal_count_ = 0;                // in a row, while no response was ever good
   bool was_served_ = false;
   std::optional<base::Instant> warned_at_;
+
+  // A member up to 0.5.0 does not say whether the CORRUPT alarm concerns it, so the archiver requests its alarms.
+  bool needs_alarms_ = false;
+  bool is_requesting_alarms_ = false;
+  bool is_old_member_sound_ = false;  // according to its alarms since the last report of a divergence
 
   // The poll in progress.
   base::LogIndex first_;

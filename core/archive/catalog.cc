@@ -70,9 +70,9 @@ void drop_overlapping_logs(History& history) {
 }
 
 void collect_divergences(History& history) {
-  for (const std::vector<File>* const files : {&history.bases, &history.logs}) {
-    for (const File& file : *files) {
-      if (file.header.divergence() != 0) history.divergences.insert(base::LogIndex(file.header.divergence()));
+  for (const File& file : history.logs) {
+    for (const lockstep::records::Divergence& one : file.header.divergences()) {
+      history.divergences.emplace(base::LogIndex(one.reported_at()), base::LogIndex(one.agreed_index()));
     }
   }
 }
@@ -150,11 +150,13 @@ base::Status History::check_formats() const {
 }
 
 std::optional<base::LogIndex> History::doubt_at(base::LogIndex index) const {
-  const auto next = divergences.upper_bound(index);
-  if (next == divergences.end()) return std::nullopt;
-  const auto lies_between = [&](const File& base) { return index < base.name.index && base.name.index < *next; };
-  if (std::any_of(bases.begin(), bases.end(), lies_between)) return std::nullopt;
-  return *next;
+  for (auto later = divergences.rbegin(); later != divergences.rend() && later->first > index; ++later) {
+    const base::LogIndex report = later->first;
+    const base::LogIndex agreed = later->second;
+    const auto lies_between = [&](const File& base) { return index < base.name.index && base.name.index < report; };
+    if (agreed != base::LogIndex() ? index > agreed : std::none_of(bases.begin(), bases.end(), lies_between)) return report;
+  }
+  return std::nullopt;
 }
 
 base::WallTime History::end_time() const {

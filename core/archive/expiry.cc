@@ -48,7 +48,7 @@ const File* oldest_needed_base(const Inventory& directory) {
     if (first == nullptr || first->source.application().empty()) first = &history;
 
     for (const File& base : history.bases) {
-      if (base.damage) continue;
+      if (base.damage || history.doubt_at(base.name.index)) continue;
       if (!is_same_cluster(history.source, first->source)) return newest;
       if (is_older_than_retention(base, directory) && running_time_of(base) >= earlier_end) newest = &base;
     }

@@ -1,7 +1,7 @@
 // core/archive/expiry.h: decides which files of an archive have expired. It reads no file, and removes none.
 //
 // Invariants:
-//   - A file expires only if a later base of the same archive replaces it.
+//   - A file expires only if a later base of the same archive replaces it, which is not in doubt (History::doubt_at()).
 //   - That base has been in the archive for the whole retention, in running time (log.proto). No jump of the wall clock makes it older.
 //   - The last point of an abandoned history (target.h) stays, because it may be the only copy of its writes.
 #pragma once

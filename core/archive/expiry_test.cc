@@ -201,6 +201,17 @@ TEST_CASE("a copy loses what the archiver has removed, once it has the base that
   CHECK(expired(11, {first, second}, {first, second}).empty());
 }
 
+TEST_CASE("a base that is in doubt replaces no earlier one") {
+  Model model;
+  model.begin_history(kOwnId * kHistoriesPerArchive + 1, 1);
+  model.index = 5;
+  model.add_base(false);
+  const Inventory directory{model.histories, model.histories.back(), {{99}, 99}, base::Duration(10)};
+  CHECK(find_expired(directory, names_of(model.histories)).has_value());
+  model.histories.back().divergences = {{base::LogIndex(6), base::LogIndex(4)}};
+  CHECK_FALSE(find_expired(directory, names_of(model.histories)).has_value());
+}
+
 TEST_CASE("nothing expires with a retention of 0, or beside a file of a later release") {
   Model model;
   model.begin_history(kOwnId * kHistoriesPerArchive + 1, 1);

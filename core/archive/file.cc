@@ -12,7 +12,9 @@
 #include "core/base/hash.h"
 #include "core/base/text.h"
 #include "core/node/log/log_api.h"
+#include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/parse.h"
+#include "core/replica/command.h"
 
 namespace archive::inline lockstep_internal {
 
@@ -42,6 +44,12 @@ bool is_same_source(const LogSource& one, const LogSource& other) {
 
 std::string source_text(const LogSource& source) {
   return base::escaped(source.application()) + ", cluster " + base::hex(source.cluster()) + ", lineage " + base::hex(source.lineage());
+}
+
+std::optional<base::LogIndex> reported_divergence(const LogEntry& entry) {
+  if (entry.kind() != static_cast<std::uint32_t>(base::EntryKind::command)) return std::nullopt;
+  const base::Result<replica::DecodedCommand> command = replica::decode_command(entry.data());
+  return command ? node::reported_divergence(command->bytes) : std::nullopt;
 }
 
 bool FileName::operator<(const FileName& other) const {

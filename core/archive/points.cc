@@ -111,6 +111,8 @@ base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const
 
 base::Result<bool> verify_point(Replay& replay) {
   for (const base::LogIndex point = replay.index(); replay.verified() < point || replay.doubt();) {
+    // The entries that follow have made the members differ, so their result says nothing about the point.
+    if (replay.lacks_trusted_hashes()) return false;
     base::Result<bool> has_stepped = replay.step();
     if (replay.has_diverged()) return explained(replay, has_stepped.error());
     if (!has_stepped.value_or(false)) return replay.verified() >= point && !replay.doubt();

@@ -28,7 +28,8 @@ base::Result<std::unique_ptr<Replay>> replay_to_index(ReplayHost& host, const Hi
 // Replays the history to the first point with that revision, unless a base already has the revision.
 base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const History& history, std::int64_t revision,
                                                          Warnings& warnings);
-// Goes on to the next member's hash, which covers the point. Returns false if the archive has none, or cannot be replayed that far.
+// Goes on to the next member's hash, which covers the point. Returns false if the archive has none before a divergence, or cannot be
+// replayed that far. After a base that is in doubt, it goes on past the divergence.
 base::Result<bool> verify_point(Replay& replay);
 
 // Restorable points that follow each other.

@@ -126,9 +126,10 @@ base::Status Replay::compare_hash() {
   if (expected != node::hash_bytes(machine().state_hash())) {
     has_diverged_ = true;
     if (doubt()) {
-      return base::fail(base::Code::damaged,
-                        "the file " + to_text(base_) + " is from a member that had diverged, as entry " + to_text(*doubt()) +
-                            " reports, or this is not the build that the members ran; move the file away to replay from an earlier base");
+      const bool has_earlier_base = history_.bases.front().name.index < base_.index;
+      return base::fail(base::Code::damaged, "the file " + to_text(base_) + " is from a member that had diverged, as entry " +
+                                                 to_text(*doubt()) + " reports, or this is not the build that the members ran" +
+                                                 (has_earlier_base ? "; move the file away to replay from an earlier base" : ""));
     }
     return base::fail(base::Code::damaged, "the replay's state after entry " + to_text(index_) + " differs from the member's, although " +
                                                "they were equal after entry " + to_text(verified_) +

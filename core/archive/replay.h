@@ -48,6 +48,8 @@ class Replay final : private replica::StateMachineListener, private io::Completi
   base::LogIndex verified() const { return verified_; }
   // Returns the entry that puts the base in doubt, unless a later hash has confirmed the replay.
   std::optional<base::LogIndex> doubt() const;
+  // The base is sound, but no hash can be trusted around the present entry.
+  bool lacks_trusted_hashes() const { return !doubt() && history_.doubt_at(index_); }
   // step() has failed because the state differs from a member's.
   bool has_diverged() const { return has_diverged_; }
 

@@ -44,7 +44,7 @@ void Writer::close() {
 base::Status Writer::open(base::WallTime now) {
   close();
   position_ = {};
-  last_archived_ = {};
+  last_archived_ = last_special_ = {};
   for (const std::string& name : {kNewBaseName, kNewLogName}) {
     if (base::Status removed = remove_file(disk_, name); !removed) return removed;
   }
@@ -100,8 +100,7 @@ base::Status Writer::load(const History& history) {
     if (file.summary.last == position_.last && file.summary.last_hash != 0) position_.last_hash = file.summary.last_hash;
   }
   position_.last_time = newest->summary.last_time;
-  position_.divergence = base::LogIndex(newest->header.divergence());
-  position_.base_needed_from = base::LogIndex(newest->header.base_needed_from());
+  position_.base_needed_from = last_special_ = base::LogIndex(newest->header.base_needed_from());
   const base::LogIndex base_index(position_.base.index());
   if (history.extent_from(base_index).last < position_.last) {
     position_.base_needed_from = std::max(position_.base_needed_from, base_index.next());
@@ -109,17 +108,18 @@ base::Status Writer::load(const History& history) {
   return newest->name.kind == FileName::Kind::open_log ? continue_log(newest->name, newest->header) : base::Status();
 }
 
-// Replaces the open file with a copy, whose header is up to date.
-base::Status Writer::continue_log(FileName name, Header header) {
+// Replaces the open file with a copy that has this header.
+base::Status Writer::continue_log(FileName name, const Header& header) {
   base::Result<FileReader> reader = FileReader::open(disk_, name);
   if (!reader) return base::fail(reader.error());
-  record_position(header);
   if (base::Status opened = open_log(header); !opened) return opened;
   for (Batch batch;;) {
     const base::Result<bool> has_batch = reader->next(batch);
     if (!has_batch) return base::fail(has_batch.error());
     if (!*has_batch) break;
-    note_special_entries(batch, log_->summary.last.next());  // the headers of releases up to 0.5.0 do not cover them
+    // The headers of releases up to 0.5.0 do not say from where a base is needed.
+    Header unused;
+    note_special_entries(batch, log_->summary.last.next(), unused);
     if (base::Status written = write(batch); !written) return written;
   }
   if (log_->summary.last != position_.last) return base::fail(base::Code::io, "two reads of " + to_text(name) + " differ");
@@ -135,13 +135,8 @@ Header Writer::header_for(base::LogIndex index, base::WallTime now) const {
   header.set_index(index.value());
   header.set_created_at(now.nanoseconds);
   header.set_running_time(running_time());
-  record_position(header);
+  header.set_base_needed_from(last_special_.value());
   return header;
-}
-
-void Writer::record_position(Header& header) const {
-  header.set_base_needed_from(position_.base_needed_from.value());
-  header.set_divergence(position_.divergence.value());
 }
 
 base::Status Writer::open_log(const Header& header) {
@@ -156,13 +151,21 @@ base::Status Writer::open_log(const Header& header) {
 // Returns whether the batch has an entry after which a new base is needed:
 //   - An amendment: a member may have applied the amended entry without it, and served it so.
 //   - The report of a divergence: the newest base may be from the member that differs.
-bool Writer::note_special_entries(const Batch& batch, base::LogIndex first) {
+// It notes those entries in the position and in the header.
+bool Writer::note_special_entries(const Batch& batch, base::LogIndex first, Header& header) {
   bool has_special_entry = false;
   base::LogIndex index = first;
   for (const LogEntry& entry : batch.entries()) {
-    if (entry.reports_divergence()) position_.divergence = std::max(position_.divergence, index);
-    if (entry.reports_divergence() || entry.is_amendment()) {
+    const std::optional<base::LogIndex> agreed = reported_divergence(entry);
+    if (agreed) {
+      lockstep::records::Divergence& divergence = *header.add_divergences();
+      divergence.set_reported_at(index.value());
+      divergence.set_agreed_index(agreed->value());
+    }
+    if (agreed || entry.is_amendment()) {
       position_.base_needed_from = std::max(position_.base_needed_from, index);
+      last_special_ = index;
+      header.set_base_needed_from(index.value());
       has_special_entry = true;
     }
     index = index.next();
@@ -186,12 +189,14 @@ base::Status Writer::append(Batch batch) {
     return {};
   }
   const bool is_new_file = !log_;
+  Header header = is_new_file ? header_for(position_.last.next(), now) : log_->header;
+  const bool has_special_entry = note_special_entries(batch, position_.last.next(), header);
   base::Status written;
-  if (note_special_entries(batch, position_.last.next()) && !is_new_file) written = continue_log(log_->name, log_->header);
   if (is_new_file) {
-    Header header = header_for(position_.last.next(), now);
     header.set_previous_index(last_archived_.value());
     written = open_log(header);
+  } else if (has_special_entry) {
+    written = continue_log(log_->name, header);
   }
   // It shows until when the entries of this batch were not committed.
   if (written && unwritten_ && !batch.entries().empty()) written = write(*unwritten_);
@@ -247,7 +252,7 @@ base::Status Writer::begin_history(const LogSource& source, std::uint32_t archiv
   position_ = {};
   position_.history = number;
   position_.source = source;
-  last_archived_ = {};
+  last_archived_ = last_special_ = {};
   return {};
 }
 

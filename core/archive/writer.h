@@ -5,7 +5,7 @@
 // Invariants:
 //   - A file gets a name of the archive only after its content is durable. Until then it has one of two temporary names.
 //   - At most one log file is open. Each of its batches is durable when append() returns.
-//   - The header of a log file covers its entries: it says from where a base is needed, so a restart reads no sealed file for that.
+//   - The header of a log file covers its entries: it says from where a base is needed, and which divergences they report.
 //   - A file is removed only when a later base is durable and has been verified (upkeep.h).
 //
 // A failed sync may leave bytes in the page cache that the disk lacks. So open() continues the open file in a copy, both after an error and
@@ -42,9 +42,8 @@ struct Position {
   Header base;                  // the header of the history's newest base; empty if it has none
   // An older base may not lead to `last`: a gap, an amendment, a divergence or a damaged file lies between them.
   base::LogIndex base_needed_from;
-  base::LogIndex divergence;  // the last entry that reports one
-  bool has_upkeep = false;    // Writer::continue_upkeep() has work
-  std::string damage;         // the last that was found
+  bool has_upkeep = false;  // Writer::continue_upkeep() has work
+  std::string damage;       // the last that was found
 
   bool has_usable_base() const { return base.index() > 0 && base::LogIndex(base.index()) >= base_needed_from; }
 };
@@ -103,10 +102,9 @@ class Writer {
   };
 
   base::Status load(const History& history);
-  base::Status continue_log(FileName name, Header header);
+  base::Status continue_log(FileName name, const Header& header);
   base::Status open_log(const Header& header);
-  bool note_special_entries(const Batch& batch, base::LogIndex first);
-  void record_position(Header& header) const;
+  bool note_special_entries(const Batch& batch, base::LogIndex first, Header& header);
   base::Status write(const Batch& batch);
   base::Status end_log();
   void mark_damaged(const FileName& name, const std::string& why);
@@ -121,6 +119,7 @@ class Writer {
   bool is_open_ = false;
   Position position_;
   base::LogIndex last_archived_;  // below position_.last after skip_to()
+  base::LogIndex last_special_;   // the last amendment or report of a divergence
   std::optional<OpenLog> log_;
   std::optional<Batch> unwritten_;  // the newest batch, if it has no news
   std::optional<NewBase> base_;

@@ -2,10 +2,13 @@
 
 #include <doctest/doctest.h>
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <set>
 
+#include "core/api/maintenance.pb.h"
 #include "core/archive/points.h"
+#include "core/node/command.h"
+#include "core/replica/command.h"
 #include "io/sim/simulation.h"
 
 namespace archive {
@@ -41,19 +44,26 @@ struct WriterFixture {
 File base_at(std::uint64_t index) { return {{FileName::Kind::base, 1, base::LogIndex(index), {}}, {}, {}, std::nullopt}; }
 
 TEST_CASE_FIXTURE(WriterFixture, "the report of a divergence is in a header as soon as it is archived") {
+  etcdserverpb::AlarmRequest alarm;
+  alarm.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
+  alarm.set_alarm(etcdserverpb::CORRUPT);
+  lockstep::records::Divergence divergence;
+  divergence.set_agreed_index(7);
   LogEntry report;
-  report.set_reports_divergence(true);
+  report.set_kind(static_cast<std::uint32_t>(base::EntryKind::command));
+  report.set_data(replica::encode_command({}, node::encode_command(node::kAlarmCommand, alarm) + divergence.SerializeAsString()));
+  const std::map<base::LogIndex, base::LogIndex> expected = {{base::LogIndex(12), base::LogIndex(7)}};
   SUBCASE("in a new file") { REQUIRE(writer->skip_to(base::LogIndex(11)).has_value()); }
   SUBCASE("in an open file") { append(); }
   append(report);
   CHECK_EQ(writer->position().base_needed_from, base::LogIndex(12));
-  CHECK(read_catalog(disk)->back().divergences == std::set{base::LogIndex(12)});
+  CHECK(read_catalog(disk)->back().divergences == expected);
 
   append();
   REQUIRE(writer->seal().has_value());
   restart();
   CHECK_EQ(writer->position().last, base::LogIndex(13));
-  CHECK_EQ(writer->position().divergence, base::LogIndex(12));
+  CHECK(read_catalog(disk)->back().divergences == expected);
 }
 
 TEST_CASE_FIXTURE(WriterFixture, "a restarted archiver still needs the base that an amendment in a sealed file calls for") {
@@ -68,12 +78,16 @@ TEST_CASE_FIXTURE(WriterFixture, "a restarted archiver still needs the base that
   CHECK(read_catalog(disk)->back().divergences.empty());
 }
 
-TEST_CASE("a divergence puts the base before it in doubt, and the hashes since that base") {
+TEST_CASE("a divergence puts all in doubt since the members agreed, or else since the last base") {
   History history;
   history.bases = {base_at(10), base_at(20), base_at(30)};
-  history.divergences = {base::LogIndex(30)};
+  history.divergences = {{base::LogIndex(30), {}}};
   for (const std::uint64_t index : {10U, 19U, 30U, 31U}) CHECK_FALSE(history.doubt_at(base::LogIndex(index)).has_value());
   for (const std::uint64_t index : {20U, 29U}) CHECK(history.doubt_at(base::LogIndex(index)) == base::LogIndex(30));
+
+  history.divergences = {{base::LogIndex(30), base::LogIndex(9)}};
+  for (const std::uint64_t index : {9U, 30U}) CHECK_FALSE(history.doubt_at(base::LogIndex(index)).has_value());
+  for (const std::uint64_t index : {10U, 20U, 29U}) CHECK(history.doubt_at(base::LogIndex(index)) == base::LogIndex(30));
 }
 
 TEST_CASE("after an error, a verification goes on from the next sound base of its range") {

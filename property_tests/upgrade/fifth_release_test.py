@@ -124,6 +124,19 @@ class FifthReleaseTest(CrashTest):  # type: ignore[misc]
         for archiver in (first_archiver, second_archiver):
             self.assertIn('The state equals the members', command(FAULTY, 'archive', 'verify', archiver.directory))
 
+    def test_the_archiver_leaves_a_diverged_member_of_that_release(self) -> None:
+        cluster = self.old_cluster(released('property_tests/crashes/faulty'))
+        cluster.bugs['m0'] = 'changed'
+        cluster.deploy('m1', FAULTY)  # with mixed builds the leader raises the alarm, and repairs nothing
+        cluster.deploy('m0', cluster.programs['m0'])
+        cluster.call_until_answered('Put', {'key': 'random', 'value': 'sound'})
+        archiver = self.archive(Path(LOCKSTEP), 'archive', cluster)
+        wait_until(lambda: 'may differ' in command(LOCKSTEP, 'archive', 'status', archiver.directory), 'the report of the divergence')
+        archiver.finish()
+        backup = Path(self.directory, 'backup')
+        command(FAULTY, 'archive', 'restore', archiver.directory, '--latest', '--output', backup)
+        self.assertIn('"sound"', command(FAULTY, 'dump', backup, '--table=rows'))
+
     def test_all_members_roll_back_under_load_until_the_upgrade_is_finalized(self) -> None:
         old = released('property_tests/crashes/faulty')
         cluster = self.old_cluster(old)

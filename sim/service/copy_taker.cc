@@ -18,6 +18,7 @@ CopyTaker::CopyTaker(io::sim::Node& node, CopyPlan plan) : world_(node.world()),
     options.members = plan_.members;
     options.files.file_time = std::chrono::seconds(3);
     options.base_delay_max = std::chrono::seconds(2);
+    if (plan_.base_interval != base::Duration()) options.base_interval = plan_.base_interval;
     archive::ArchiverListener& listener = *this;
     archiver_.emplace(world_, std::move(options), listener);
   });

@@ -19,7 +19,8 @@ namespace sim::service::inline lockstep_internal {
 struct CopyPlan {
   std::vector<io::Address> members;
   base::Duration archiver_delay{};
-  base::Duration end{};  // since the start of the run
+  base::Duration base_interval{};  // 0: the default
+  base::Duration end{};            // since the start of the run
   std::function<void(std::uint32_t member, const std::string& backup)> on_backup;
   // Called once, after the end, with the files by their names.
   std::function<void(std::map<std::string, std::string> files)> on_archive;

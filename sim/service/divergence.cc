@@ -1,5 +1,6 @@
 #include "sim/service/divergence.h"
 
+#include <algorithm>
 #include <array>
 #include <functional>
 #include <map>
@@ -36,6 +37,7 @@ constexpr const char* kRepairsDivergence = "repairs_divergence";
 constexpr const char* kWritesBetween = "writes_before_crash";
 constexpr const char* kTakesCopies = "takes_copies";  // with a second client
 constexpr const char* kArchiverDelay = "archiver_delay_ms";
+constexpr const char* kBaseInterval = "base_interval_s";
 
 // The cluster has had time to find the divergence after the faults, and the archiver to take a base.
 constexpr base::Duration kCopiesEnd = std::chrono::seconds(45);
@@ -98,15 +100,21 @@ void check_backup(Divergence& run, std::uint32_t member, const std::string& byte
                       "member " + member_name(member) + " has the CORRUPT alarm, but its backup lacks a row without saying so");
 }
 
-// Returns what is wrong with a restore to the archive's end, or an empty string.
+// Returns what is wrong with a restore to a base or to the archive's end, or an empty string.
 std::string check_archive(Divergence& run) {
-  const base::Result<ArchivedState> end = state_at_end(*run.archive, std::nullopt, [](const io::World& world) {
+  const MakeApplication make = [](const io::World& world) {
     return ::service::make_application(world, std::make_unique<Payments>(false, [](bool /*has_row*/) {}), {});
-  });
+  };
+  const auto is_sound = [&run](const ArchivedState& state) {
+    const auto sound = run.sound_states.find(state.index);
+    return sound != run.sound_states.end() && sound->second == state.hash;
+  };
+  if (!std::ranges::all_of(confirmed_bases(*run.archive, make), is_sound)) return "the archive confirms the base of a diverged member";
+
+  const base::Result<ArchivedState> end = state_at_end(*run.archive, std::nullopt, make);
   if (end && !end->is_in_doubt) {
     ++run.counts["archives_restored"];
-    const auto sound = run.sound_states.find(end->index);
-    return sound != run.sound_states.end() && sound->second == end->hash ? "" : "the archive restores the state of a diverged member";
+    return is_sound(*end) ? "" : "the archive restores the state of a diverged member";
   }
   if (run.alarmed_from.size() == run.plan.members && run.findings.exempt(Exemption::archive_without_sound_member)) return {};
   return "the archive cannot be restored although most members are sound (" + (end ? "its base is in doubt" : end.error().detail) + ")";
@@ -243,7 +251,10 @@ class DivergenceRun final : public Tenant {
     std::vector<io::Address> members;
     for (std::uint32_t member = 0; member < run_.plan.members; ++member) members.push_back(client_address(member));
     if (client == 0) return std::make_unique<DivergenceClient>(node, run_, std::move(members));
-    CopyPlan copies{std::move(members), std::chrono::milliseconds(run_.size(kArchiverDelay)), kCopiesEnd,
+    CopyPlan copies{std::move(members),
+                    std::chrono::milliseconds(run_.size(kArchiverDelay)),
+                    std::chrono::seconds(run_.size(kBaseInterval) % 60),
+                    kCopiesEnd,
                     [this](std::uint32_t member, const std::string& bytes) { check_backup(run_, member, bytes); },
                     [this](std::map<std::string, std::string> files) { run_.archive = std::move(files); }};
     return std::make_unique<CopyTaker>(node, std::move(copies));
@@ -292,6 +303,7 @@ class DivergenceScenario final : public Scenario {
       plan.clients = 2;
       plan.sizes[kTakesCopies] = 1;
       plan.sizes[kArchiverDelay] = 1 + decisions.below(kArchiverDelay, {}, 8000);
+      if (decisions.below(kBaseInterval, {}, 2) == 0) plan.sizes[kBaseInterval] = 2;
     }
 
     constexpr std::array kKinds = {ActionKind::power_loss, ActionKind::process_kill, ActionKind::pause, ActionKind::partition};

@@ -10,7 +10,6 @@
 #include "core/node/lineage/claim.h"
 #include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/request/running_application.h"
-#include "core/replica/command.h"
 #include "io/work_list.h"
 
 namespace node::inline lockstep_internal {
@@ -19,12 +18,6 @@ namespace {
 
 // A page ends with the entry that exceeds this.
 constexpr std::size_t kLogPageBytes = 256U << 10U;
-
-bool is_divergence_report(const base::Entry& entry) {
-  if (entry.kind != base::EntryKind::command) return false;
-  const base::Result<replica::DecodedCommand> command = replica::decode_command(entry.bytes());
-  return command && reports_divergence(command->bytes);
-}
 
 }  // namespace
 
@@ -141,7 +134,6 @@ void LogApi::add_entries(base::LogIndex first, lockstep::records::FollowResponse
     served.set_data(std::string(entry.bytes()));
     for (const std::string_view amendment : *amendments) served.add_amendments(std::string(amendment));
     served.set_is_amendment(gate != nullptr && replica::entry_amended_by(entry, *gate).has_value());
-    served.set_reports_divergence(is_divergence_report(entry));
     bytes += entry.bytes().size() + kEntryOverheadBytes;
   }
   context_.loop.budget().pay(io::Work::row_copied, static_cast<std::uint64_t>(response.entries_size()));

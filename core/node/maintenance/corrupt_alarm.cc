@@ -2,8 +2,7 @@
 
 #include <utility>
 
-#include <utility>
-
+#include "core/api/log.pb.h"
 #include "core/api/maintenance.pb.h"
 #include "core/node/command.h"
 #include "core/node/level_list.h"
@@ -13,12 +12,15 @@ namespace node::inline lockstep_internal {
 
 namespace {
 
-std::string activation(etcdserverpb::AlarmType alarm, base::MemberId member) {
+std::string activation(etcdserverpb::AlarmType alarm, base::MemberId member, base::LogIndex agreed) {
   etcdserverpb::AlarmRequest request;
   request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
   request.set_alarm(alarm);
   request.set_memberid(member.value());
-  return encode_command(kAlarmCommand, request);
+  // Every release ignores the further field when it applies the command.
+  lockstep::records::Divergence divergence;
+  divergence.set_agreed_index(agreed.value());
+  return encode_command(kAlarmCommand, request) + divergence.SerializeAsString();
 }
 
 }  // namespace
@@ -31,23 +33,27 @@ bool may_be_corrupt(const Machine& machine) {
   return has_corrupt_alarm(machine, machine.member()) || has_corrupt_alarm(machine, base::MemberId::none);
 }
 
-bool reports_divergence(std::string_view command) {
+std::optional<base::LogIndex> reported_divergence(std::string_view command) {
+  if (!command.starts_with(static_cast<char>(kAlarmCommand))) return std::nullopt;
   etcdserverpb::AlarmRequest request;
-  if (!command.starts_with(static_cast<char>(kAlarmCommand)) || !parse(request, command.substr(1))) return false;
+  lockstep::records::Divergence divergence;
+  if (!parse(request, command.substr(1)) || !parse(divergence, command.substr(1))) return std::nullopt;
   const bool is_notice = request.alarm() == etcdserverpb::NONE && request.memberid() != 0;
-  return request.action() == etcdserverpb::AlarmRequest::ACTIVATE && (request.alarm() == etcdserverpb::CORRUPT || is_notice);
+  const bool is_report =
+      request.action() == etcdserverpb::AlarmRequest::ACTIVATE && (request.alarm() == etcdserverpb::CORRUPT || is_notice);
+  return is_report ? std::optional(base::LogIndex(divergence.agreed_index())) : std::nullopt;
 }
 
-void CorruptAlarm::announce_repair(base::MemberId member, std::function<void()> on_applied) {
+void CorruptAlarm::announce_repair(base::MemberId member, base::LogIndex agreed, std::function<void()> on_end) {
   if (context_.is_stopped) return;
-  on_announced_ = std::move(on_applied);
-  static_cast<void>(announcer_.propose_in_term(activation(etcdserverpb::NONE, member)));
+  on_announced_ = std::move(on_end);
+  if (!announcer_.propose_in_term(activation(etcdserverpb::NONE, member, agreed))) on_announced_();
 }
 
-void CorruptAlarm::raise(base::MemberId member) {
+void CorruptAlarm::raise(base::MemberId member, base::LogIndex agreed) {
   if (context_.is_stopped || has_corrupt_alarm(context_.machine, member)) return;
   if (context_.machine.members().level() < Level::alarms) return;
-  wanted_.insert(member);
+  wanted_.emplace(member, agreed);
   propose_next();
 }
 
@@ -58,13 +64,13 @@ void CorruptAlarm::stop() {
 }
 
 void CorruptAlarm::propose_next() {
-  while (!wanted_.empty() && has_corrupt_alarm(context_.machine, *wanted_.begin())) wanted_.erase(wanted_.begin());
+  while (!wanted_.empty() && has_corrupt_alarm(context_.machine, wanted_.begin()->first)) wanted_.erase(wanted_.begin());
   if (wanted_.empty() || context_.is_stopped) return;
-  if (!reconciler_.propose_in_term(activation(etcdserverpb::CORRUPT, *wanted_.begin()))) wanted_.clear();
+  if (!reconciler_.propose_in_term(activation(etcdserverpb::CORRUPT, wanted_.begin()->first, wanted_.begin()->second))) wanted_.clear();
 }
 
 void CorruptAlarm::on_raised() {
-  const std::string member = to_text(*wanted_.begin());
+  const std::string member = to_text(wanted_.begin()->first);
   context_.world.observer.log(io::Level::error, "alarm raised",
                               {{"alarm", std::string_view("CORRUPT")}, {"member-id", std::string_view(member)}});
   propose_next();

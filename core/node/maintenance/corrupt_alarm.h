@@ -4,7 +4,8 @@
 #pragma once
 
 #include <functional>
-#include <set>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,8 +21,9 @@ bool has_corrupt_alarm(const Machine& machine, base::MemberId member);
 // Whether the alarm names this member, or no member. Its state may then lack acknowledged writes, and must not be copied.
 bool may_be_corrupt(const Machine& machine);
 
-// Whether the command raises the alarm, or is a notice from CorruptAlarm::announce_repair().
-bool reports_divergence(std::string_view command);
+// Returns nullopt unless the command raises the alarm, or is a notice from CorruptAlarm::announce_repair(). Otherwise returns the last entry
+// after which the members agreed, or 0 if the command does not say.
+std::optional<base::LogIndex> reported_divergence(std::string_view command);
 
 class CorruptAlarm {
  public:
@@ -31,10 +33,12 @@ class CorruptAlarm {
 
   // Raises the alarm for `member`, or with MemberId::none for the cluster if the faulty member is unknown. Does nothing if the alarm is
   // already active, or if the feature level is too low for alarms.
-  void raise(base::MemberId member);
-  // Notes in the log that `member` has fenced a diverged store, so that archivers stop trusting what it has served. The notice activates
-  // the alarm NONE, which changes no state at any feature level with alarms. `on_applied` is not called if the proposal is lost.
-  void announce_repair(base::MemberId member, std::function<void()> on_applied);
+  // `agreed` is the last entry after which the members' states were equal, if that is known.
+  void raise(base::MemberId member, base::LogIndex agreed = {});
+  // Notes in the log that `member` has a diverged store and repairs it, so that archivers stop trusting what it has served. The notice
+  // activates the alarm NONE, which changes no state. `on_end` follows unless stop() comes first, also if the proposal fails, and may be
+  // called from within the replica.
+  void announce_repair(base::MemberId member, base::LogIndex agreed, std::function<void()> on_end);
   void stop();  // no effect when idle
 
  private:
@@ -42,12 +46,11 @@ class CorruptAlarm {
   void propose_next();
 
   Context& context_;
-  std::set<base::MemberId> wanted_;
-  Reconciler reconciler_{context_, [this](const Reconciler::Result& result) { result ? on_raised() : stop(); }};  // for wanted_'s first
+  std::map<base::MemberId, base::LogIndex> wanted_;  // with the agreed index
+  Reconciler reconciler_{context_,
+                         [this](const Reconciler::Result& result) { result ? on_raised() : wanted_.clear(); }};  // for wanted_'s first
   std::function<void()> on_announced_;
-  Reconciler announcer_{context_, [this](const Reconciler::Result& result) {
-                          if (result) on_announced_();
-                        }};
+  Reconciler announcer_{context_, [this](const Reconciler::Result& /*result*/) { on_announced_(); }};
 };
 
 }  // namespace node

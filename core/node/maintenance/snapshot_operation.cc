@@ -71,7 +71,8 @@ void SnapshotOperation::on_half_close() {
 void SnapshotOperation::begin() {
   if (const std::optional<ErrorId> refused = context_.callers.refused_as_admin(*call_)) return finish(to_status(*refused));
   if (content_ == SnapshotContent::backup && !context_.application->has_data_for_backup()) {
-    return finish({rpc::StatusCode::unavailable, "lockstep: this new cluster has no data for a backup yet; try again when it serves"});
+    return finish(
+        {rpc::StatusCode::unavailable, "lockstep: this new cluster or standby has no data for a backup yet; try again when it serves"});
   }
   const bool insists = context_.application->serves_reads_if_corrupt() || call_->metadata(kAllowCorruptMetadata).has_value();
   allows_corrupt_ = content_ == SnapshotContent::backup && insists;

@@ -70,7 +70,6 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
     if (!message.marks().empty()) states[one.member] = hashes_of(message);
     reports[one.member] = std::move(message);
   }
-  announce_repairs(reports);
   std::set<base::MemberId> learners;
   for (const raft::Member& member : context_.replica.configuration().members) {
     if (member.is_learner) learners.insert(member.id);
@@ -98,19 +97,11 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
                                {"member-in-minority", std::string_view(difference->member == base::MemberId::none ? "unknown" : member)}});
   if (!difference->is_certain && ++undecided_count_ < kUndecidedMax) return;
   undecided_count_ = 0;
+  const base::LogIndex last_equal = last_equal_index(states, known);
+  const base::LogIndex agreed(context_.world.random.replay_hook().number(last_equal.value()));
   // A member that has settled an undecided difference may have a copy of either side, and may have restarted since.
-  if (known.contains(base::MemberId::none) || !repair(*difference, reports)) alarm_.raise(difference->member);
-  if (!context_.is_stopping) context_.application->on_state_difference(difference->member, last_equal_index(states, known));
-}
-
-// The leader that has asked for a repair may be gone, or may be the repaired member. So each leader announces the repairs that members
-// report. A repeated notice only costs the archiver a base.
-void StateCheck::announce_repairs(const Reports& reports) {
-  for (const auto& [member, report] : reports) {
-    const std::pair store(member, report.store_generation());
-    if (!report.has_diverged_recently() || announced_.contains(store)) continue;
-    return alarm_.announce_repair(member, [this, store] { announced_.insert(store); });
-  }
+  if (known.contains(base::MemberId::none) || !repair(*difference, reports, agreed)) alarm_.raise(difference->member, agreed);
+  if (!context_.is_stopping) context_.application->on_state_difference(difference->member, last_equal);
 }
 
 // Members that a crashed handler blocks may be waiting for this leader's snapshot, so a majority must have caught up without it.
@@ -129,7 +120,7 @@ void StateCheck::hand_over(const MemberStates& states) {
 }
 
 // A divergence comes from a bug or from bad memory, and the majority may be the one that is wrong. So only an isolated case is repaired.
-bool StateCheck::repair(const StateDifference& difference, const Reports& reports) {
+bool StateCheck::repair(const StateDifference& difference, const Reports& reports, base::LogIndex agreed) {
   const auto named = reports.find(difference.member);
   if (named == reports.end() || !named->second.may_repair() || context_.config.self_repair == RepairMode::off) return false;
   if (context_.machine.members().level() < Level::self_repair) return false;
@@ -141,32 +132,40 @@ bool StateCheck::repair(const StateDifference& difference, const Reports& report
   }
   repaired_ = difference.member;
   repaired_at_ = now;
-  const std::string reason = "the store differs from that of a majority of the voters at log index " + to_text(difference.index);
-  if (difference.member == context_.replica.identity().member) {
-    context_.repairs->fence_diverged(reason);
-    return true;
-  }
-  lockstep::records::FenceRequest request;
-  request.set_cluster_id(named->second.cluster_id());
-  request.set_member_id(named->second.member_id());
-  request.set_store_generation(named->second.store_generation());
-  request.set_reason(reason);
   fencing_ = difference.member;
-  notice_.begin(peers_of(context_.replica.configuration(), base::MemberId::none)[fencing_], kPeerFencePath, request.SerializeAsString(),
-                std::chrono::seconds(5));
+  agreed_ = agreed;
+  fence_.set_cluster_id(named->second.cluster_id());
+  fence_.set_member_id(named->second.member_id());
+  fence_.set_store_generation(named->second.store_generation());
+  fence_.set_reason("the store differs from that of a majority of the voters at log index " + to_text(difference.index));
+  alarm_.announce_repair(fencing_, agreed_, [this] {
+    if (fencing_ != base::MemberId::none && !std::exchange(is_fence_due_, true)) context_.loop.at_end_of_turn(*this);
+  });
   return true;
+}
+
+// The notice has ended, and the member that it names must now stop serving.
+void StateCheck::on_end_of_turn() {
+  is_fence_due_ = false;
+  if (fencing_ == context_.replica.identity().member) {
+    fencing_ = base::MemberId::none;
+    return context_.repairs->fence_diverged(fence_.reason());
+  }
+  notice_.begin(peers_of(context_.replica.configuration(), base::MemberId::none)[fencing_], kPeerFencePath, fence_.SerializeAsString(),
+                std::chrono::seconds(5));
 }
 
 void StateCheck::on_damage_reported(bool is_confirmed) {
   const base::MemberId member = std::exchange(fencing_, base::MemberId::none);
-  // The member may take long to return, or may never do so.
-  is_confirmed ? alarm_.announce_repair(member, [] {}) : alarm_.raise(member);
+  is_confirmed ? alarm_.announce_repair(member, agreed_, [] {}) : alarm_.raise(member, agreed_);
 }
 
 void StateCheck::break_off() {
   undecided_count_ = 0;
   applied_before_ = {};
   notice_.stop();
+  context_.loop.forget(*this);
+  is_fence_due_ = false;
   if (std::exchange(fencing_, base::MemberId::none) != base::MemberId::none) repaired_ = {};
 }
 

@@ -78,6 +78,21 @@ base::Result<ArchivedState> state_at_end(const std::map<std::string, std::string
   return state;
 }
 
+std::vector<ArchivedState> confirmed_bases(const std::map<std::string, std::string>& files, const MakeApplication& make) {
+  SimulatedReplayHost host(1, files, make);
+  std::vector<ArchivedState> confirmed;
+  const std::vector<archive::History> histories = archive::read_catalog(host.archive()).value_or(std::vector<archive::History>());
+  for (const archive::History& history : histories) {
+    for (const archive::File& base : history.bases) {
+      const base::Result<std::unique_ptr<archive::Replay>> replay = archive::Replay::open(host, history, base);
+      if (!replay) continue;
+      const ArchivedState state{(*replay)->index(), (*replay)->machine().state_hash()};
+      if (verify_point(**replay).value_or(false)) confirmed.push_back(state);
+    }
+  }
+  return confirmed;
+}
+
 void ArchiveOracle::on_applied(base::LogIndex index, const base::Hash128& state) {
   if (index.value() == states_.size() + 1) states_.push_back(state);
 }

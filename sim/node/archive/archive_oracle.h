@@ -36,6 +36,9 @@ struct ArchivedState {
 base::Result<ArchivedState> state_at_end(const std::map<std::string, std::string>& files, std::optional<std::uint64_t> history,
                                          const MakeApplication& make);
 
+// Restores the state of each base in turn, and returns those that `archive restore` would call confirmed.
+std::vector<ArchivedState> confirmed_bases(const std::map<std::string, std::string>& files, const MakeApplication& make);
+
 // An archive at one moment.
 struct ArchiveCopy {
   std::map<std::string, std::string> files;  // by name
