@@ -89,7 +89,7 @@ class KillsTest(CrashTest):
     def test_no_file_of_the_notes_is_mapped(self) -> None:
         """A store into a mapping waits while the disk is frozen, and ends the process if a full disk needs a block for it."""
         cluster = self.cluster(1)
-        self.assertNotIn('/crashes/', Path(f'/proc/{cluster.processes["m0"].pid}/maps').read_text(encoding='utf-8'))
+        self.assertNotIn('/m0/crashes/', Path(f'/proc/{cluster.processes["m0"].pid}/maps').read_text(encoding='utf-8'))
         self.assertTrue(Path(self.directory, 'm0/crashes/running-1').exists())
 
     @slow  # type: ignore[misc]

@@ -136,9 +136,9 @@ void ServiceOracle::on_first_applied(base::LogIndex index, const Changes& change
   const Committed& committed = log_[index.value() - 1];
   work_.check_changes(entries_[index.value() - 1].entry, changes, committed.settled, committed.version);
   const std::string difference = apply_and_compare(definition_, changes, committed.effect.changes, applied_rows_);
-  if (difference.empty()) return;
-  findings_.safety(Inspection::kName, "entry " + base::to_text(index) + " leaves other rows than the log gives (" + difference + ")",
-                   {.index = index});
+  if (difference.empty() || wrong_entry_) return;
+  wrong_entry_ = {
+      Inspection::kName, "entry " + base::to_text(index) + " leaves other rows than the log gives (" + difference + ")", {.index = index}};
 }
 
 // Whether an attempt may have reached a member after half of its key's lifetime. A frozen member has it in its socket at once.
@@ -477,6 +477,7 @@ void ServiceOracle::check_progress(base::Duration now) {
 }
 
 void ServiceOracle::at_end(base::Duration now) {
+  if (wrong_entry_) findings_.safety(wrong_entry_->oracle, wrong_entry_->message, wrong_entry_->subject);
   check_progress(now);
   const base::Duration settled_at = now - *wait_limit({});
   const bool has_settled = settled_at >= faults_until_;

@@ -155,7 +155,7 @@ class ServiceOracle {
     Reference::Settled settled = {};
     std::uint32_t version = 0;
   };
-  struct Stall {
+  struct LateFinding {
     std::string_view oracle;
     std::string message;
     Subject subject;
@@ -204,7 +204,9 @@ class ServiceOracle {
   base::Duration full_until_{};                       // the last moment at which work may have waited for space
   base::LogIndex settled_index_;
   std::size_t request_bytes_max_ = 0;
-  std::optional<Stall> stall_;  // reported at the end, when the engine knows whether the cluster had to recover
+  // It is reported at the end, because a wrong response or a difference between members says more about the cause.
+  std::optional<LateFinding> wrong_entry_;
+  std::optional<LateFinding> stall_;  // reported at the end, when the engine knows whether the cluster had to recover
 };
 
 }  // namespace sim::service
