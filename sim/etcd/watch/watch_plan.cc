@@ -128,7 +128,11 @@ class WatchDrawer {
     WatchLine line;
     line.kind = WatchLineKind::cancel;
     line.number = static_cast<std::uint32_t>(lines_.size());
-    add_after(0, creation(kCreationsMax));
+    // It reads no history, because the cluster may already be judged as idle.
+    WatchLine watcher = creation(kCreationsMax);
+    watcher.from.reset();
+    watcher.is_at_edge = false;
+    add_after(0, watcher);
     add_after(1, line);
     line.kind = WatchLineKind::progress;
     add_after(4, line);
