@@ -22,11 +22,20 @@ tl::unexpected<base::Error> explained(const Replay& replay, const base::Error& e
 
 tl::unexpected<base::Error> unreachable(const Extent& extent) { return stopped_at(extent.last, base::Code::not_found, extent.reason); }
 
+// Whether an earlier base that is not in doubt leads to `index`, with the same build.
+bool has_trusted_substitute(const History& history, const File& doubted, base::LogIndex index) {
+  return std::any_of(history.bases.begin(), history.bases.end(), [&](const File& other) {
+    const bool is_trusted = other.name.index < doubted.name.index && !other.damage && !history.doubt_at(other.name.index);
+    return is_trusted && other.header.software() == doubted.header.software() && history.extent_from(other.name.index).last >= index;
+  });
+}
+
 // Opens the newest base up to `index` that is sound, and from which the log is whole up to `index`.
 base::Result<std::unique_ptr<Replay>> open_base(ReplayHost& host, const History& history, base::LogIndex index, Warnings& warnings) {
   std::string unusable;
   for (auto base = history.bases.rbegin(); base != history.bases.rend(); ++base) {
     if (base->name.index > index) continue;
+    if (history.doubt_at(base->name.index) && has_trusted_substitute(history, *base, index)) continue;
     if (const Extent extent = history.extent_from(base->name.index); extent.last < index && !base->damage) {
       return stopped_at(extent.last, base::Code::not_found, unusable + extent.reason);
     }
