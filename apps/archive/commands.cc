@@ -33,8 +33,8 @@ bool print_history(const History& history) {
         ", log files: " + std::to_string(history.logs.size()));
   for (const Range& range : ranges_of(history)) print_range(history, range);
   for (const auto& [entry, agreed] : history.divergences) {
-    print("  Entry " + to_text(entry) + " reports that a member's state may differ, so no base or hash before it is trusted from " +
-          (agreed != base::LogIndex() ? "index " + to_text(agreed.next()) : "the last base") + " on.");
+    print("  Entry " + to_text(entry) + " reports that a member's state may differ, so no base or hash before it is trusted from index " +
+          to_text(agreed.next()) + " on.");
   }
   const std::vector<std::string> faults = faults_of(history);
   for (const std::string& fault : faults) print("  error: " + fault);

@@ -1,6 +1,7 @@
 #include "core/archive/catalog.h"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -69,10 +70,25 @@ void drop_overlapping_logs(History& history) {
   logs = std::move(kept);
 }
 
+// For a report in `log` that does not say where the members agreed. A member gives a base only while it reaches the leader, which compares it
+// every few seconds. So this puts the last base before the report in doubt, and those of the minutes before it.
+base::LogIndex assumed_agreement(const History& history, const File& log, base::LogIndex report) {
+  constexpr base::Duration kUnnoticedTime = std::chrono::minutes(10);
+  base::LogIndex first_doubted = report;
+  for (auto base = history.bases.rbegin(); base != history.bases.rend(); ++base) {
+    if (base->name.index >= report) continue;
+    const bool is_recent = base->header.running_time() >= log.header.running_time() - kUnnoticedTime.count();
+    if (first_doubted != report && !is_recent) break;
+    first_doubted = base->name.index;
+  }
+  return first_doubted > base::LogIndex() ? first_doubted.previous() : first_doubted;
+}
+
 void collect_divergences(History& history) {
-  for (const File& file : history.logs) {
-    for (const lockstep::records::Divergence& one : file.header.divergences()) {
-      history.divergences.emplace(base::LogIndex(one.reported_at()), base::LogIndex(one.agreed_index()));
+  for (const File& log : history.logs) {
+    for (const lockstep::records::Divergence& one : log.header.divergences()) {
+      const base::LogIndex report(one.reported_at());
+      history.divergences[report] = one.agreed_index() != 0 ? base::LogIndex(one.agreed_index()) : assumed_agreement(history, log, report);
     }
   }
 }
@@ -151,10 +167,7 @@ base::Status History::check_formats() const {
 
 std::optional<base::LogIndex> History::doubt_at(base::LogIndex index) const {
   for (auto later = divergences.rbegin(); later != divergences.rend() && later->first > index; ++later) {
-    const base::LogIndex report = later->first;
-    const base::LogIndex agreed = later->second;
-    const auto lies_between = [&](const File& base) { return index < base.name.index && base.name.index < report; };
-    if (agreed != base::LogIndex() ? index > agreed : std::none_of(bases.begin(), bases.end(), lies_between)) return report;
+    if (index > later->second) return later->first;
   }
   return std::nullopt;
 }

@@ -48,13 +48,13 @@ struct History {
   std::vector<File> logs;
   std::vector<std::string> warnings;
   base::WallTime foreign_until;  // the end of the files that have this history's number, but another source
-  // The entries that report a divergence, each with the last one after which the members agreed, or 0 if that is unknown.
+  // The entries that report a divergence, each with the last one after which the members agreed.
   std::map<base::LogIndex, base::LogIndex> divergences;
 
   // Fails if a later release has written a file.
   base::Status check_formats() const;
-  // A member serves its state for a while after it has diverged. So bases and hashes are in doubt from the agreed index to the report, or
-  // from the last base before the report if that index is unknown. Returns the report's index, or nullopt if there is no doubt at `index`.
+  // A member serves its state for a while after it has diverged. So bases and hashes are in doubt from the agreed index to the report.
+  // Returns the report's index, or nullopt if there is no doubt at `index`.
   std::optional<base::LogIndex> doubt_at(base::LogIndex index) const;
   // Returns when the history's last base or batch was received.
   base::WallTime end_time() const;

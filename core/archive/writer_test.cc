@@ -78,13 +78,8 @@ TEST_CASE_FIXTURE(WriterFixture, "a restarted archiver still needs the base that
   CHECK(read_catalog(disk)->back().divergences.empty());
 }
 
-TEST_CASE("a divergence puts all in doubt since the members agreed, or else since the last base") {
+TEST_CASE("a divergence puts all in doubt since the members agreed") {
   History history;
-  history.bases = {base_at(10), base_at(20), base_at(30)};
-  history.divergences = {{base::LogIndex(30), {}}};
-  for (const std::uint64_t index : {10U, 19U, 30U, 31U}) CHECK_FALSE(history.doubt_at(base::LogIndex(index)).has_value());
-  for (const std::uint64_t index : {20U, 29U}) CHECK(history.doubt_at(base::LogIndex(index)) == base::LogIndex(30));
-
   history.divergences = {{base::LogIndex(30), base::LogIndex(9)}};
   for (const std::uint64_t index : {9U, 30U}) CHECK_FALSE(history.doubt_at(base::LogIndex(index)).has_value());
   for (const std::uint64_t index : {10U, 20U, 29U}) CHECK(history.doubt_at(base::LogIndex(index)) == base::LogIndex(30));
