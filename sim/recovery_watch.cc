@@ -128,7 +128,9 @@ void RecoveryWatch::on_broken(std::uint32_t member) {
 // A client notices a dead connection only when it next uses it.
 void RecoveryWatch::on_waited(const ClientWait& wait) {
   const bool may_be_half_open = course_.faults.node.half_open_per_million > 0 && has_lost_power_;
-  if (!may_be_half_open || wait.member == ClientWait::kLeader) steady_.on_waited(wait, now());
+  // A service's client does not say which member it uses, and so needs them all.
+  const bool has_connection = wait.member != ClientWait::kLeader || wait.needs == ClientWait::Needs::all_members;
+  if (!may_be_half_open || !has_connection) steady_.on_waited(wait, now());
   else course_.findings.exempt(Exemption::waits_on_dead_connections);
 }
 

@@ -8,6 +8,7 @@
 
 #include "sim/node/client/client_kind.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/oracles/hindrances.h"
 #include "sim/plan/draft.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/action_run.h"
@@ -158,6 +159,23 @@ void add_last_actions(const Workload& workload, Decisions& decisions, Plan& plan
     line.call.timeout = seconds(12);
     append_client({{plan.clients, 0, plan.faults_until + seconds(10), to_text(line)}}, plan);
   }
+}
+
+void add_unhindered_waits(const Workload& workload, Decisions& decisions, Plan& plan) {
+  constexpr std::uint32_t kTries = 24;
+  if (decisions.below("plan-unhindered-waits", {}, 3) != 0) return;
+  // The first waiting calls may use up what earlier writes have left for them.
+  std::array<std::vector<Operation>, 2> clients;
+  for (std::uint32_t number = 0; number < kTries; ++number) {
+    Line line = draw_line(workload, decisions, plan.clients, number);
+    line.call.timeout = milliseconds(2500);
+    const bool waits = begins_with_waiting(workload, line);
+    std::vector<Operation>& lines = clients.at(waits ? 0 : 1);
+    const base::Duration delay = waits ? base::Duration() : milliseconds(200) * (1 + std::ssize(lines));
+    lines.push_back({plan.clients + (waits ? 0 : 1), number, plan.faults_until + kUnhinderedAfter + delay, to_text(line)});
+  }
+  if (clients[0].empty() || clients[1].empty()) return;
+  for (std::vector<Operation>& lines : clients) append_client(std::move(lines), plan);
 }
 
 void add_actions_before_upgrade(const Workload& workload, Decisions& decisions, Plan& plan) {

@@ -29,6 +29,9 @@ void draw_workload(const Workload& workload, io::sim::Decisions& decisions, cons
 // Appends a client for each action, which runs it once after the faults. So every method that the workload calls must respond.
 void add_last_actions(const Workload& workload, io::sim::Decisions& decisions, Plan& plan);
 
+// In a third of the seeds, appends a client that waits and one that writes, long after the faults. Only then is every wait judged.
+void add_unhindered_waits(const Workload& workload, io::sim::Decisions& decisions, Plan& plan);
+
 // If the plan schedules an upgrade, appends a client that fills the tables and starts work just before it.
 void add_actions_before_upgrade(const Workload& workload, io::sim::Decisions& decisions, Plan& plan);
 

@@ -202,6 +202,7 @@ class ServiceScenario final : public Scenario {
     draw_looks(decisions, plan);
     if (covers_all_versions) draw_old_version(decisions, plan);
     if (plan.scenario == kLifeScenario) draw_finalizer(decisions, plan);
+    if (plan.scenario == "single" || plan.scenario == "cluster") add_unhindered_waits(workload_, decisions, plan);
     return plan;
   }
 
