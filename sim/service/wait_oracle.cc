@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/service/client/client.h"
 #include "sim/exemptions.h"
 #include "sim/oracles/steady_progress_oracle.h"
 
@@ -58,16 +57,13 @@ std::optional<base::Duration> WaitOracle::take_stream_check(base::Duration now) 
 
 void WaitOracle::on_stream_waiting() { report_client_wait("a stream's next message", kStreamInterval); }
 
-// A client fails over by itself, so any member may have its call. It notices a member that has vanished only by its timeout.
+// A client fails over by itself, so any member may have its call. Its longest timeout has passed when all members count as free.
 void WaitOracle::report_client_wait(std::string_view what, base::Duration waited) {
   if (!judge_) return;
   const bool may_be_refused = plan_.sizes.contains("held_call_bytes") || plan_.sizes.contains("memory_limit_bytes");
   if (may_be_refused && findings_.exempt(Exemption::waits_with_memory_limit)) return;
-  judge_({.member = ClientWait::kLeader,
-          .what = what,
-          .waited = waited,
-          .lead_time = ::service::Client::kAttemptTimeoutMax,
-          .needs = ClientWait::Needs::all_members});
+  judge_(
+      {.member = ClientWait::kLeader, .what = what, .waited = waited, .survives_election = true, .needs = ClientWait::Needs::all_members});
 }
 
 }  // namespace sim::service
