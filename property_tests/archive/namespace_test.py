@@ -104,7 +104,7 @@ class NamespaceTest(unittest.TestCase):
             os.utime(base, (0, 0))  # as old as that of an idle cluster
         retry(lambda: command(*rclone, 'copy', *upload), 'the upload', timeout=TIMEOUT, interval=1)
         history = next(archiver.directory.glob('base-*')).name.split('-')[1]
-        expired, foreign = f'base-{history}-{0:014}', f'base-001-{1:014}'
+        expired, foreign = f'base-{history}-{1:014}', f'base-001-{1:014}'
         for name in (expired, foreign):
             command(*rclone, 'touch', f's3:archive/{name}')
         [daily_job] = re.findall(r'rclone lsf .*', (ROOT / 'docs/operating/archive.md').read_text(encoding='utf-8'))
