@@ -1,6 +1,8 @@
 #include "sim/service/wait_oracle.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 
 #include "sim/exemptions.h"
 #include "sim/oracles/steady_progress_oracle.h"
@@ -14,10 +16,26 @@ static_assert(WaitOracle::kStreamInterval > kStallMax);
 
 }  // namespace
 
+WaitOracle::WaitOracle(const Plan& plan, const Replay& replay, Findings& findings, Counts& counts)
+    : plan_(plan), replay_(replay), findings_(findings), counts_(counts) {
+  // A client begins each disturbance itself, so one that is due during a pause follows that.
+  std::map<std::uint32_t, base::Duration> ends;
+  for (const Operation& line : plan.operations) {
+    std::optional<Disturbance> one = parse_disturbance(line).value_or(std::nullopt);
+    if (!one) continue;
+    one->at = std::max(one->at, ends[line.client]);
+    ends[line.client] = one->at + one->lasting;
+    disturbances_.push_back(*one);
+  }
+}
+
 void WaitOracle::advance(base::Duration now) {
   const bool has_alarm = replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE);
   is_busy_ = has_alarm || !replay_.is_founded() || replay_.has_upgrade_work() || replay_.needs_operator();
   if (is_busy_) busy_until_ = now;
+  for (const Disturbance& one : disturbances_) {
+    if (one.at <= now) busy_until_ = std::max(busy_until_, std::min(now, one.at + one.lasting));
+  }
 }
 
 // The leader has one round of ticks in flight at a time. So the exact limit applies to a timer that is set, and whose leader has had no tick
@@ -62,6 +80,8 @@ void WaitOracle::report_client_wait(std::string_view what, base::Duration waited
   if (!judge_) return;
   const bool may_be_refused = plan_.sizes.contains("held_call_bytes") || plan_.sizes.contains("memory_limit_bytes");
   if (may_be_refused && findings_.exempt(Exemption::waits_with_memory_limit)) return;
+  // Clients have the addresses of all machines, and wait for their connection to one that is no member.
+  if (plan_.spares > 0 && findings_.exempt(Exemption::call_at_lost_member)) return;
   judge_(
       {.member = ClientWait::kLeader, .what = what, .waited = waited, .survives_election = true, .needs = ClientWait::Needs::all_members});
 }

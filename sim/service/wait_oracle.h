@@ -9,8 +9,10 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "sim/oracles/client_wait.h"
+#include "sim/plan/draft.h"
 #include "sim/plan/plan.h"
 #include "sim/service/replay.h"
 #include "sim/service/workload.h"
@@ -26,8 +28,7 @@ class WaitOracle {
   static constexpr base::Duration kStreamInterval = std::chrono::seconds(1);
 
   // All references outlive it.
-  WaitOracle(const Plan& plan, const Replay& replay, Findings& findings, Counts& counts)
-      : plan_(plan), replay_(replay), findings_(findings), counts_(counts) {}
+  WaitOracle(const Plan& plan, const Replay& replay, Findings& findings, Counts& counts);
   // Nothing is judged without this.
   void report_to(std::function<void(const ClientWait&)> judge) { judge_ = std::move(judge); }
 
@@ -49,8 +50,9 @@ class WaitOracle {
   Findings& findings_;
   Counts& counts_;
   std::function<void(const ClientWait&)> judge_;
+  std::vector<Disturbance> disturbances_;  // of any client
   bool is_busy_ = true;
-  base::Duration busy_until_{};  // the last time at which the service's state may have delayed a call
+  base::Duration busy_until_{};  // the last time at which the service's state, or a client's own pause, may have delayed a call
   base::Duration streams_checked_at_{};
   base::Term term_;
   bool has_stamp_ = false;  // an entry of `term_` has advanced the clock
