@@ -20,7 +20,7 @@ constexpr std::size_t kRoom = 256U << 10U;  // each way
 
 // The carrier and the handler of the tunnel.
 struct Ends final : TunnelCarrier, io::StreamHandler {
-  Ends() : loop(sim.add_node("m1").world().loop), tunnel(std::make_unique<Tunnel>(loop, "somebody", Options().tunnel_buffer_bytes)) {
+  Ends() : loop(sim.add_node("m1").world().loop), tunnel(std::make_unique<Tunnel>(loop, "client", Options().tunnel_buffer_bytes)) {
     tunnel->set_handler(*this);
   }
   void carry(std::string_view bytes) override { carried += bytes; }

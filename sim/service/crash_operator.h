@@ -1,8 +1,7 @@
 // sim/service/crash_operator.h: the client that arms the bugs of handlers (handler_bugs.h), and acts as the cluster's operator.
 //
 //   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `replay`, `read`, `tick`, `memory`, `read-memory`, `kills`,
-//                  `repeated-kills`,
-//                  `hook`, `fill` or `storing`
+//                  `repeated-kills`, `hook`, `fill` or `storing`
 //   throw KIND     lets handlers throw (exceptions.h): `once`, `always` or `calls`
 //   manual alarm   raises the CORRUPT alarm by hand, and disarms it ten seconds later
 //
