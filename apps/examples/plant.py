@@ -234,8 +234,8 @@ SWITCHED = {
     'features-empty-scan': ('lockstep/scan.cc', 'if (!rows.tracks_scans) return next;',
                             'if (!rows.tracks_scans || (BUG && !next)) return next;'),
     # Erasing a row wakes nothing.
-    'features-erase-wakes-none': ('core/service/request/waiters.cc', '  set_wake_key(key_, table, key);',
-                                  '  if (BUG && !is_put) return;\n  set_wake_key(key_, table, key);'),
+    'features-erase-wakes-none': ('core/service/request/waiters.cc', '  set_wake_key(key_, table, key, limits_);',
+                                  '  if (BUG && !is_put) return;\n  set_wake_key(key_, table, key, limits_);'),
     # A stream begins without a read index.
     'features-no-read-index': ('core/service/request/stream.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
     # A live query does not notice that its slow client has caught up.

@@ -302,7 +302,8 @@ void Archiver::take_base_if_due(const Response& response) {
   if (!is_detached_ && response.applied().index() < position().base_needed_from.value()) return;
   world_.observer.log(io::Level::info, "taking a base", {{"member", to_text(member())}, {"software", response.software()}});
   BaseDownloadListener& listener = *this;
-  download_ = std::make_unique<BaseDownload>(world_.clock, *channel_, *credentials_, response.software(), writer_, listener);
+  download_ = std::make_unique<BaseDownload>(world_.clock, *channel_, *credentials_, response.software(), options_.files.step_bytes,
+                                             writer_, listener);
 }
 
 void Archiver::on_base_begun(base::LogIndex index) {

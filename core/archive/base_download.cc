@@ -9,8 +9,8 @@
 namespace archive::inline lockstep_internal {
 
 BaseDownload::BaseDownload(io::Clock& clock, rpc::Channel& channel, const rpc::CallOptions& options, std::string software,
-                           WriterQueue& writer, BaseDownloadListener& listener)
-    : clock_(clock), channel_(channel), software_(std::move(software)), writer_(writer), listener_(listener) {
+                           std::size_t piece_bytes, WriterQueue& writer, BaseDownloadListener& listener)
+    : clock_(clock), channel_(channel), software_(std::move(software)), piece_bytes_(piece_bytes), writer_(writer), listener_(listener) {
   channel_.open_stream(node::kLogBasePath, options, *this);
   channel_.send(*this, {});
   channel_.half_close(*this);
@@ -28,7 +28,6 @@ void BaseDownload::submit(WriterQueue::Work work, std::function<void()> then) {
 }
 
 void BaseDownload::on_message(std::string_view message) {
-  constexpr std::size_t kPieceBytes = 1U << 20U;
   const rpc::Status malformed{rpc::StatusCode::internal, "the member has sent something that is no snapshot"};
   etcdserverpb::SnapshotResponse response;
   if (!node::parse(response, message)) return listener_.on_base_ended(malformed);
@@ -43,7 +42,7 @@ void BaseDownload::on_message(std::string_view message) {
         [index, software = software_, now = clock_.wall_now()](Writer& writer) { return writer.begin_base(index, software, now); });
     listener_.on_base_begun(index);
   }
-  if (piece_.size() >= kPieceBytes) write_piece();
+  if (piece_.size() >= piece_bytes_) write_piece();
 }
 
 void BaseDownload::write_piece() {

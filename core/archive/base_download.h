@@ -25,8 +25,8 @@ class BaseDownloadListener {
 class BaseDownload final : private rpc::ClientCall {
  public:
   // All references outlive it. Destroying it cancels the download.
-  BaseDownload(io::Clock& clock, rpc::Channel& channel, const rpc::CallOptions& options, std::string software, WriterQueue& writer,
-               BaseDownloadListener& listener);
+  BaseDownload(io::Clock& clock, rpc::Channel& channel, const rpc::CallOptions& options, std::string software, std::size_t piece_bytes,
+               WriterQueue& writer, BaseDownloadListener& listener);
   BaseDownload(const BaseDownload&) = delete;
   BaseDownload& operator=(const BaseDownload&) = delete;
   ~BaseDownload();
@@ -40,6 +40,7 @@ class BaseDownload final : private rpc::ClientCall {
   io::Clock& clock_;
   rpc::Channel& channel_;
   const std::string software_;
+  const std::size_t piece_bytes_;
   WriterQueue& writer_;
   BaseDownloadListener& listener_;
   bool has_begun_ = false;

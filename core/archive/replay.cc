@@ -140,11 +140,11 @@ base::Status Replay::compare_hash() {
 }
 
 base::Result<bool> Replay::step(std::string* response) {
-  constexpr std::uint64_t kUnwrittenBytesMax = 16U << 20U;
+  const std::uint64_t unwritten_max = 16 * host_.piece_bytes();
   // The store writes its rows only between turns.
-  if (host_.world().loop.budget().spent() >= io::kTurnShare || machine().unmaterialised_bytes() >= kUnwrittenBytesMax) {
+  if (host_.world().loop.budget().spent() >= io::kTurnShare || machine().unmaterialised_bytes() >= unwritten_max) {
     host_.run_turn(false);
-    const base::Status waited = wait_until([this] { return machine().unmaterialised_bytes() < kUnwrittenBytesMax; });
+    const base::Status waited = wait_until([&] { return machine().unmaterialised_bytes() < unwritten_max; });
     if (!waited) return base::fail(waited.error());
   }
   if (base::Result<bool> has_entry = read_entry(); !has_entry || !*has_entry) return has_entry;
@@ -213,7 +213,6 @@ base::Status Replay::run_job(sqlite::RowSnapshot& rows, const std::function<base
 }
 
 base::Status Replay::write_backup(const MakeBackup& make, const std::function<base::Status(std::string_view)>& write) {
-  constexpr std::size_t kPieceBytes = 1U << 20U;
   // The removal of compacted revisions would fill the -wal file that the reader pins.
   const auto is_at_rest = [this] {
     return !machine().is_removing() && machine().backend().stored_batch() >= machine().backend().newest_batch();
@@ -223,11 +222,12 @@ base::Status Replay::write_backup(const MakeBackup& make, const std::function<ba
   if (!rows) return scratch_error(rows.error());
   ASSERT((*rows)->applied().index == index_);
   const std::unique_ptr<node::BackupSource> backup = make(machine(), (*rows)->applied());
+  const std::size_t piece_bytes = host_.piece_bytes();
   std::string piece;
   for (const bool is_measured : {false, true}) {
     for (base::Result<bool> has_more = true; *has_more; piece.clear()) {
       base::Status done = run_job(**rows, [&](sqlite::Rows& its_rows) -> base::Status {
-        has_more = is_measured ? backup->write_some(its_rows, kPieceBytes, piece) : backup->measure_some(its_rows);
+        has_more = is_measured ? backup->write_some(its_rows, piece_bytes, piece) : backup->measure_some(its_rows, piece_bytes);
         return has_more ? base::Status() : base::fail(has_more.error());
       });
       if (done) done = write(piece);

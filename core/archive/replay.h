@@ -29,6 +29,8 @@ class ReplayHost {
   // The operator has interrupted the command, and the replay fails with `unavailable`.
   virtual bool is_interrupted() { return false; }
   virtual bool compares_hashes() { return true; }
+  // A backup is written in pieces of this size. The replay waits for the scratch store while that has sixteen times as much to write.
+  virtual std::size_t piece_bytes() { return 1U << 20U; }
 
  protected:
   ~ReplayHost() = default;

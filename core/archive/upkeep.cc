@@ -41,14 +41,13 @@ base::Status Upkeep::begin(std::vector<History> histories, std::uint32_t current
 
 // Returns false at the end of the file.
 base::Result<bool> Upkeep::read_some() {
-  constexpr std::size_t kStepBytes = 4U << 20U;
   if (!reader_) {
     base::Result<FileReader> opened = FileReader::open(disk_, unread_.front());
     if (!opened) return base::fail(opened.error());
     reader_.emplace(std::move(*opened));
   }
   std::string record;
-  for (std::size_t bytes = 0; bytes < kStepBytes; bytes += record.size()) {
+  for (std::size_t bytes = 0; bytes < step_bytes_; bytes += record.size()) {
     if (base::Result<bool> has_record = reader_->next(record); !has_record || !*has_record) return has_record;
   }
   return true;

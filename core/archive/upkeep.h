@@ -24,14 +24,15 @@ base::Status remove_file(io::Disk& disk, const std::string& name);
 class Upkeep {
  public:
   // With a retention of 0 nothing expires.
-  Upkeep(io::Disk& disk, base::Duration retention) : disk_(disk), retention_(retention) {}
+  Upkeep(io::Disk& disk, base::Duration retention, std::uint64_t step_bytes)
+      : disk_(disk), retention_(retention), step_bytes_(step_bytes) {}
 
   // Begins a pass over a whole catalog. `current` is the number of the history that the archiver writes.
   base::Status begin(std::vector<History> histories, std::uint32_t current, const ArchiveTime& now);
   bool is_idle() const { return unread_.empty(); }
   bool is_expiring() const { return expiry_.has_value(); }
 
-  // Reads a few megabytes, so that the log does not wait. Returns a file that it has found damaged or missing. Requires: !is_idle().
+  // Reads about `step_bytes`. Returns a file that it has found damaged or missing. Requires: !is_idle().
   base::Result<std::optional<FileName>> step();
   // What this process has found, by the file's name.
   const std::map<std::string, std::string>& damage() const { return damage_; }
@@ -43,6 +44,7 @@ class Upkeep {
 
   io::Disk& disk_;
   const base::Duration retention_;
+  const std::uint64_t step_bytes_;
   std::deque<FileName> unread_;
   std::optional<FileReader> reader_;  // reads the first file in `unread_`
   std::optional<Expiry> expiry_;      // while that file is the base that it keeps

@@ -29,6 +29,7 @@ struct WriterOptions {
   base::Duration file_time = std::chrono::minutes(1);
   std::uint64_t file_bytes = 16U << 20U;
   base::Duration retention = std::chrono::hours(7 * 24);  // every point of this time stays restorable; 0: nothing expires
+  std::uint64_t step_bytes = 1U << 20U;                   // one job writes or verifies about this much, so that the log does not wait
 };
 
 // Where the archive ends.
@@ -50,7 +51,8 @@ struct Position {
 
 class Writer {
  public:
-  Writer(io::Disk& disk, const WriterOptions& options) : disk_(disk), options_(options), upkeep_(disk, options.retention) {}
+  Writer(io::Disk& disk, const WriterOptions& options)
+      : disk_(disk), options_(options), upkeep_(disk, options.retention, options.step_bytes) {}
 
   const Position& position() const { return position_; }
   // Sets the clock that measures the running time. Call it before each of the other functions.

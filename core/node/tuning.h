@@ -76,6 +76,21 @@ struct Tuning {
   std::uint64_t store_batch_bytes = 4U << 20U;            // sqlite::BackendOptions
   std::uint64_t cold_row_threads = 4;                     // sqlite::BackendOptions
   std::uint64_t restart_lag_entries = 1000;               // a voter that lags further prevents planned restarts
+  std::uint64_t successor_lag_entries = 1000;             // a repaired member that lags further is not promoted yet
+  std::uint64_t abandoned_proposals = 1000;               // replica::Options
+  std::uint64_t recent_state_hashes = 8192;               // a peer can ask for the state hash after one of this many entries
+  std::uint64_t store_readers_max = 4;                    // of backups and hashes; each holds back old data in the store, and some memory
+  std::uint64_t backup_chunks_per_turn = 8;
+  std::uint64_t backup_freed_on_loop_bytes = 256U << 10U;  // a worker frees a backup that holds more memory
+  std::uint64_t log_page_bytes = 256U << 10U;              // a response to an archiver ends with the entry that exceeds this
+  std::uint64_t json_on_loop_bytes = 16U << 10U;           // a worker converts a larger request of etcd's JSON gateway
+  std::uint64_t json_piece_bytes = 32U << 10U;             // of a response, converted in one step
+  std::uint64_t small_answer_bytes = 64U << 10U;           // rpc::ServerOptions
+  std::uint64_t free_calls = 64;                           // rpc::ServerOptions
+  std::uint64_t stream_window_bytes = 1U << 20U;           // rpc::ServerOptions
+  std::uint64_t socket_write_bytes = 256U << 10U;          // rpc::ServerOptions
+  std::uint64_t compression_bytes_per_turn = 48U << 10U;   // rpc::CompressionLimits
+  std::uint64_t compressed_part_bytes = 1U << 20U;         // rpc::CompressionLimits
 
   base::Duration log_proof_delay = std::chrono::milliseconds(100);    // wal::Options::idle_proof_delay
   base::Duration log_retry_delay = std::chrono::milliseconds(200);    // wal::Options::room_retry_delay

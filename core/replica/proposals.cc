@@ -42,8 +42,7 @@ void Proposals::abandon(Proposal& proposal) {
 
 // While there is no leader nobody else takes them out.
 void Proposals::forget_abandoned() {
-  constexpr std::uint64_t kNotWorthIt = 1000;
-  if (queued_.size() < 2 * queued_count_ + kNotWorthIt) return;
+  if (queued_.size() < 2 * queued_count_ + abandoned_max_) return;
   queued_.erase(std::remove_if(queued_.begin(), queued_.end(), [](const QueuedCommand& one) { return one.record == nullptr; }), queued_.end());
 }
 

@@ -50,7 +50,7 @@ class Proposal : public ProposalTicket {
 
 class Proposals {
  public:
-  explicit Proposals(std::uint64_t places) : places_(places) {}
+  Proposals(std::uint64_t places, std::uint64_t abandoned_max) : abandoned_max_(abandoned_max), places_(places) {}
 
   struct Batch {
     raft::Propose propose;
@@ -104,6 +104,7 @@ class Proposals {
   void forget(Proposal& proposal);  // nobody waits for it here
   void forget_abandoned();
 
+  const std::uint64_t abandoned_max_;
   std::uint64_t next_request_id_ = 0;
   std::map<std::uint64_t, Proposal*> waiting_;  // by request id
   ProposalQuota places_;                               // of those

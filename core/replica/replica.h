@@ -78,6 +78,7 @@ struct Options {
   std::uint64_t catch_up_entries = 5000;
   std::uint64_t truncate_step_entries = 1000;  // not for fewer than this
   std::uint64_t cut_entries_max = 10'000;      // nor more in one turn: to free a lot takes time
+  std::uint64_t abandoned_proposals = 1000;    // removing fewer from the queue is not worth a pass over it
   std::size_t snapshots_max = 2;               // being read for others at a time
 
   base::Duration group_commit_interval{};  // the longest wait of a proposal for others (group_commit.h)
@@ -310,7 +311,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
     Replica& replica;
   };
 
-  Proposals proposals_{options_.unapplied_entries_max};
+  Proposals proposals_{options_.unapplied_entries_max, options_.abandoned_proposals};
   RateLimiter pace_;
   PaceTimer pace_timer_{*this};
   GroupCommit group_commit_{{options_.group_commit_interval, options_.group_commit_entries, options_.group_commit_bytes}};

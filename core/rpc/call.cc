@@ -290,7 +290,7 @@ void Call::on_overdue(base::Duration patience) {
 }
 
 bool Call::is_held_back() const {
-  return stage_ != Stage::open || is_decompressing() || paused_ || queue_.size() > kStreamWindowBytes || connection_->is_holding_back();
+  return stage_ != Stage::open || is_decompressing() || paused_ || queue_.size() > connection_->core().options.stream_window_bytes || connection_->is_holding_back();
 }
 
 // --- compressed requests ---
@@ -404,7 +404,7 @@ void Call::on_timer() { abort({StatusCode::deadline_exceeded, "context deadline 
 void Call::consume(std::size_t size) {
   nghttp2_session& session = connection_->session();
   // A stream whose answers are not read either gets no more window than one that was paused.
-  if (paused_ || queue_.size() > kStreamWindowBytes) {
+  if (paused_ || queue_.size() > connection_->core().options.stream_window_bytes) {
     unconsumed_ += size;
     nghttp2_session_consume_connection(&session, size);
     return;
@@ -413,7 +413,7 @@ void Call::consume(std::size_t size) {
 }
 
 void Call::release_window() {
-  if (paused_ || queue_.size() > kStreamWindowBytes) return;
+  if (paused_ || queue_.size() > connection_->core().options.stream_window_bytes) return;
   nghttp2_session_consume_stream(&connection_->session(), stream_id_, std::exchange(unconsumed_, 0));
 }
 
@@ -430,10 +430,11 @@ void Call::respond(std::string_view message) {
   ASSERT(stage_ == Stage::open);
   ASSERT(has_request_);
   if (message.size() > kSendBytesMax) return fail(too_large_to_send(message.size()));
-  if (message.size() > kLargeAnswerBytes) use_ = io::MemoryUse::answers;
+  const bool is_large = message.size() > connection_->core().options.small_answer_bytes;
+  if (is_large) use_ = io::MemoryUse::answers;
   route_->counts.send(message.size());
-  watched_.answer(message.size() > kLargeAnswerBytes ? std::string_view() : message, message.size());
-  if (answers_in_gzip() && Compression::is_large(message.size())) return pack_answer({std::string(message)});
+  watched_.answer(is_large ? std::string_view() : message, message.size());
+  if (answers_in_gzip() && connection_->core().compression.is_large(message.size())) return pack_answer({std::string(message)});
   push({message});
   answer({});
 }

@@ -82,7 +82,7 @@ std::unique_ptr<CompressionJob> Compression::pack_large(std::vector<std::string>
 }
 
 void Compression::pack_some() {
-  std::size_t work = kPackLargeWork;
+  std::size_t work = limits_.bytes_per_turn;
   while (!compression_.is_empty() && work > 0) {
     CompressionJob& job = compression_.front();
     if (begun_compressing_ != &job) {
@@ -102,7 +102,7 @@ void Compression::pack_some() {
     const bool is_done = job.next_part_ == job.parts_.size();
     if (is_done) large_gzip_.end();
     record_length(large_gzip_.packed());
-    if (is_done || large_gzip_.packed().size() >= kPartBytes) job.packed_.push_back(std::exchange(large_gzip_.packed(), {}));
+    if (is_done || large_gzip_.packed().size() >= limits_.part_bytes) job.packed_.push_back(std::exchange(large_gzip_.packed(), {}));
     if (!is_done) return;
     begun_compressing_ = nullptr;
     job.unlink();
@@ -114,8 +114,8 @@ void Compression::pack_some() {
 
 void Compression::on_end_of_turn() {
   is_next_turn_asked_ = false;
-  unpack_work_ = kUnpackWork;
-  pack_work_ = kPackWork;
+  unpack_work_ = 2 * limits_.bytes_per_turn;
+  pack_work_ = limits_.bytes_per_turn;
   unpack_some();
   pack_some();
   if (decompressing_.is_empty()) gunzip_.clear();

@@ -15,6 +15,7 @@
 
 #include "core/base/intrusive_list.h"
 #include "core/rpc/gzip.h"
+#include "core/rpc/server.h"
 #include "io/loop.h"
 #include "io/replay_hook.h"
 
@@ -54,7 +55,8 @@ class CompressionJob final : public base::ListNode<CompressionJob> {
 
 class Compression final : private io::EndOfTurn {
  public:
-  explicit Compression(io::Loop& loop, io::ReplayHook& replay_hook = io::no_replay_hook()) : loop_(loop), replay_hook_(replay_hook) {}
+  explicit Compression(io::Loop& loop, io::ReplayHook& replay_hook = io::no_replay_hook(), CompressionLimits limits = {})
+      : loop_(loop), replay_hook_(replay_hook), limits_(limits) {}
   ~Compression() { loop_.forget(*this); }
   Compression(const Compression&) = delete;
   Compression& operator=(const Compression&) = delete;
@@ -67,7 +69,7 @@ class Compression final : private io::EndOfTurn {
   // Compresses the parts as one message, which is valid until the next call. Returns nullopt if the message should be sent uncompressed.
   std::optional<std::string_view> pack(std::initializer_list<std::string_view> parts);
   // Whether a message is too large to compress in one turn.
-  static bool is_large(std::size_t size) { return size + kMessageWork > kPackWork; }
+  bool is_large(std::size_t size) const { return size + kMessageWork > limits_.bytes_per_turn; }
   std::unique_ptr<CompressionJob> pack_large(std::vector<std::string> parts, CompressionListener& listener);
 
  private:
@@ -80,25 +82,20 @@ class Compression final : private io::EndOfTurn {
   void record_length(std::string& packed);
   void forget(const CompressionJob& job);
 
-  // These allowances are in bytes. On a 2 GHz core they take at most 5 ms in total, or 8 ms if calls arrive before the allowance is
-  // renewed.
-  static constexpr std::size_t kUnpackWork = 96U << 10U;
-  static constexpr std::size_t kPackWork = 48U << 10U;
-  static constexpr std::size_t kPackLargeWork = 48U << 10U;
-  static constexpr std::size_t kMessageWork = 1U << 10U;  // the fixed cost of a message
-  static constexpr std::size_t kPartBytes = 1U << 20U;    // a large response is stored and sent in parts of about this size
+  static constexpr std::size_t kMessageWork = 1U << 10U;  // the fixed cost of a message, in bytes
 
   io::Loop& loop_;
   io::ReplayHook& replay_hook_;
+  const CompressionLimits limits_;
   Gunzip gunzip_;
   Gzip gzip_;
   Gzip large_gzip_;
   base::IntrusiveList<CompressionJob> decompressing_;
   base::IntrusiveList<CompressionJob> compression_;
-  const CompressionJob* begun_decompressing_ = nullptr;  // the first job of its list, if gunzip_ has started on it
-  const CompressionJob* begun_compressing_ = nullptr;    // the same for compression
-  std::size_t unpack_work_ = kUnpackWork;                // left in this turn
-  std::size_t pack_work_ = kPackWork;
+  const CompressionJob* begun_decompressing_ = nullptr;   // the first job of its list, if gunzip_ has started on it
+  const CompressionJob* begun_compressing_ = nullptr;     // the same for compression
+  std::size_t unpack_work_ = 2 * limits_.bytes_per_turn;  // left in this turn
+  std::size_t pack_work_ = limits_.bytes_per_turn;
   bool is_next_turn_asked_ = false;
 };
 

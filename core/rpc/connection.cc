@@ -21,7 +21,6 @@ constexpr std::size_t kWaitingFramesMax = 10'000;
 constexpr std::size_t kWaitingFramesMin = 256;  // the same when memory is short
 // What the ledger counts for an open stream, and for its headers. The first streams and usual headers are free.
 constexpr std::size_t kExchangeBytes = 2U << 10U;
-constexpr std::size_t kFreeExchanges = 64;
 constexpr std::size_t kFreeHeaderBytes = 2U << 10U;
 constexpr std::size_t kKeptHeaderBytesMax = 6 * kMetadataBytesMax;  // metadata, and five headers that a call keeps apart
 constexpr std::size_t kWriteBytesMin = 16U << 10U;  // about one frame
@@ -139,7 +138,8 @@ void Connection::start_http2() {
   const int rv = nghttp2_session_server_new2(&session, core_.callbacks.get(), this, core_.option.get());
   ASSERT(rv == 0);
   session_.reset(session);
-  submit_settings(*session_, {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, core_.options.concurrent_streams_max}, kStreamWindowBytes);
+  submit_settings(*session_, {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, core_.options.concurrent_streams_max},
+                  core_.options.stream_window_bytes);
   stage_ = Stage::http2;
 }
 
@@ -220,7 +220,7 @@ void Connection::flush() {
 void Connection::flush_http2() {
   ASSERT(!in_session_);
   in_session_ = true;
-  const std::size_t write_bytes = std::min(SessionOutput::kWriteBytes, std::max(memory_->stream_bytes_max(), kWriteBytesMin));
+  const std::size_t write_bytes = std::min(core_.options.write_bytes, std::max(memory_->stream_bytes_max(), kWriteBytesMin));
   const SessionOutput::Flushed flushed = output_.flush(*session_, *stream_, core_.scratch, write_bytes);
   in_session_ = false;
   count_kept(output_.unsent_bytes(), output_.written_bytes());
@@ -286,7 +286,7 @@ void Connection::on_next_turn() {
   // Paid before it is done, for that decides how many others go on in this turn. It is copied twice, and the kernel hands it over.
   constexpr std::uint64_t kCopies = 4;
   if (std::exchange(goes_on_writing_, false)) {
-    const std::size_t bytes = std::min(queued_bytes_, SessionOutput::kWritesPerFlush * SessionOutput::kWriteBytes);
+    const std::size_t bytes = std::min(queued_bytes_, SessionOutput::kWritesPerFlush * core_.options.write_bytes);
     core_.world.loop.budget().pay(io::Work::kilobyte, kCopies * bytes / 1024);
   }
   if (!streams_to_end_.empty()) end_endless_streams();
@@ -323,7 +323,8 @@ bool Connection::has_too_much_output() const {
 }
 
 bool Connection::exceeds_stream_share() const {
-  return call_count_ > kFreeExchanges && queued_for(io::MemoryUse::streams) / kFreeExchanges > memory_->stream_bytes_max();
+  const std::size_t free_calls = core_.options.free_calls;
+  return call_count_ > free_calls && queued_for(io::MemoryUse::streams) / free_calls > memory_->stream_bytes_max();
 }
 
 bool Connection::makes_requests_wait() const { return has_too_much_output() || (feeding_ != nullptr && feeding_->is_over()); }
@@ -519,7 +520,7 @@ void Connection::on_call_headers_end(std::int32_t stream_id) {
 // A few bytes of HPACK open a stream, or repeat a header of kilobytes.
 void Connection::count_exchange(Exchange& call) {
   const std::size_t header_bytes = std::min(*std::exchange(header_bytes_, std::nullopt), kKeptHeaderBytesMax);
-  const std::size_t bytes = (call_count_ > kFreeExchanges ? kExchangeBytes : 0) + (header_bytes > kFreeHeaderBytes ? header_bytes : 0);
+  const std::size_t bytes = (call_count_ > core_.options.free_calls ? kExchangeBytes : 0) + (header_bytes > kFreeHeaderBytes ? header_bytes : 0);
   call.lacks_memory = bytes > 0 && !memory_->has_room_for_costly_call();
   memory_->change(io::MemoryUse::requests, call.counted_bytes, bytes);
 }

@@ -113,7 +113,7 @@ class StreamCall : public CallContext {
   // before that counts once.
   virtual void want_room() = 0;
   virtual void finish(const Status& status) = 0;  // after everything queued; the call is gone when it returns
-  // Back-pressure: while paused the client's window is not opened again, so that at most kStreamWindowBytes
+  // Back-pressure: while paused the client's window is not opened again, so that at most `stream_window_bytes`
   // more arrive through on_message().
   virtual void pause_receiving(bool paused) = 0;
 
@@ -146,9 +146,6 @@ class StreamHandler {
 // Of one message; what grpc-go sends at most, and clients can receive.
 inline constexpr std::size_t kSendBytesMax = 2147483647;
 Status too_large_to_send(std::size_t size);
-// A larger response counts as io::MemoryUse::answers.
-inline constexpr std::size_t kLargeAnswerBytes = 64U << 10U;
-
 // What a sender may have under way before the receiver has taken it.
 inline constexpr std::size_t kStreamWindowBytes = 1U << 20U;
 inline constexpr std::size_t kConnectionWindowBytes = 16U << 20U;
@@ -170,6 +167,13 @@ struct HttpLimits {
   base::Duration body_timeout = std::chrono::seconds(30);   // from the end of the head
   base::Duration answer_timeout = std::chrono::seconds(30);  // for the client to take some of it
   base::Duration idle_timeout = std::chrono::minutes(2);    // between two requests
+};
+
+struct CompressionLimits {
+  // Of the responses that a turn compresses whole. It also compresses as much of large responses, and decompresses twice as much. On a 2 GHz
+  // core these take at most 5 ms in total, or 8 ms if calls arrive before the allowance is renewed.
+  std::size_t bytes_per_turn = 48U << 10U;
+  std::size_t part_bytes = 1U << 20U;  // a large response is stored and sent in parts of about this size
 };
 
 struct ServerOptions {
@@ -195,7 +199,12 @@ struct ServerOptions {
   HttpAccess* http_access = nullptr;  // is asked before each page; null: nobody is
   CallObserver* watch = nullptr;         // outlives the server; null: calls are not observed
   std::size_t parked_calls_max = 1000;  // of a connection, that wait for their turn or for room; beyond: REFUSED_STREAM
-  std::size_t overdue_per_turn = 500;   // unfinished requests of a connection that one turn ends
+  std::size_t overdue_per_turn = 500;   // unfinished requests of a connection that one turn ends, and unread outputs that it checks
+  std::size_t small_answer_bytes = 64U << 10U;  // a larger response counts as io::MemoryUse::answers
+  std::size_t free_calls = 64;                  // each further call of a connection counts against the memory limit
+  std::size_t stream_window_bytes = kStreamWindowBytes;
+  std::size_t write_bytes = 256U << 10U;  // about the most that one write to a socket has
+  CompressionLimits compression;
 };
 
 // What a listener is for. Who asks for anything else there is turned away.

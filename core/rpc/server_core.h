@@ -45,7 +45,7 @@ struct ServerCore {
   io::MemoryLedger& memory = options.memory != nullptr ? *options.memory : own_memory;
   io::MemoryLedger own_http_memory{world.loop};
   io::MemoryLedger& http_memory = options.http_memory != nullptr ? *options.http_memory : own_http_memory;
-  UnreadOutputs untaken{world.clock, options.take_timeout};
+  UnreadOutputs untaken{world.clock, options.take_timeout, options.overdue_per_turn};
 };
 
 }  // namespace rpc

@@ -4,7 +4,6 @@ namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::uint64_t kTakenBytesMin = 16U << 10U;  // less than this does not count as progress
-constexpr int kSeenPerTurn = 500;
 
 }  // namespace
 
@@ -24,10 +23,10 @@ void UnreadOutputs::put_last(UnreadOutput& output, std::uint64_t written_bytes) 
 // One timer serves all outputs.
 void UnreadOutputs::on_timer() {
   const base::Instant now = clock_.now();
-  for (int count = 0; !outputs_.is_empty(); ++count) {
+  for (std::size_t count = 0; !outputs_.is_empty(); ++count) {
     UnreadOutput& output = outputs_.front();
     const base::Instant due = output.since_ + timeout_;
-    if (now < due || count == kSeenPerTurn) return clock_.arm(*this, due);
+    if (now < due || count == checks_per_turn_) return clock_.arm(*this, due);
     if (!output.is_in_the_way()) {
       put_last(output, output.written_bytes_);  // restart its timeout
       continue;

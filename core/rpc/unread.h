@@ -31,7 +31,8 @@ class UnreadOutput : public base::ListNode<UnreadOutput> {
 
 class UnreadOutputs final : private io::Timer {
  public:
-  UnreadOutputs(io::Clock& clock, base::Duration timeout) : clock_(clock), timeout_(timeout) {}
+  UnreadOutputs(io::Clock& clock, base::Duration timeout, std::size_t checks_per_turn)
+      : clock_(clock), timeout_(timeout), checks_per_turn_(checks_per_turn) {}
   ~UnreadOutputs() { clock_.disarm(*this); }
 
   // Call it after each write that leaves output unsent. `written_bytes` is the total that the client has accepted.
@@ -45,6 +46,7 @@ class UnreadOutputs final : private io::Timer {
 
   io::Clock& clock_;
   const base::Duration timeout_;
+  const std::size_t checks_per_turn_;
   base::IntrusiveList<UnreadOutput> outputs_;  // longest stalled first
 };
 

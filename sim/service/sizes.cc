@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "sim/node/scenario/node_run.h"
+#include "sim/node/sizes/limit_sizes.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/handler_bugs.h"
@@ -49,6 +50,32 @@ constexpr std::array kOwnSizes = {
     OwnSize{kKeyCount, 1, 40},
 };
 
+// The value is drawn from [first, last), independently of the others (draw_limit()).
+struct LimitRange {
+  std::string_view name;
+  std::uint64_t first;
+  std::uint64_t last;
+  std::uint64_t ::service::Limits::*field;
+};
+using ::service::Limits;
+constexpr std::array kServiceLimits = {
+    LimitRange{"read_ranges_max", 1, 3, &Limits::read_ranges_max},
+    LimitRange{"wake_key_bytes_max", 1, 9, &Limits::wake_key_bytes_max},
+    LimitRange{"small_row_bytes_max", 1, 32, &Limits::small_row_bytes_max},
+    LimitRange{"overdue_attempts_max", 2, 7, &Limits::overdue_attempts_max},
+    LimitRange{"overdue_attempts_per_request_max", 1, 3, &Limits::overdue_attempts_per_request_max},
+    LimitRange{"reported_errors", 1, 3, &Limits::reported_errors},
+    LimitRange{"sampled_keys", 1, 5, &Limits::sampled_keys},
+    LimitRange{"sampled_row_bytes_max", 1, 32, &Limits::sampled_row_bytes_max},
+    LimitRange{"remembered_changes", 8, 256, &Limits::remembered_changes},
+    LimitRange{"excerpt_changes", 1, 16, &Limits::excerpt_changes},
+};
+
+const LimitRange* find_limit(std::string_view name) {
+  const auto* const found = std::ranges::find(kServiceLimits, name, &LimitRange::name);
+  return found == kServiceLimits.end() ? nullptr : found;
+}
+
 const OwnSize* find_own_size(std::string_view name) {
   const auto* const found = std::find_if(kOwnSizes.begin(), kOwnSizes.end(), [name](const OwnSize& size) { return size.name == name; });
   return found == kOwnSizes.end() ? nullptr : found;
@@ -83,6 +110,7 @@ void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::D
 }
 
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
+  for (const LimitRange& limit : kServiceLimits) draw_limit(decisions, limit.name, limit.first, limit.last, plan);
   if (decisions.happens("plan-short-sessions", {}, 400'000)) {
     // A client waits a second or more for a response. So a retry rarely finds its session expired, unless sessions are shorter than that.
     const std::uint64_t timeout_max = decisions.happens("plan-sessions-end-before-retries", {}, 500'000) ? 800 : kSessionTimeoutMax;
@@ -97,7 +125,9 @@ void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
 base::Result<Settings> settings_of(const Plan& plan) {
   Settings settings;
   prepare_members(plan, settings.options.config, settings.options.tuning);
-  const auto is_own = [](std::string_view name, std::uint64_t /*value*/) { return find_own_size(name) != nullptr; };
+  const auto is_own = [](std::string_view name, std::uint64_t /*value*/) {
+    return find_own_size(name) != nullptr || find_limit(name) != nullptr;
+  };
   if (base::Status used = use_node_sizes(plan, settings.options.config, settings.options.tuning, is_own); !used)
     return base::fail(used.error());
   for (const auto& [name, value] : plan.sizes) {
@@ -105,6 +135,10 @@ base::Result<Settings> settings_of(const Plan& plan) {
     if (size != nullptr && (value < size->min || value > size->max)) {
       return base::fail(base::Code::invalid,
                         "`" + name + "` must be in [" + std::to_string(size->min) + ", " + std::to_string(size->max) + "]");
+    }
+    if (const LimitRange* const limit = find_limit(name)) {
+      if (value == 0) return base::fail(base::Code::invalid, "`" + name + "` must not be 0");
+      settings.options.limits.*limit->field = value;
     }
     if (name == kSessionTimeout) settings.session_timeout = std::chrono::milliseconds(value);
     if (name == kUnreadBytes) settings.options.limits.unread_bytes_max = value;

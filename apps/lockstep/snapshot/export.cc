@@ -158,7 +158,7 @@ class OfflineMember final : private replica::StateMachineListener,
     if (base::Status found = damage_ == Damage::fails ? base::Status() : rows.find_damaged_values(); !found) return found;
     skipped_ = rows.skipped();
     base::Result<bool> has_more = true;
-    while (has_more && *has_more) has_more = writer_->measure_some(rows);
+    while (has_more && *has_more) has_more = writer_->measure_some(rows, kPieceBytes);
     if (has_more) has_more = true;
     for (std::string piece; has_more && *has_more; piece.clear()) {
       has_more = writer_->write_some(rows, kPieceBytes, piece);

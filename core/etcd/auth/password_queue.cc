@@ -19,8 +19,10 @@ std::size_t tasks_max_at(unsigned bcrypt_cost) {
 
 }  // namespace
 
-PasswordQueue::PasswordQueue(io::Workers& workers, unsigned bcrypt_cost)
-    : workers_(workers), tasks_max_(tasks_max_at(bcrypt_cost)), lanes_{{{*this, "passwords 1"}, {*this, "passwords 2"}}} {}
+PasswordQueue::PasswordQueue(io::Workers& workers, unsigned bcrypt_cost, std::size_t tasks_max)
+    : workers_(workers),
+      tasks_max_(std::min(tasks_max, tasks_max_at(bcrypt_cost))),
+      lanes_{{{*this, "passwords 1"}, {*this, "passwords 2"}}} {}
 
 bool PasswordQueue::run(std::unique_ptr<node::WorkerTask> task) {
   if (task_count_ >= tasks_max_) return false;

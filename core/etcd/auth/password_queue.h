@@ -18,7 +18,7 @@ namespace etcd::inline lockstep_internal {
 class PasswordQueue {
  public:
   // `workers` must outlive the queue. Threads start on first use, so a member without users has none.
-  explicit PasswordQueue(io::Workers& workers, unsigned bcrypt_cost = 10);
+  explicit PasswordQueue(io::Workers& workers, unsigned bcrypt_cost = 10, std::size_t tasks_max = SIZE_MAX);
 
   // Tasks start in FIFO order, and are freed on the event loop. Returns false, and drops the task, if the queue is so long that the client
   // would time out.

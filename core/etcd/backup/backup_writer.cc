@@ -38,12 +38,14 @@ class WritingSink final : public RecordSink {
 
 }  // namespace
 
-BackupWriter::BackupWriter(sqlite::Backend& backend, const BackupMoment& moment, std::uint64_t records_at_once)
-    : records_(backend, moment), records_at_once_(records_at_once), writer_(std::make_unique<bbolt::FileWriter>()) {
+BackupWriter::BackupWriter(sqlite::Backend& backend, const BackupMoment& moment, std::uint64_t records_at_once, const Limits& limits)
+    : records_(backend, moment, limits.backup_sorted_leases),
+      records_at_once_(records_at_once),
+      writer_(std::make_unique<bbolt::FileWriter>()) {
   records_.restart(WithValues::no);
 }
 
-base::Result<bool> BackupWriter::measure_some(sqlite::Rows& rows) {
+base::Result<bool> BackupWriter::measure_some(sqlite::Rows& rows, std::size_t /*bytes*/) {
   ASSERT(!is_measured_);
   CountingSink sink(*writer_);
   base::Result<bool> has_more = records_.run(rows, sink, records_at_once_);

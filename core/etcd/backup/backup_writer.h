@@ -8,6 +8,7 @@
 
 #include "core/base/result.h"
 #include "core/etcd/backup/records.h"
+#include "core/etcd/limits.h"
 #include "core/node/backup/backup_source.h"
 #include "core/node/backup/sha256.h"
 #include "storage/bbolt/writer.h"
@@ -17,11 +18,11 @@ namespace etcd::inline lockstep_internal {
 class BackupWriter final : public node::BackupSource {
  public:
   // `backend` is not read. `records_at_once` limits one job; between jobs the caller can cancel the backup.
-  BackupWriter(sqlite::Backend& backend, const BackupMoment& moment, std::uint64_t records_at_once = 20'000);
+  BackupWriter(sqlite::Backend& backend, const BackupMoment& moment, std::uint64_t records_at_once = 20'000, const Limits& limits = {});
   BackupWriter(const BackupWriter&) = delete;
   BackupWriter& operator=(const BackupWriter&) = delete;
 
-  base::Result<bool> measure_some(sqlite::Rows& rows) override;
+  base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) override;
   std::uint64_t size() const override { return shape_.bytes(); }
   base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) override;
   std::string checksum() const override { return sum_.value(); }

@@ -70,7 +70,7 @@ base::Result<Backup> backup_of(MachineFixture& machine, std::size_t bytes_at_onc
   BackupWriter writer(machine.machine().backend(), {(*rows)->applied(), machine.machine().cleared()});
   InJobs jobs;
   if (base::Status measured = jobs.perform(
-          machine, **rows, [&](sqlite::Rows& all) { return writer.measure_some(all); }, between);
+          machine, **rows, [&](sqlite::Rows& all) { return writer.measure_some(all, SIZE_MAX); }, between);
       !measured) {
     return base::fail(measured.error());
   }

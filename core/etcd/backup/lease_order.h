@@ -22,8 +22,7 @@ struct StoredLease {
 
 class LeaseOrder {
  public:
-  static constexpr std::size_t kAtOnce = 200'000;
-  explicit LeaseOrder(std::size_t at_once = kAtOnce) : at_once_(at_once) {}
+  explicit LeaseOrder(std::size_t at_once) : at_once_(at_once) {}
 
   // Returns the next lease, or nullopt after the last one. Call it in a worker's job.
   base::Result<std::optional<StoredLease>> next(sqlite::Rows& rows);

@@ -73,15 +73,15 @@ TEST_CASE("leases come by id, the negative ones last, however many are gathered 
     CHECK(*found == expected);
   }
   LeaseRows rows(ids);
-  REQUIRE(in_order(LeaseOrder(), rows).has_value());
+  REQUIRE(in_order(LeaseOrder(1000), rows).has_value());
   CHECK(rows.looks == 1);
 }
 
 TEST_CASE("without leases there is none, and two of one id are refused") {
   LeaseRows none({});
-  CHECK(in_order(LeaseOrder(), none)->empty());
+  CHECK(in_order(LeaseOrder(1000), none)->empty());
   LeaseRows twice({5, 3, 5});
-  const base::Result<std::vector<std::int64_t>> found = in_order(LeaseOrder(), twice);
+  const base::Result<std::vector<std::int64_t>> found = in_order(LeaseOrder(1000), twice);
   REQUIRE_FALSE(found.has_value());
   CHECK(found.error().code == base::Code::invalid);
 }

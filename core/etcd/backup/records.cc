@@ -58,7 +58,7 @@ base::Result<bool> BackupRecords::run(sqlite::Rows& rows, RecordSink& sink, std:
     if (!std::exchange(has_begun_, true)) {
       sink.begin_bucket(source.name);
       next_record_ = 0;
-      leases_ = LeaseOrder();
+      leases_ = LeaseOrder(sorted_leases_);
       key_.clear();
       if (source.next == &BackupRecords::next_key) {
         const base::Status begun =

@@ -32,7 +32,8 @@ enum class WithValues : bool { no, yes };  // applies to the bucket `key`
 class BackupRecords {
  public:
   // `backend` is not looked at.
-  BackupRecords(sqlite::Backend& backend, const BackupMoment& moment) : backend_(backend), moment_(moment) {}
+  BackupRecords(sqlite::Backend& backend, const BackupMoment& moment, std::size_t sorted_leases)
+      : backend_(backend), moment_(moment), sorted_leases_(sorted_leases) {}
 
   // Starts again at the first record. Call this function and those below in a worker's job.
   void restart(WithValues with_values);
@@ -57,12 +58,13 @@ class BackupRecords {
 
   sqlite::Backend& backend_;
   const BackupMoment moment_;
+  const std::size_t sorted_leases_;    // in one pass
   std::optional<SmallBuckets> small_;  // from the first record on
   WithValues with_values_ = WithValues::no;
   std::size_t source_ = 0;       // an index into kSources
   bool has_begun_ = false;       // the sink knows the bucket
   std::size_t next_record_ = 0;  // the next record of a small bucket
-  LeaseOrder leases_;
+  LeaseOrder leases_{sorted_leases_};
   std::string key_;  // the key of the last row in the bucket `key`
   std::string value_;
 };

@@ -75,7 +75,8 @@ void RangeReading::run_slice() {
   if (!read()) return finish();
   if (scan_.is_waiting()) return;  // on_row_there() resumes it
   if (!scan_.is_done()) return queue_next_slice();
-  if (!is_large_ && parts_bytes_ + last_.size() > rpc::kLargeAnswerBytes && !may_begin_large()) return;  // a few large values
+  if (!is_large_ && parts_bytes_ + last_.size() > context_.config.tuning.small_answer_bytes && !may_begin_large())
+    return;  // a few large values
   if (const Refusal refused = context_.callers.access_of(asker_).is_still_valid()) {
     refuse(*refused);
     return finish();

@@ -33,7 +33,7 @@ void TxnRead::begin() {
   if (rpc::CallSteps* const steps = call_->steps(); steps != nullptr && begun_count_ == 0) steps->read_began = context_.world.clock.now();
   if (begun_count_ > 0) context_.world.observer.reached(base::Mark::txn_overtaken);
   ++begun_count_;
-  response_ = ResponseParts();
+  response_.clear();
   run_.emplace(machine.store(), machine.leases(), request_, machine.header(), &response_, pinned_,
                ResponseLimit{read_response_bytes_max(context_.config), true});
 }
@@ -93,7 +93,7 @@ bool TxnRead::has_first_memory() {
   if (is_small || std::exchange(is_large_, true) || call_->may_build(0, *this)) return true;
   begun_count_ = 0;
   run_.reset();
-  response_ = ResponseParts();
+  response_.clear();
   return false;
 }
 

@@ -42,7 +42,7 @@ class TxnRead final : private node::Sliced, private io::MemoryWaiter, private rp
   node::Pool<TxnRead>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   etcdserverpb::TxnRequest request_;
-  ResponseParts response_;
+  ResponseParts response_{context_.config.tuning.limits.response_part_bytes};
   std::optional<node::Credential> asker_;  // the caller, as authenticated at the start
   std::optional<TxnAccess> check_;         // set while the permission check is running
   std::optional<TxnRun> run_;

@@ -55,7 +55,7 @@ void LeaseQuestion::stop() {
   Expiring::unlink();
   Sliced::unlink();
   next_key_.reset();
-  keys_ = ResponseParts();
+  keys_.clear();
   if (LeaderAsk::is_linked()) lease_context_.leader.give_up(*this);
   catch_up_.stop_waiting();
   world_.clock.disarm(*this);
@@ -170,7 +170,7 @@ void LeaseQuestion::run_slice() {
     ++begun_count_;
     key_changes_ = lease->key_changes;
     next_key_.emplace();
-    keys_ = ResponseParts();
+    keys_.clear();
   }
   const std::uint64_t factor = mvcc::overtaken_factor(begun_count_);
   io::Slice slice(context_.loop.budget(), context_.config.tuning.walk_step_items * factor, mvcc::overtaken_shares(begun_count_));

@@ -105,7 +105,7 @@ class LeaseQuestion : private RenewalWait, private node::LeaderAsk, private node
   unsigned begun_count_ = 0;           // so often, for this question
   std::uint64_t key_changes_ = 0;      // of the lease, when it began
   std::optional<std::string> next_key_;  // nullopt: it is to begin
-  ResponseParts keys_;
+  ResponseParts keys_{context_.config.tuning.limits.response_part_bytes};
   etcdserverpb::LeaseTimeToLiveRequest request_;
 };
 

@@ -193,11 +193,11 @@ TEST_CASE("the number of concurrent snapshots is limited, and a further client m
   test.start();
   fill_keys(test, 100, 20'000);
   std::vector<std::unique_ptr<Saving>> all;
-  for (unsigned i = 0; i <= node::StoreReaderPool::kReadersMax; ++i) {
+  for (unsigned i = 0; i <= node::Tuning().store_readers_max; ++i) {
     all.push_back(std::make_unique<Saving>());
     all.back()->begin(test);
   }
-  for (unsigned i = 0; i < node::StoreReaderPool::kReadersMax; ++i) {
+  for (unsigned i = 0; i < node::Tuning().store_readers_max; ++i) {
     CHECK(all[i]->end(test).code == rpc::StatusCode::ok);
     CHECK(all[i]->file == all[0]->file);
   }

@@ -23,7 +23,8 @@ void StoreHashOperation::start(rpc::UnaryCall& call) {
 }
 
 void StoreHashOperation::on_moment(base::EntryId applied) {
-  records_.emplace(context_.machine.backend(), BackupMoment{applied, context_.machine.cleared()});
+  records_.emplace(context_.machine.backend(), BackupMoment{applied, context_.machine.cleared()},
+                   context_.config.tuning.limits.backup_sorted_leases);
   records_->restart(WithValues::yes);
   hash_ = RecordsHash();
   work_on();

@@ -131,7 +131,7 @@ void RunningEtcd::add_status(etcdserverpb::StatusResponse& response) {
 
 std::unique_ptr<node::BackupSource> RunningEtcd::make_backup(base::EntryId applied) {
   return std::make_unique<BackupWriter>(context_.machine.backend(), BackupMoment{applied, context_.machine.cleared()},
-                                        records_at_once(context_.config.tuning));
+                                        records_at_once(context_.config.tuning), context_.config.tuning.limits);
 }
 
 void RunningEtcd::stop() {

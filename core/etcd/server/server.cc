@@ -24,7 +24,7 @@ class Etcd final : public node::Application {
         config_(std::move(config)),
         machine_(world_, node::store_options(config_.tuning), compaction_pace(config_), config_.understood_level,
                  config_.tuning.slice_steps_max, config_.tuning.limits),
-        passwords_(world_.workers, config_.auth.bcrypt_cost) {}
+        passwords_(world_.workers, config_.auth.bcrypt_cost, config_.tuning.limits.password_tasks) {}
 
   std::string_view name() const override { return "etcd"; }
   const node::Config& config() const override { return config_; }

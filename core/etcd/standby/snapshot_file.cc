@@ -72,12 +72,12 @@ base::Status SnapshotFile::advance() {
 }
 
 base::Status SnapshotFile::read_rows(std::int64_t last_revision) {
-  constexpr std::size_t kScannedBytesMax = 16U << 20U;  // other jobs and a shutdown wait for this one
+  const std::uint64_t scanned_max = 32 * limits_.step_bytes;  // other jobs and a shutdown wait for this one
   ASSERT(cursor_.has_value());
   step.Clear();
   std::size_t scanned = 0;
   std::size_t bytes = 0;
-  while (std::cmp_less(step.rows_size(), limits_.step_items) && bytes < limits_.step_bytes && scanned < kScannedBytesMax) {
+  while (std::cmp_less(step.rows_size(), limits_.step_items) && bytes < limits_.step_bytes && scanned < scanned_max) {
     const std::optional<RevisionKey> at = next_ ? parse_revision_key(next_->key) : std::nullopt;
     is_at_end = !next_ || (at && at->main > last_revision);
     if (is_at_end) break;

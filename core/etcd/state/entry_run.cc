@@ -14,6 +14,7 @@ void EntryRun::begin(mvcc::Store& store, std::unique_ptr<KeyEntry> entry) {
   ASSERT(!is_open());
   store_ = &store;
   entry_ = std::move(entry);
+  entry_->response.set_part_bytes(limits_.response_part_bytes);
   stage_ = Stage::changing;
   refused_.reset();
   store_->begin_entry();

@@ -11,9 +11,9 @@ constexpr std::size_t kSmallBytes = 4U << 10U;
 }
 
 std::string& ResponseParts::out() {
-  if (parts_.back().size() < kPartBytes) return parts_.back();
+  if (parts_.back().size() < part_bytes_) return parts_.back();
   before_last_ += parts_.back().size();
-  parts_.emplace_back().reserve(kPartBytes + kPartBytes / 4);  // a slice may overshoot
+  parts_.emplace_back().reserve(part_bytes_ + part_bytes_ / 4);  // a slice may overshoot
   return parts_.back();
 }
 
@@ -43,11 +43,11 @@ void ResponseParts::fill(const Gap& gap, std::string text) {
 std::vector<std::string> ResponseParts::take() {
   std::vector<std::string> taken;
   for (std::string& part : parts_) {
-    const bool is_joined = !taken.empty() && (part.size() <= kSmallBytes && taken.back().size() <= kPartBytes);
+    const bool is_joined = !taken.empty() && (part.size() <= kSmallBytes && taken.back().size() <= part_bytes_);
     if (is_joined) taken.back().append(part);
     else if (!part.empty()) taken.push_back(std::move(part));
   }
-  *this = ResponseParts();
+  clear();
   return taken;
 }
 

@@ -9,11 +9,14 @@
 #include <string_view>
 #include <vector>
 
+#include "core/etcd/limits.h"
+
 namespace etcd::inline lockstep_internal {
 
 class ResponseParts {
  public:
-  static constexpr std::size_t kPartBytes = 1U << 20U;
+  explicit ResponseParts(std::size_t part_bytes = Limits().response_part_bytes) : part_bytes_(part_bytes) {}
+  void set_part_bytes(std::size_t bytes) { part_bytes_ = bytes; }
 
   struct Gap {
     std::size_t part = 0;
@@ -31,14 +34,16 @@ class ResponseParts {
 
   // Returns all parts in order, with small neighbours merged, and leaves the buffer empty.
   std::vector<std::string> take();
+  void clear() { *this = ResponseParts(part_bytes_); }
   // Frees all of it. Requires: nothing is appended or filled afterwards.
   void drop() {
-    *this = ResponseParts();
+    clear();
     is_dropped_ = true;
   }
   bool is_dropped() const { return is_dropped_; }
 
  private:
+  std::size_t part_bytes_;
   std::vector<std::string> parts_ = {std::string()};  // the last one grows
   std::size_t before_last_ = 0;                       // bytes in the others
   bool is_dropped_ = false;

@@ -63,8 +63,8 @@ TEST_CASE("what is large stays where it was written") {
   ResponseParts parts;
   std::string expected;
   for (char c = 'a'; c < 'e'; ++c) {
-    parts.out().append(ResponseParts::kPartBytes, c);
-    expected.append(ResponseParts::kPartBytes, c);
+    parts.out().append(Limits().response_part_bytes, c);
+    expected.append(Limits().response_part_bytes, c);
   }
   const char* const last = parts.out().data();
   parts.out() += "end";

@@ -224,8 +224,9 @@ void WatchHub::on_read_failed(const base::Error& error) {
 // --- catching up ------------------------------------------------------------------------------------
 
 void WatchHub::catch_up_waiting() {
-  const auto free = std::find(catch_ups_.begin(), catch_ups_.end(), nullptr);
-  if (waiting_.is_empty() || free == catch_ups_.end()) return;
+  const auto end = catch_ups_.begin() + std::min<std::uint64_t>(kWalksMax, context_.config.tuning.limits.watch_scans);
+  const auto free = std::find(catch_ups_.begin(), end, nullptr);
+  if (waiting_.is_empty() || free == end) return;
   CatchUpListener& listener = *this;
   const Listening to = to_walk(static_cast<std::size_t>(free - catch_ups_.begin()));
   *free = std::make_unique<CatchUp>(context_, index_, to, slices_, listener);

@@ -16,8 +16,8 @@ class BackupSource {
  public:
   virtual ~BackupSource() = default;
 
-  // Reads some more rows. Returns false once size() is known.
-  virtual base::Result<bool> measure_some(sqlite::Rows& rows) = 0;
+  // Reads some more rows, and about `bytes` of their values if it needs those. Returns false once size() is known.
+  virtual base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) = 0;
   // Returns the size without the checksum. A backup's size is a multiple of kChecksumAlignment (sha256.h).
   virtual std::uint64_t size() const = 0;
   // Appends about `bytes` bytes of the file to `out`. Returns false if these were the last. Requires: it is measured.

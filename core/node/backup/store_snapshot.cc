@@ -8,10 +8,9 @@ StoreSnapshot::StoreSnapshot(base::EntryId applied, const base::Hash128& state) 
   for (int bucket = 0; bucket < sqlite::kBucketCount; ++bucket) buckets_.push_back(static_cast<sqlite::Bucket>(bucket));
 }
 
-base::Result<bool> StoreSnapshot::measure_some(sqlite::Rows& rows) {
-  constexpr std::size_t kMeasuredAtOnce = 8U << 20U;  // bytes per job
+base::Result<bool> StoreSnapshot::measure_some(sqlite::Rows& rows, std::size_t bytes) {
   std::string encoded;
-  for (const std::uint64_t end = size_ + kMeasuredAtOnce; size_ < end; size_ += encoded.size()) {
+  for (const std::uint64_t end = size_ + bytes; size_ < end; size_ += encoded.size()) {
     const base::Result<std::optional<sqlite::RowView>> row = next(rows);
     if (!row) return base::fail(row.error());
     encoded.clear();

@@ -20,7 +20,7 @@ class StoreSnapshot final : public BackupSource {
   // The snapshot contains only `buckets`, which are in ascending order. The state hash is that of their rows.
   StoreSnapshot(base::EntryId applied, std::vector<sqlite::Bucket> buckets) : buckets_(std::move(buckets)), header_{applied, {}, {}} {}
 
-  base::Result<bool> measure_some(sqlite::Rows& rows) override;
+  base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) override;
   std::uint64_t size() const override { return size_; }
   base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) override;
   std::string checksum() const override { return {}; }

@@ -14,8 +14,6 @@
 namespace node::inline lockstep_internal {
 namespace {
 
-constexpr std::size_t kConvertedOnLoopBytes = 16U << 10U;
-
 base::Result<std::string> convert(const GatewayStyle& style, const google::protobuf::Descriptor& type, std::string_view json) {
   return style.is_standard ? from_standard_json(type, json) : from_json(type, json);
 }
@@ -141,7 +139,7 @@ void JsonInput::run_slice() {
 void JsonInput::convert_next() {
   Text& text = texts_.front();
   const std::string_view rest = std::string_view(text.json).substr(text.converted);
-  const std::size_t bytes_max = context_.style.is_standard ? kStandardJsonOnLoopBytes : kConvertedOnLoopBytes;
+  const std::size_t bytes_max = context_.style.is_standard ? kStandardJsonOnLoopBytes : context_.service.tuning.json_on_loop_bytes;
   const std::string_view value = next_value(context_.style, rest.substr(0, bytes_max));
   const std::size_t size = end_offset(value, rest);
   context_.service.loop.budget().pay(io::Work::piece_parsed, 1 + size / 1024);

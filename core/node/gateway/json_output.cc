@@ -15,7 +15,6 @@
 namespace node::inline lockstep_internal {
 namespace {
 
-constexpr std::size_t kJsonPieceBytes = 32U << 10U;
 constexpr std::size_t kUnreadJsonBytesMax = 256U << 10U;  // less when memory is tight
 
 }  // namespace
@@ -54,7 +53,8 @@ void JsonOutput::push(std::vector<std::string> parts) {
   std::size_t size = 0;
   for (const std::string& part : parts) size += part.size();
   messages_.push_back(std::move(parts));
-  backlog_.use = is_stream_ ? io::MemoryUse::streams : size > rpc::kLargeAnswerBytes ? io::MemoryUse::answers : io::MemoryUse::output;
+  const bool is_large = size > context_.options.small_answer_bytes;
+  backlog_.use = is_stream_ ? io::MemoryUse::streams : is_large ? io::MemoryUse::answers : io::MemoryUse::output;
   backlog_.bytes += size;
   call_->set_backlog(backlog_);
   schedule();
@@ -121,9 +121,10 @@ void JsonOutput::run_slice() {
 void JsonOutput::step() {
   if (context_.style.is_standard) return convert_standard();
   io::Budget& budget = context_.service.loop.budget();
+  const std::size_t piece_bytes = context_.service.tuning.json_piece_bytes;
   if (measurer_) {
-    budget.pay(io::Work::piece_parsed, kJsonPieceBytes / 1024);
-    measured_bytes_ += measurer_->measure(kJsonPieceBytes);
+    budget.pay(io::Work::piece_parsed, std::max<std::size_t>(piece_bytes / 1024, 1));
+    measured_bytes_ += measurer_->measure(piece_bytes);
     if (!measurer_->is_done()) return;
     measurer_.reset();
     begin_response(200);
@@ -132,7 +133,7 @@ void JsonOutput::step() {
   }
   const bool is_first = !writer_;
   if (is_first) begin_message();
-  writer_->write(piece_, kJsonPieceBytes);
+  writer_->write(piece_, piece_bytes);
   budget.pay(io::Work::piece_parsed, 1 + piece_.size() / 1024);
   if (is_first && !writer_->is_done()) {
     measurer_ = writer_;

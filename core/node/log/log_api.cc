@@ -14,12 +14,7 @@
 
 namespace node::inline lockstep_internal {
 
-namespace {
-
-// A page ends with the entry that exceeds this.
-constexpr std::size_t kLogPageBytes = 256U << 10U;
-
-}  // namespace
+namespace {}  // namespace
 
 std::uint64_t entry_hash(base::Term term, std::string_view data) { return base::hash64(data, term.value()) | 1U; }
 
@@ -124,7 +119,7 @@ void LogApi::add_entries(base::LogIndex first, lockstep::records::FollowResponse
   replica::Replica& replica = context_.replica;
   const replica::ApplyGate* const gate = context_.machine.apply_gate();
   std::size_t bytes = 0;
-  for (base::LogIndex index = first; index <= context_.machine.applied() && bytes < kLogPageBytes; index = index.next()) {
+  for (base::LogIndex index = first; index <= context_.machine.applied() && bytes < context_.tuning.log_page_bytes; index = index.next()) {
     const std::optional<std::vector<std::string_view>> amendments = replica.amendments_of(index);
     if (!amendments) break;
     const base::Entry& entry = replica.log().at(index);
@@ -158,7 +153,7 @@ void LogApi::handle(rpc::UnaryCall& call, std::string_view request) {
   out.u64(context_.machine.cluster().value());
   out.bytes(call.verified_identity());
   out.u64(first.value());
-  for (; index >= first && index <= context_.replica.applied() && page.size() < kLogPageBytes; index = index.next()) {
+  for (; index >= first && index <= context_.replica.applied() && page.size() < context_.tuning.log_page_bytes; index = index.next()) {
     const base::Entry& entry = log.at(index);
     out.u64(entry.id.term.value());
     out.u64(index.value());

@@ -25,7 +25,6 @@ constexpr std::uint32_t kBlob = 3;
 constexpr std::uint32_t kVersion = 4;
 
 constexpr std::size_t kBlobBytes = 32U << 10U;  // etcd's chunk size
-constexpr std::size_t kSentAtOnce = 8;          // chunks per turn
 constexpr base::Duration kLookInterval = std::chrono::seconds(1);
 
 io::LogField total_bytes(const BackupSource& file) { return {"total-bytes", static_cast<std::int64_t>(file.size())}; }
@@ -93,8 +92,8 @@ void SnapshotOperation::on_moment(base::EntryId applied) {
 }
 
 base::Status SnapshotOperation::work(sqlite::Rows& rows) {
-  const base::Result<bool> has_more =
-      is_measured_ ? file_->write_some(rows, context_.tuning.stream_queued_bytes_max, bytes_) : file_->measure_some(rows);
+  const std::size_t bytes = context_.tuning.stream_queued_bytes_max;
+  const base::Result<bool> has_more = is_measured_ ? file_->write_some(rows, bytes, bytes_) : file_->measure_some(rows, bytes);
   if (!has_more) return base::fail(has_more.error());
   has_more_ = *has_more;
   return {};
@@ -139,7 +138,7 @@ void SnapshotOperation::run_slice() {
 bool SnapshotOperation::send_some() {
   std::string_view rest = bytes_;
   const std::size_t least = has_more_ ? kBlobBytes : 1;
-  for (std::size_t i = 0; i < kSentAtOnce && rest.size() >= least; ++i) {
+  for (std::size_t i = 0; i < context_.tuning.backup_chunks_per_turn && rest.size() >= least; ++i) {
     const std::string_view blob = rest.substr(0, kBlobBytes);
     rest.remove_prefix(blob.size());
     sent_ += blob.size();
@@ -191,8 +190,7 @@ void SnapshotOperation::finish(const rpc::Status& status) {
 
 // A backup may hold many users and leases, which take long to free.
 void SnapshotOperation::on_idle() {
-  constexpr std::size_t kFewBytes = 256U << 10U;
-  const bool is_large = file_ != nullptr && file_->bytes() > kFewBytes && !context_.is_stopping;
+  const bool is_large = file_ != nullptr && file_->bytes() > context_.tuning.backup_freed_on_loop_bytes && !context_.is_stopping;
   if (is_large) context_.machine.off_loop().free(std::shared_ptr<BackupSource>(std::move(file_)));
   file_.reset();
   base::release(bytes_);

@@ -17,7 +17,7 @@ StoreReading::~StoreReading() { reader_pool_.memory.change(io::MemoryUse::buildi
 void StoreReading::begin_reading(unsigned times) {
   ASSERT(stage_ == Stage::idle);
   times_ = times;
-  if (reader_pool_.readers == StoreReaderPool::kReadersMax) return on_unreadable(to_status(ErrorId::request_too_many_requests));
+  if (reader_pool_.readers == context_.tuning.store_readers_max) return on_unreadable(to_status(ErrorId::request_too_many_requests));
   ++reader_pool_.readers;
   stage_ = Stage::waiting;
   reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes);

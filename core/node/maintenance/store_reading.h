@@ -17,7 +17,6 @@ namespace node::inline lockstep_internal {
 
 // Shared by all store readers of a member.
 struct StoreReaderPool {
-  static constexpr unsigned kReadersMax = 4;  // each holds back old data in the store, and some memory
   io::MemoryLedger& memory;
   unsigned readers = 0;
 };

@@ -96,7 +96,6 @@ void Successors::on_timer() {
 }
 
 void Successors::on_round_over(std::vector<PeerResponse> responses) {
-  constexpr std::uint64_t kLagMax = 1000;  // entries; under load a follower is never quite up to date
   is_looking_ = false;
   for (const PeerResponse& response : responses) {
     lockstep::records::StateMarks message;
@@ -109,7 +108,9 @@ void Successors::on_round_over(std::vector<PeerResponse> responses) {
     const MemberStates states = {{response.member, hashes_of(message)}, {context_.machine.member(), context_.machine.state_marks().all()}};
     const bool agrees = last_equal_index(states, {}) != base::LogIndex() && !find_difference(states, 2, {});
     const base::LogIndex applied = states.at(response.member).empty() ? base::LogIndex() : states.at(response.member).rbegin()->first;
-    if (!context_.world.random.replay_hook().verdict(agrees) || applied.plus(kLagMax) < goal_) continue;
+    // Under load a follower is never quite up to date.
+    const bool lags = applied.plus(context_.tuning.successor_lag_entries) < goal_;
+    if (!context_.world.random.replay_hook().verdict(agrees) || lags) continue;
     if (!context_.replica.propose_configuration(target_of({ChangeKind::promote, response.member, {}}, context_.replica.configuration())))
       continue;
     context_.world.observer.log(io::Level::info, "promoting a repaired member", {{"member", to_text(response.member)}});

@@ -15,7 +15,6 @@ namespace node::inline lockstep_internal {
 namespace {
 
 constexpr base::Term kTerm{1};
-constexpr std::size_t kTransactionBytes = 1U << 20U;
 
 tl::unexpected<base::Error> interrupted_error() { return base::fail(base::Code::unavailable, "interrupted"); }
 
@@ -42,15 +41,15 @@ class Sum final : public RowConsumer {
 // The second one: what members send each other.
 class Pieces final : public RowConsumer {
  public:
-  Pieces(sqlite::SnapshotBuilder& builder, std::uint64_t row_count, RestoreTimeouts& patience)
-      : builder_(builder), row_count_(row_count), patience_(patience) {}
+  Pieces(sqlite::SnapshotBuilder& builder, std::size_t piece_bytes, std::uint64_t row_count, RestoreTimeouts& patience)
+      : builder_(builder), piece_bytes_(piece_bytes), row_count_(row_count), patience_(patience) {}
 
   void begin(const sqlite::SnapshotHeader& header) { sqlite::append_header(piece_, header); }
   base::Status take(const sqlite::RowView& row) override {
     rows_.add(hash(row));
     ++count_;
     sqlite::append_row(piece_, row);
-    return piece_.size() < kTransactionBytes ? base::Status() : flush_rows();
+    return piece_.size() < piece_bytes_ ? base::Status() : flush_rows();
   }
   base::Status end(const RowTotals& expected) {
     if (rows_ != expected.hash || count_ != expected.count) return base::fail(base::Code::damaged, "the backup changed while it was read");
@@ -66,6 +65,7 @@ class Pieces final : public RowConsumer {
   }
 
   sqlite::SnapshotBuilder& builder_;
+  const std::size_t piece_bytes_;  // each piece is one transaction
   const std::uint64_t row_count_;  // that there will be
   RestoreTimeouts& patience_;
   std::string piece_;
@@ -162,7 +162,7 @@ base::Status check_free_bytes(io::Disk& disk, std::uint64_t needed) {
 base::Status write_store(io::Disk& disk, io::Random& random, const BackupRows& rows, const RowTotals& totals,
                          const sqlite::BackendOptions& options, base::EntryId last, RestoreTimeouts& timeouts) {
   sqlite::SnapshotBuilder builder(disk, random, options, {kRestoredGeneration, last.index});
-  Pieces pieces(builder, totals.count, timeouts);
+  Pieces pieces(builder, options.batch_bytes, totals.count, timeouts);
   pieces.begin({last, totals.hash, totals.hash});
   if (base::Status visited = rows(pieces); !visited) return visited;
   if (base::Status ended = pieces.end(totals); !ended) return ended;

@@ -26,6 +26,11 @@ rpc::ServerOptions client_options(const Config& config, const Tuning& tuning, io
   options.keepalive_timeout = config.grpc_keepalive_timeout;
   options.parked_calls_max = tuning.parked_calls;
   options.overdue_per_turn = tuning.overdue_per_turn;
+  options.small_answer_bytes = tuning.small_answer_bytes;
+  options.free_calls = tuning.free_calls;
+  options.stream_window_bytes = tuning.stream_window_bytes;
+  options.write_bytes = tuning.socket_write_bytes;
+  options.compression = {tuning.compression_bytes_per_turn, tuning.compressed_part_bytes};
   options.take_timeout = tuning.unread_output_timeout;
   options.request_timeout = tuning.partial_request_timeout;
   options.http_access = &access;
@@ -108,6 +113,7 @@ replica::Options replica_options(const Config& config, const Tuning& tuning) {
   options.truncate_step_entries = tuning.truncate_step_entries;
   options.readers_per_turn = tuning.readers_per_turn;
   options.cut_entries_max = tuning.cut_entries_max;
+  options.abandoned_proposals = tuning.abandoned_proposals;
   return options;
 }
 

@@ -179,6 +179,7 @@ Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> applicat
       stopping_(*this) {
   ASSERT(validate(config_, tuning_).has_value());
   machine_.set_group_listener(*this);
+  machine_.state_marks() = StateHashes(tuning_.recent_state_hashes);
 }
 
 Server::Impl::~Impl() {

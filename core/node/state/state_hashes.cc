@@ -3,8 +3,8 @@
 namespace node::inline lockstep_internal {
 
 void StateHashes::note(base::LogIndex applied, const base::Hash128& state) {
-  if (recent_.size() < kRecentMax) recent_.emplace_back();
-  recent_[noted_count_++ % kRecentMax] = {applied, state};
+  if (recent_.size() < recent_max_) recent_.emplace_back();
+  recent_[noted_count_++ % recent_max_] = {applied, state};
 
   std::uint64_t count = applied.value();
   for (std::array<Mark, kStride>& row : rows_) {

@@ -16,7 +16,7 @@ class ServiceBackup final : public node::BackupSource {
   ServiceBackup(base::EntryId applied, std::uint32_t version)
       : version_(version), snapshot_(applied, std::vector{sqlite::Bucket::key, Header::kBucket}) {}
 
-  base::Result<bool> measure_some(sqlite::Rows& rows) override { return snapshot_.measure_some(rows); }
+  base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) override { return snapshot_.measure_some(rows, bytes); }
 
   std::uint64_t size() const override {
     const std::uint64_t bytes = kBackupMagic.size() + sizeof(version_) + sizeof(std::uint64_t) + snapshot_.size();

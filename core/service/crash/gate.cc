@@ -23,8 +23,8 @@ base::Result<bool> later_or_failed(const base::Error& error) {
 }  // namespace
 
 // Another program may replay this member's recording.
-CrashGate::CrashGate(const io::World& world, const node::Machine& machine, std::string_view build)
-    : world_(world), machine_(machine), build_(world.random.replay_hook().number(base::hash64(build))) {}
+CrashGate::CrashGate(const io::World& world, const node::Machine& machine, std::string_view build, std::size_t reported_errors)
+    : world_(world), machine_(machine), build_(world.random.replay_hook().number(base::hash64(build))), reported_errors_(reported_errors) {}
 
 base::Result<bool> CrashGate::load() {
   if (is_loaded_) return true;
@@ -106,10 +106,9 @@ void CrashGate::on_error(std::uint64_t step) {
 }
 
 std::vector<CrashGate::Step> CrashGate::unconfirmed_errors() {
-  constexpr std::size_t kReportedErrors = 64;
   forget_old_errors();
   std::vector<Step> oldest;
-  for (auto one = unconfirmed_errors_.begin(); one != unconfirmed_errors_.end() && oldest.size() < kReportedErrors; ++one)
+  for (auto one = unconfirmed_errors_.begin(); one != unconfirmed_errors_.end() && oldest.size() < reported_errors_; ++one)
     oldest.push_back(one->first);
   return oldest;
 }

@@ -39,7 +39,7 @@ namespace service::inline lockstep_internal {
 class CrashGate final : public replica::ApplyGate {
  public:
   // Both references outlive it.
-  CrashGate(const io::World& world, const node::Machine& machine, std::string_view build);
+  CrashGate(const io::World& world, const node::Machine& machine, std::string_view build, std::size_t reported_errors);
 
   std::uint64_t build() const { return build_; }
 
@@ -97,6 +97,7 @@ class CrashGate final : public replica::ApplyGate {
   const io::World& world_;
   const node::Machine& machine_;
   const std::uint64_t build_;
+  const std::size_t reported_errors_;
   bool is_loaded_ = false;
   bool has_lost_row_ = false;         // the previous process
   std::vector<CrashRecord> records_;  // the records for log entries, sorted

@@ -18,9 +18,6 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-// Overdue attempts leak their threads. With this many, the outbox waits for one of them to return.
-constexpr std::size_t kOverdueAttemptsMax = 64;
-constexpr std::size_t kOverdueAttemptsPerRequestMax = 4;
 constexpr base::Duration kHeldRequestDelay = std::chrono::seconds(1);
 constexpr std::size_t kFailureBytesMax = 500;
 constexpr base::Duration kWarningInterval = std::chrono::seconds(10);
@@ -81,7 +78,7 @@ std::size_t OutboxSender::count_attempts(const std::function<bool(const Attempt&
 bool OutboxSender::has_slot() const {
   const std::size_t overdue = count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; });
   const std::size_t resting = count_attempts([](const Attempt& one) { return one.stage == Stage::resting; });
-  return attempts_.size() - overdue - resting < outbox_.options.in_flight_max && overdue < kOverdueAttemptsMax;
+  return attempts_.size() - overdue - resting < outbox_.options.in_flight_max && overdue < context_.limits.overdue_attempts_max;
 }
 
 bool OutboxSender::has_slot_for_retry() const {
@@ -93,7 +90,8 @@ bool OutboxSender::has_slot_for_retry() const {
 bool OutboxSender::must_wait(const Request& request) const {
   const std::size_t overdue = count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; });
   const std::size_t own = count_attempts([&](const Attempt& one) { return one.stage == Stage::overdue && one.request.row == request.row; });
-  if (own >= kOverdueAttemptsPerRequestMax || (own > 0 && overdue >= kOverdueAttemptsMax / 2)) return true;
+  if (own >= context_.limits.overdue_attempts_per_request_max || (own > 0 && overdue >= context_.limits.overdue_attempts_max / 2))
+    return true;
   const CrashTables crashes = context_.machine.crash_tables();
   return crashes.has_crashes() && crashes.crashes_of(name()).refuses(request_hash({}, request.row));
 }
@@ -267,7 +265,7 @@ OutboxSender::Trouble OutboxSender::trouble() const {
   const std::size_t size = tables.size(outbox_.table);
   if (!term_ || size == 0 || context_.machine.is_dropped(name())) return {};
   if (!context_.machine.rules().has_outboxes) return {size, "the cluster lacks feature level 13", true};
-  if (count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; }) >= kOverdueAttemptsMax) {
+  if (count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; }) >= context_.limits.overdue_attempts_max) {
     return {size, "too many calls of its function have not returned", true};
   }
   const auto is_late = [](const Attempt& one) {

@@ -15,16 +15,14 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-constexpr std::uint64_t kSampledKeys = 128;
-constexpr std::size_t kSampledRowBytesMax = 256U << 10U;
-
-// The key at `position` of kSampledKeys equal steps through the table's range, but always one behind `previous`. A smaller table is read whole.
-std::optional<std::string> sampled_key(const Tables& tables, TableId table, std::uint64_t position, const std::string& previous) {
+// The key at `position` of `count` equal steps through the table's range, but always one behind `previous`. A smaller table is read whole.
+std::optional<std::string> sampled_key(const Tables& tables, TableId table, std::uint64_t position, std::uint64_t count,
+                                       const std::string& previous) {
   using lockstep::detail::Seek;
   std::optional<std::string> first = tables.seek(table, {}, Seek::at_or_after);
   if (position == 0 || !first) return first;
-  if (position == kSampledKeys) return std::nullopt;
-  if (tables.size(table) <= kSampledKeys) return tables.seek(table, previous, Seek::after);
+  if (position == count) return std::nullopt;
+  if (tables.size(table) <= count) return tables.seek(table, previous, Seek::after);
 
   const std::string last = *tables.seek(table, {}, Seek::last);
   std::string point(first->begin(), std::ranges::mismatch(*first, last).in1);
@@ -35,7 +33,7 @@ std::optional<std::string> sampled_key(const Tables& tables, TableId table, std:
     lockstep::detail::decode(bytes, number);
     return number;
   };
-  const std::uint64_t step = (next_bytes(last) - next_bytes(*first)) / kSampledKeys;
+  const std::uint64_t step = (next_bytes(last) - next_bytes(*first)) / count;
   lockstep::detail::append_number(point, next_bytes(*first) + step * position);
   return tables.seek(table, std::max(point, previous), Seek::after);
 }
@@ -64,11 +62,11 @@ bool StartCheck::sample_indexes() {
     IndexComparison comparison(machine, index);
     for (; comparison.is_in_use(); ++sampled_count_) {
       if (!slice.take(io::Work::slice)) return false;
-      const std::optional<std::string> key = sampled_key(machine.tables(), table, sampled_count_, last_key_);
+      const std::optional<std::string> key = sampled_key(machine.tables(), table, sampled_count_, context_.limits.sampled_keys, last_key_);
       if (!key) break;
       last_key_ = *key;
       // A damaged row says nothing about the build, and must not keep a member from starting. The next handler that reads it reports it.
-      const std::string fault = comparison.fault_at(table, *key, kSampledRowBytesMax).value_or("");
+      const std::string fault = comparison.fault_at(table, *key, context_.limits.sampled_row_bytes_max).value_or("");
       if (!fault.empty()) context_.index_faults.emplace(machine.tables().name(index.entries), base::to_valid_utf8(fault));
     }
   }
@@ -88,10 +86,11 @@ bool StartCheck::sample_migrations() {
     base::Result<CopyComparison> comparison = CopyComparison::begin(machine, migration);
     for (; comparison && comparison->is_in_use(); ++sampled_count_) {
       if (!slice.take(io::Work::slice)) return false;
-      const std::optional<std::string> key = sampled_key(machine.tables(), migration.source, sampled_count_, last_key_);
+      const std::optional<std::string> key =
+          sampled_key(machine.tables(), migration.source, sampled_count_, context_.limits.sampled_keys, last_key_);
       if (!key) break;
       last_key_ = *key;
-      note(comparison->fault_at(*key, kSampledRowBytesMax));
+      note(comparison->fault_at(*key, context_.limits.sampled_row_bytes_max));
     }
     note(fault_in_samples(machine, migration));
   }

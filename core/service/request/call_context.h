@@ -23,8 +23,8 @@ namespace service::inline lockstep_internal {
 
 struct CallContext : node::Context {
   // `parts` refers to the same machine.
-  CallContext(const node::MemberParts& parts, Machine& its_machine, Callers& its_callers, const Limits& its_limits)
-      : Context{parts, its_callers}, machine(its_machine), callers(its_callers), limits(its_limits) {}
+  CallContext(const node::MemberParts& parts, Machine& its_machine, Callers& its_callers)
+      : Context{parts, its_callers}, machine(its_machine), callers(its_callers) {}
 
   // Whether this member has had no leader for longer than an election takes.
   bool is_cut_off() const { return leaderless_since && world.clock.now() - *leaderless_since > 3 * config.election_timeout; }
@@ -44,13 +44,13 @@ struct CallContext : node::Context {
 
   Machine& machine;
   Callers& callers;
-  const Limits limits;
+  const Limits& limits = machine.state().limits();
   node::SliceQueue slices{loop, io::kTurnShare};  // runs read handlers and trials
   base::Instant suspect_runs_until = {};          // the timeout of a running delivery during which an earlier process has died
   std::optional<base::Instant> leaderless_since = {};
   KnownTime known_time{std::min<base::Duration>(machine.schema().definition().keys.lifetime / 32, std::chrono::seconds(1))};
   std::map<std::string, std::string> index_faults;  // what the sample at this start has found, by index
-  Waiters waiters{loop, limits.reads_woken_at_once};
+  Waiters waiters{loop, limits};
   HeldCalls held{*this, waiters};
 };
 

@@ -82,13 +82,13 @@ void Waiters::erase_if_empty(WaitLine& line) {
 
 void Waiters::on_changed(TableId table, std::string_view key, bool is_put) {
   if (ranges_.is_empty()) return;
-  set_wake_key(key_, table, key);
+  set_wake_key(key_, table, key, limits_);
   notify_key(is_put);
 }
 
 void Waiters::on_notified(std::string_view condition) {
   if (ranges_.is_empty()) return;
-  set_condition_key(key_, condition);
+  set_condition_key(key_, condition, limits_);
   notify_key(true);
 }
 
@@ -151,7 +151,7 @@ void Waiters::wake(Waiter& waiter) {
 
 void Waiters::wake_next(WaitLine& line) {
   const bool is_of_reads = Kind{line.name.front()} == Kind::read;
-  const std::size_t woken_max = is_of_reads ? reads_woken_at_once_ : std::max<std::size_t>(line.notifications, 1);
+  const std::size_t woken_max = is_of_reads ? limits_.reads_woken_at_once : std::max<std::size_t>(line.notifications, 1);
   while (!line.notified.is_empty() && line.woken < woken_max) wake(line.notified.front());
   if (line.notified.is_empty()) line.notifications = std::min(line.notifications, line.woken);
 }

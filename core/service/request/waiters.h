@@ -66,7 +66,8 @@ class Waiters final : private io::EndOfTurn {
  public:
   enum class Kind : char { read = 'r', write = 'w' };
 
-  Waiters(io::Loop& loop, std::size_t reads_woken_at_once) : loop_(loop), reads_woken_at_once_(reads_woken_at_once) {}
+  // Both outlive it.
+  Waiters(io::Loop& loop, const Limits& limits) : loop_(loop), limits_(limits) {}
   ~Waiters() { loop_.forget(*this); }
 
   // `reads` is an encoded ReadSet. `session` may be 0.
@@ -98,7 +99,7 @@ class Waiters final : private io::EndOfTurn {
   void wake_next(WaitLine& line);
 
   io::Loop& loop_;
-  const std::size_t reads_woken_at_once_;
+  const Limits& limits_;
   node::RangeIndex<WaitRange> ranges_;
   std::map<std::string, WaitLine, std::less<>> lines_;  // by name; none is empty
   std::multimap<std::uint64_t, Waiter*> by_session_;

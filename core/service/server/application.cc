@@ -19,7 +19,7 @@ class ServiceApplication final : public node::Application {
         options_(std::move(options)),
         schema_(std::move(service)),
         machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level,
-                 options_.config.build + options_.libraries) {
+                 options_.config.build + options_.libraries, options_.limits) {
     machine_.handlers().set_watch(options_.handler_watch);
     machine_.state().set_change_observer(options_.on_change);
     if (options_.checks_invariants) machine_.check_invariants_always();

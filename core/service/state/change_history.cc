@@ -9,9 +9,6 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-constexpr std::size_t kChangesMax = 1U << 19U;  // 8 MiB: more than a busy cluster makes between two comparisons
-constexpr std::size_t kExcerptChanges = 4096;
-
 struct ExcerptChange {
   base::LogIndex entry;
   std::uint32_t hash;
@@ -45,7 +42,7 @@ Excerpt parse_excerpt(std::string_view bytes) {
 
 void ChangeHistory::add(base::LogIndex entry, std::uint16_t method, TableId table, std::uint64_t hash) {
   changes_.push_back({entry, static_cast<std::uint32_t>(hash), method, static_cast<std::uint16_t>(table)});
-  if (changes_.size() <= kChangesMax) return;
+  if (changes_.size() <= limits_.remembered_changes) return;
   forgotten_ = changes_.front().entry;
   changes_.pop_front();
 }
@@ -61,7 +58,8 @@ std::string ChangeHistory::excerpt(base::LogIndex after, base::LogIndex applied,
     return std::partition_point(changes_.begin(), changes_.end(), [entry](const Change& change) { return change.entry <= entry; });
   };
   const auto first = end_of(after);
-  const base::LogIndex last = static_cast<std::size_t>(changes_.end() - first) > kExcerptChanges ? first[kExcerptChanges].entry : applied;
+  const auto count = static_cast<std::ptrdiff_t>(limits_.excerpt_changes);
+  const base::LogIndex last = changes_.end() - first > count ? first[count].entry : applied;
   std::string bytes;
   base::ByteWriter writer(bytes);
   writer.u64(after.value());

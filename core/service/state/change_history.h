@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/ids.h"
+#include "core/service/batch_limits.h"
 #include "core/service/schema.h"
 #include "core/service/state/tables.h"
 
@@ -16,6 +17,9 @@ namespace service::inline lockstep_internal {
 class ChangeHistory {
  public:
   static constexpr std::uint16_t kNoMethod = UINT16_MAX;
+
+  // `limits` outlives it.
+  explicit ChangeHistory(const Limits& limits) : limits_(limits) {}
 
   // `method` is a position in the definition's methods. Call it in the order of the log.
   void add(base::LogIndex entry, std::uint16_t method, TableId table, std::uint64_t hash);
@@ -32,6 +36,7 @@ class ChangeHistory {
     std::uint16_t table;
   };
 
+  const Limits& limits_;
   std::deque<Change> changes_;
   base::LogIndex forgotten_;  // it has all changes of the entries after this one
 };

@@ -44,7 +44,7 @@ class StoreOfTables {
   // As at a restart.
   bool reload() {
     const std::uint64_t next_row = tables_ ? tables_->next_row() : 1;
-    tables_.emplace(member_.backend(), std::vector<std::string>{"table", "index"}, recent_row_count_);
+    tables_.emplace(member_.backend(), std::vector<std::string>{"table", "index"}, recent_row_count_, Limits().small_row_bytes_max);
     tables_->set_next_row(next_row);
     for_each_row([&](const sqlite::RowView& row) { REQUIRE(tables_->load(row)); });
     return tables_->finish_loading();
@@ -83,7 +83,7 @@ TEST_CASE("a key has two rows at most, and five once all members can read that")
 
 TEST_CASE("a recent or large row is deleted as soon as it is superseded") {
   StoreOfTables store(10);
-  store.put("large", std::string(Tables::kSmallRowBytesMax, 'x'));
+  store.put("large", std::string(Limits().small_row_bytes_max, 'x'));
   for (int i = 0; i < 100; ++i) store.put(std::to_string(i));
   store.put("99");
   store.put("large");

@@ -96,7 +96,7 @@ class HandlerRunner final : private RowLossListener, private node::CommitWait {
   // These belong to the running handler, or to the last one.
   std::optional<WatchedHandler> watched_;
   lockstep::detail::Effects effects_;
-  ReadSet reads_;  // if it may wait
+  ReadSet reads_{state_.limits()};  // if it may wait
   bool lacked_memory_ = false;
 };
 

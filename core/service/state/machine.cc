@@ -27,13 +27,13 @@ std::optional<Command> decode_checked(std::string_view bytes) {
 }  // namespace
 
 Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
-                 std::string_view build)
+                 std::string_view build, const Limits& limits)
     : node::Machine(world, std::move(options), bulk_of),
-      state_(schema, stores_),
+      state_(schema, stores_, limits),
       declared_hash_(state_.declared_schema().hash()),
       first_format_hash_(in_format(state_.declared_schema(), SchemaFormat::first).hash()),
       understood_(understood),
-      crash_gate_(world_, *this, build),
+      crash_gate_(world_, *this, build, limits.reported_errors),
       build_check_(world_, *this, base::mix64(crash_gate_.build(), declared_hash_)) {}
 
 std::string_view Machine::name_of_command(std::uint8_t kind) const {
@@ -75,7 +75,8 @@ std::map<base::LogIndex, base::Hash128> Machine::reported_hashes() const {
 }
 
 std::unique_ptr<node::Store> Machine::make_store() {
-  return std::make_unique<Store>(world_, options_, *queue_, schema(), build_check_.skipped().schema ? nullptr : &declared_schema());
+  return std::make_unique<Store>(world_, options_, *queue_, schema(), state_.limits(),
+                                 build_check_.skipped().schema ? nullptr : &declared_schema());
 }
 
 void Machine::on_store_replaced() {

@@ -29,8 +29,8 @@ namespace service::inline lockstep_internal {
 class Machine final : public node::Machine, private replica::ApplyGate {
  public:
   // `schema` outlives it.
-  Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
-          std::string_view build = {});
+  Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood, std::string_view build,
+          const Limits& limits);
 
   State& state() { return state_; }
   const State& state() const { return state_; }

@@ -16,23 +16,21 @@ namespace {
 constexpr std::size_t kTableIdBytes = 2;
 constexpr TableId kConditionTable = 0xfffe;
 
-constexpr std::size_t kReadRangesMax = 64;
-constexpr std::size_t kWakeKeyBytesMax = 128;
-
 }  // namespace
 
-void set_wake_key(std::string& out, TableId table, std::string_view key) {
+void set_wake_key(std::string& out, TableId table, std::string_view key, const Limits& limits) {
   ASSERT(table <= kConditionTable + 1);
   out = {static_cast<char>(table >> 8U), static_cast<char>(table)};
-  // Longer keys are equal to their prefixes, for waking.
-  out.append(key.substr(0, kWakeKeyBytesMax));
+  out.append(key.substr(0, limits.wake_key_bytes_max));
 }
 
-void set_condition_key(std::string& out, std::string_view condition) { set_wake_key(out, kConditionTable, condition); }
+void set_condition_key(std::string& out, std::string_view condition, const Limits& limits) {
+  set_wake_key(out, kConditionTable, condition, limits);
+}
 
 void ReadSet::add_row(TableId table, std::string_view key) {
   Range row;
-  set_wake_key(row.first, table, key);
+  set_wake_key(row.first, table, key, limits_);
   row.end = row.first + '\0';
   add(std::move(row));
 }
@@ -42,9 +40,9 @@ void ReadSet::add_condition(std::string_view condition) { add_row(kConditionTabl
 void ReadSet::add_range(TableId table, std::string_view first, const std::optional<std::string>& end) {
   if (end && *end <= first) return;
   Range range;
-  set_wake_key(range.first, table, first);
-  set_wake_key(range.end, end ? table : table + 1, end.value_or(""));
-  if (end && end->size() > kWakeKeyBytesMax) range.end.push_back('\0');  // keys before `end` have its wake key
+  set_wake_key(range.first, table, first, limits_);
+  set_wake_key(range.end, end ? table : table + 1, end.value_or(""), limits_);
+  if (end && end->size() > limits_.wake_key_bytes_max) range.end.push_back('\0');  // keys before `end` have its wake key
   add(std::move(range));
 }
 
@@ -57,7 +55,7 @@ void ReadSet::add(Range range) {
     return;
   }
   ranges_.push_back(std::move(range));
-  if (ranges_.size() > 4 * kReadRangesMax) merge();
+  if (ranges_.size() > 4 * limits_.read_ranges_max) merge();
 }
 
 // Joins the ranges that touch each other. If too many remain, it joins all those of each table.
@@ -72,7 +70,7 @@ void ReadSet::merge() {
       else if (range.end > last->end) last->end = std::move(range.end);
     }
     ranges_ = std::move(merged);
-    if (ranges_.size() <= kReadRangesMax) return;
+    if (ranges_.size() <= limits_.read_ranges_max) return;
   }
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/node/range_index.h"
+#include "core/service/batch_limits.h"
 #include "lockstep/definition.h"
 
 namespace service::inline lockstep_internal {
@@ -17,11 +18,14 @@ namespace service::inline lockstep_internal {
 using lockstep::detail::TableId;
 
 // Replace the contents of `out`.
-void set_wake_key(std::string& out, TableId table, std::string_view key);
-void set_condition_key(std::string& out, std::string_view condition);
+void set_wake_key(std::string& out, TableId table, std::string_view key, const Limits& limits);
+void set_condition_key(std::string& out, std::string_view condition, const Limits& limits);
 
 class ReadSet {
  public:
+  // `limits` outlives it.
+  explicit ReadSet(const Limits& limits) : limits_(limits) {}
+
   void clear() { ranges_.clear(); }
   void add_row(TableId table, std::string_view key);
   // Records that the handler has read the keys in [first, end). Without `end`, the range has no upper limit.
@@ -42,6 +46,7 @@ class ReadSet {
   void add(Range range);
   void merge();
 
+  const Limits& limits_;
   std::vector<Range> ranges_;
 };
 

@@ -20,9 +20,11 @@ struct Read {
   std::optional<std::string> end;
 };
 
+constexpr Limits kUsualLimits;
+
 bool covers(std::string_view encoded, TableId table, const std::string& key) {
   std::string wake_key;
-  set_wake_key(wake_key, table, key);
+  set_wake_key(wake_key, table, key, kUsualLimits);
   const std::vector<node::RangeBounds> ranges = ReadSet::decode(encoded);
   return std::any_of(ranges.begin(), ranges.end(), [&](const node::RangeBounds& range) {
     return range.second.empty() ? range.first == wake_key : range.first <= wake_key && wake_key < range.second;
@@ -38,7 +40,7 @@ TEST_CASE("a read set covers the keys that were read") {
     std::uint64_t draws = 0;
     const auto draw = [&](std::size_t limit) { return base::mix64(seed, ++draws) % limit; };
     const std::size_t key_count = seed % 2 == 0 ? keys.size() : 7;  // the latter are all short
-    ReadSet set;
+    ReadSet set(kUsualLimits);
     std::vector<Read> reads(draw(6));
     for (Read& read : reads) {
       read.table = draw(3);
@@ -58,7 +60,7 @@ TEST_CASE("a read set covers the keys that were read") {
 }
 
 TEST_CASE("a read set of many rows has few ranges") {
-  ReadSet set;
+  ReadSet set(kUsualLimits);
   for (int i = 0; i < 5000; ++i) set.add_row(static_cast<TableId>(i % 2), std::to_string(i) + std::string(1000, '.'));
   const std::string encoded = set.encode();
   CHECK_LE(ReadSet::decode(encoded).size(), 64);

@@ -44,8 +44,11 @@ struct Fill {
 
 class State {
  public:
-  // Both outlive it.
-  State(const Schema& schema, node::StoreSwitch& stores) : schema_(schema), declared_(service::declared_schema(schema)), stores_(stores) {}
+  // `schema` and `stores` outlive it.
+  State(const Schema& schema, node::StoreSwitch& stores, const Limits& limits)
+      : schema_(schema), declared_(service::declared_schema(schema)), stores_(stores), limits_(limits) {}
+
+  const Limits& limits() const { return limits_; }
 
   // This build's.
   const Schema& schema() const { return schema_; }
@@ -96,8 +99,9 @@ class State {
   const Schema& schema_;
   const StoredSchema declared_;
   node::StoreSwitch& stores_;
+  const Limits limits_;
   mutable std::pair<node::Level, Rules> cached_rules_{node::kFirstLevel, Rules::at(node::kFirstLevel)};  // each write asks several times
-  ChangeHistory history_;
+  ChangeHistory history_{limits_};
   MachineListener* listener_ = nullptr;
   ChangeObserver on_change_;
 };

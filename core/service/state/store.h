@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/node/state/store.h"
+#include "core/service/batch_limits.h"
 #include "core/service/evolution/row_check.h"
 #include "core/service/schema.h"
 #include "core/service/state/header.h"
@@ -20,12 +21,12 @@ bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredS
 class Store final : public node::Store {
  public:
   // All references outlive it. Without `declared`, it accepts any stored schema.
-  Store(const io::World& world, const sqlite::BackendOptions& options, io::WorkQueue& queue, const Schema& schema,
+  Store(const io::World& world, const sqlite::BackendOptions& options, io::WorkQueue& queue, const Schema& schema, const Limits& limits,
         const StoredSchema* declared)
       : node::Store(world, options, queue),
         schema_(schema),
         declared_(declared),
-        tables_(backend(), schema.table_names(), recent_row_count(options)),
+        tables_(backend(), schema.table_names(), recent_row_count(options), limits.small_row_bytes_max),
         key_index_(schema.definition().keys) {}
 
   Header& header() { return header_; }

@@ -44,8 +44,9 @@ std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or
 // The open batch is half full on average, and half of its changes are deletions. Deleting an older row would write its page again.
 std::uint64_t recent_row_count(const sqlite::BackendOptions& options) { return (options.batch_rows + 3) / 4; }
 
-Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count)
-    : backend_(backend), recent_row_count_(recent_row_count) {
+Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count,
+               std::size_t small_row_bytes_max)
+    : backend_(backend), recent_row_count_(recent_row_count), small_row_bytes_max_(small_row_bytes_max) {
   for (const std::string& name : names) tables_.push_back({name});
 }
 
@@ -130,7 +131,7 @@ base::Result<std::string_view> Tables::value_in(std::uint64_t id, TableId table,
 }
 
 void Tables::note_size(std::uint64_t row, std::size_t bytes) {
-  if (bytes > kSmallRowBytesMax) large_rows_.emplace(row, bytes);
+  if (bytes > small_row_bytes_max_) large_rows_.emplace(row, bytes);
 }
 
 std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view key) const {

@@ -46,11 +46,9 @@ std::uint64_t recent_row_count(const sqlite::BackendOptions& options);
 
 class Tables {
  public:
-  static constexpr std::size_t kSmallRowBytesMax = 4U << 10U;
-
   // The tables get their IDs in this order. Tables that exist only in the store get later ones. The last `recent_row_count` rows are
   // deleted as soon as they are superseded.
-  Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count);
+  Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count, std::size_t small_row_bytes_max);
 
   // Call it while the store opens, for each row of the bucket `key` in order. Returns false if the row is not a table's.
   bool load(const sqlite::RowView& row);
@@ -72,7 +70,7 @@ class Tables {
   std::optional<std::string> seek(TableId table, std::string_view key, lockstep::detail::Seek where) const;
   // An error is the disk's.
   base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key);
-  // The size of the stored row if it exceeds kSmallRowBytesMax, without reading it. Requires: the open transaction has no changes.
+  // The size of the stored row if it exceeds `small_row_bytes_max`, without reading it. Requires: the open transaction has no changes.
   std::optional<std::size_t> size_if_large(TableId table, std::string_view key) const;
 
   // The ID of the next row. The store records it, because the highest row may be erased.
@@ -133,6 +131,7 @@ class Tables {
 
   sqlite::Backend& backend_;
   const std::uint64_t recent_row_count_;
+  const std::size_t small_row_bytes_max_;
   std::size_t rows_per_key_max_ = 2;
   std::vector<Table> tables_;
   base::KeySorter loaded_;  // while the store opens; each key begins with its table's ID as a varint

@@ -19,7 +19,7 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-static_assert(Tables::kSmallRowBytesMax <= node::kStandardJsonOnLoopBytes);
+static_assert(Limits().small_row_bytes_max <= node::kStandardJsonOnLoopBytes);
 
 constexpr std::size_t kRowsPageBytes = 64U << 10U;  // a page ends with the row that exceeds this
 constexpr std::size_t kRowsQueryBytesMax = 8U << 10U;

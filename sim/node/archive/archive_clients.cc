@@ -86,6 +86,7 @@ class ArchiveClients::Process final : public io::sim::Program, private archive::
     options.base_delay_max = std::chrono::seconds(2);
     options.timeout = std::chrono::seconds(2);
     options.files.file_bytes = std::uint64_t{1} << (9 + kind_.plan_.seed % 12);
+    options.files.step_bytes = std::uint64_t{1} << (8 + kind_.plan_.seed % 13);
     archive::ArchiverListener& listener = *this;
     archiver_.emplace(node_.world(), std::move(options), listener);
     watch();

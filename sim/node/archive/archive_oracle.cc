@@ -19,7 +19,7 @@ namespace {
 class SimulatedReplayHost final : public archive::ReplayHost {
  public:
   SimulatedReplayHost(std::uint64_t seed, const std::map<std::string, std::string>& files, const MakeApplication& make)
-      : simulation_(seed), make_(make) {
+      : simulation_(seed), make_(make), piece_bytes_(std::size_t{64} << (seed % 15)) {
     for (const auto& [name, bytes] : files) {
       const base::Result<std::unique_ptr<io::PageFile>> file = archive().open_page_file(name, io::Open::create);
       ASSERT(file.has_value());
@@ -30,6 +30,7 @@ class SimulatedReplayHost final : public archive::ReplayHost {
   io::Disk& archive() override { return archive_.world().disk; }
   const io::World& world() override { return scratch_.world(); }
   std::unique_ptr<node::Application> make_application() override { return make_(world()); }
+  std::size_t piece_bytes() override { return piece_bytes_; }
   // Only a turn that has an event renews the budget.
   void run_turn(bool /*waits*/) override {
     has_turned_ = false;
@@ -48,6 +49,7 @@ class SimulatedReplayHost final : public archive::ReplayHost {
   io::sim::Node& archive_ = simulation_.add_node("archive");
   io::sim::Node& scratch_ = simulation_.add_node("scratch");
   const MakeApplication& make_;
+  const std::size_t piece_bytes_;  // from 64 bytes to the tool's 1 MiB
   bool has_turned_ = false;
   Timer timer_{has_turned_};
 };

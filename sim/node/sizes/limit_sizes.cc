@@ -42,6 +42,21 @@ constexpr std::array kNodeLimits = {
     LimitRange{"backup_untaken_seconds", 1, 3, &Tuning::backup_untaken_seconds},
     LimitRange{"parked_calls", 1, 4, &Tuning::parked_calls},
     LimitRange{"overdue_per_turn", 1, 4, &Tuning::overdue_per_turn},
+    LimitRange{"successor_lag_entries", 1, 20, &Tuning::successor_lag_entries},
+    LimitRange{"abandoned_proposals", 1, 4, &Tuning::abandoned_proposals},
+    LimitRange{"recent_state_hashes", 64, 256, &Tuning::recent_state_hashes},
+    LimitRange{"store_readers_max", 1, 3, &Tuning::store_readers_max},
+    LimitRange{"backup_chunks_per_turn", 1, 3, &Tuning::backup_chunks_per_turn},
+    LimitRange{"backup_freed_on_loop_bytes", 1, 1024, &Tuning::backup_freed_on_loop_bytes},
+    LimitRange{"log_page_bytes", 256, 8 << 10, &Tuning::log_page_bytes},
+    LimitRange{"json_on_loop_bytes", 16, 256, &Tuning::json_on_loop_bytes},
+    LimitRange{"json_piece_bytes", 16, 512, &Tuning::json_piece_bytes},
+    LimitRange{"small_answer_bytes", 32, 512, &Tuning::small_answer_bytes},
+    LimitRange{"free_calls", 1, 5, &Tuning::free_calls},
+    LimitRange{"server_stream_window_bytes", 512, 4 << 10, &Tuning::stream_window_bytes},
+    LimitRange{"socket_write_bytes", 16, 512, &Tuning::socket_write_bytes},
+    LimitRange{"compression_bytes_per_turn", 1088, 1536, &Tuning::compression_bytes_per_turn},  // each message counts as 1024 more
+    LimitRange{"compressed_part_bytes", 1, 128, &Tuning::compressed_part_bytes},
 };
 
 }  // namespace
