@@ -25,7 +25,7 @@ def standard_token(token: str, following: str) -> str:
 def without_repetitions(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     members: dict[str, Any] = {}
     for name, value in pairs:
-        if members.get(name) is not None and members[name] != value:
+        if isinstance(members.get(name), (list, dict)) and members[name] != value:
             raise ValueError(f'{name} has two values')
         members[name] = value
     return members
@@ -54,12 +54,19 @@ def standard_message(value: Any, type_: Descriptor) -> Any:
         value = from_fields(value, type_)
     if name == 'Timestamp':
         value = re.sub(r'([-+]\d\d)(\d\d)?$', lambda found: f'{found[1]}:{found[2] or 0}', value)
-        return re.sub(r'(\.\d{9})0+', r'\1', value.upper().replace(' ', 'T'))
+        return re.sub(r'(\.\d{9})\d+', r'\1', value.upper().replace(' ', 'T'))
     if name == 'Duration':
         return value.replace(' ', '')
     if name == 'FieldMask':
-        return re.sub('_([a-z])', lambda found: str(found[1]).upper(), value)
+        return standard_mask(value)
     return value if name == 'ListValue' else standard_single(value, type_.fields[0])
+
+
+def standard_mask(text: str) -> str:
+    while found := re.search(r'([^,()]*)\(([^()]*)\)', text):
+        text = text[:found.start()] + ','.join(f'{found[1]}.{inner}' for inner in found[2].split(',')) + text[found.end():]
+    text = re.sub(r'(?:^|(?<=[,.]))[A-Z]', lambda first: first[0].lower(), ','.join(path for path in text.split(',') if path))
+    return re.sub('_([a-zA-Z])', lambda letter: str(letter[1]).upper(), text)
 
 
 def from_fields(value: dict[str, Any], type_: Descriptor) -> Any:

@@ -86,19 +86,7 @@ tl::unexpected<base::Error> bad_json_time(std::string_view text, std::string_vie
 
 constexpr std::string_view kFinerThanNanoseconds = "is more precise than a nanosecond; round it to nine digits";
 
-}  // namespace
-
-bool is_json_date(JsonTime time) {
-  return time.seconds >= kJsonDateSecondsMin && time.seconds <= kJsonDateSecondsMax && time.nanos >= 0 && time.nanos <= kJsonNanosMax;
-}
-
-bool is_json_duration(JsonTime time) {
-  const bool has_two_signs = (time.seconds < 0 && time.nanos > 0) || (time.seconds > 0 && time.nanos < 0);
-  return !has_two_signs && time.seconds >= -kJsonDurationSecondsMax && time.seconds <= kJsonDurationSecondsMax &&
-         time.nanos >= -kJsonNanosMax && time.nanos <= kJsonNanosMax;
-}
-
-base::Result<JsonTime> parse_json_date(std::string_view text) {
+base::Result<JsonTime> parse_date_text(std::string_view text, bool truncates) {
   TimeScanner in(text);
   const std::chrono::year year(static_cast<int>(in.number(4, 4, 9999)));
   in.expect("-");
@@ -118,11 +106,27 @@ base::Result<JsonTime> parse_json_date(std::string_view text) {
   const std::chrono::year_month_day date(year, month, day);
   if (!in.is_at_end() || !date.ok() || year == std::chrono::year(0))
     return bad_json_time(text, R"(is not a date like "2030-01-31T12:00:00Z")");
-  if (in.has_lost_digits()) return bad_json_time(text, kFinerThanNanoseconds);
+  if (in.has_lost_digits() && !truncates) return bad_json_time(text, kFinerThanNanoseconds);
   const JsonTime time{std::chrono::sys_seconds(std::chrono::sys_days(date)).time_since_epoch().count() + seconds, nanos};
   if (!is_json_date(time)) return bad_json_time(text, "is outside the years 1 to 9999 in UTC; the last date is 9999-12-31T23:59:59Z");
   return time;
 }
+
+}  // namespace
+
+bool is_json_date(JsonTime time) {
+  return time.seconds >= kJsonDateSecondsMin && time.seconds <= kJsonDateSecondsMax && time.nanos >= 0 && time.nanos <= kJsonNanosMax;
+}
+
+bool is_json_duration(JsonTime time) {
+  const bool has_two_signs = (time.seconds < 0 && time.nanos > 0) || (time.seconds > 0 && time.nanos < 0);
+  return !has_two_signs && time.seconds >= -kJsonDurationSecondsMax && time.seconds <= kJsonDurationSecondsMax &&
+         time.nanos >= -kJsonNanosMax && time.nanos <= kJsonNanosMax;
+}
+
+base::Result<JsonTime> parse_json_date(std::string_view text) { return parse_date_text(text, false); }
+
+base::Result<JsonTime> parse_truncated_json_date(std::string_view text) { return parse_date_text(text, true); }
 
 base::Result<JsonTime> parse_json_duration(std::string_view text) {
   // Implementations disagree about a blank before a minus sign, so only a positive number may have blanks around it.

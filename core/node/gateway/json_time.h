@@ -1,6 +1,6 @@
 // core/node/gateway/json_time.h: parses the dates and durations of protobuf's JSON mapping.
 //
-// Protobuf's own TimeUtil is not used, because it reads the year 27 from `27-03-01`, drops digits, and accepts dates that it cannot print.
+// Protobuf's own TimeUtil is not used, because it reads the year 27 from `27-03-01` and accepts dates that it cannot print.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,8 @@ bool is_json_duration(JsonTime time);
 
 // Reads RFC 3339, also with a space for the `T` or an offset without a colon. A date without a time zone is refused. Each error is `invalid`, and says what to write.
 base::Result<JsonTime> parse_json_date(std::string_view text);
+// The same, but it ignores the digits after the nanoseconds, as released gateways do.
+base::Result<JsonTime> parse_truncated_json_date(std::string_view text);
 // Reads seconds, such as `-1.5s`.
 base::Result<JsonTime> parse_json_duration(std::string_view text);
 

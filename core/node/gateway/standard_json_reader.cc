@@ -12,6 +12,7 @@
 #include "core/api/nesting.h"
 #include "core/base/wire_field.h"
 #include "core/node/gateway/json_form.h"
+#include "core/node/gateway/json_mask.h"
 #include "core/node/gateway/json_scalar.h"
 #include "core/node/gateway/json_time.h"
 
@@ -52,23 +53,6 @@ void append_integer_field(std::string& out, int number, std::int64_t value) {
   base::append_varint(out, static_cast<std::uint64_t>(value));
 }
 
-// Turns `userName` into `user_name`. Returns nullopt for a path that implementations read or print differently: an empty one, a name that
-// begins with a capital or has a stray underscore, parentheses, and a quoted key that the conversion would change.
-std::optional<std::string> mask_path_of(std::string_view text) {
-  std::string path;
-  bool is_quoted = false;
-  for (const char c : text) {
-    const bool is_capital = c >= 'A' && c <= 'Z';
-    const bool begins_name = path.empty() || path.back() == '.' || path.back() == '_';
-    if (c == '(' || c == ')' || (is_capital && (is_quoted || begins_name))) return std::nullopt;
-    if (!is_quoted && path.ends_with('_') && (c == '_' || c == '.')) return std::nullopt;
-    if (c == '"') is_quoted = !is_quoted;
-    if (is_capital) path.append({'_', static_cast<char>(c - 'A' + 'a')});
-    else path.push_back(c);
-  }
-  return path.empty() || path.ends_with('_') || is_quoted ? std::nullopt : std::optional(path);
-}
-
 // Each function that returns a bool has either appended to `out`, or set the fault. Its callers then prepend their steps to the path.
 class StandardReader {
  public:
@@ -92,7 +76,8 @@ class StandardReader {
     if (json.is_object()) return read_fields(out, type, json, std::nullopt);
     if (known == Descriptor::WELLKNOWNTYPE_LISTVALUE)
       return json.is_list() ? read_field(out, *type.field(0), json) : expected("a list", json);
-    if (known == Descriptor::WELLKNOWNTYPE_TIMESTAMP) return read_time(out, json, parse_json_date);
+    if (known == Descriptor::WELLKNOWNTYPE_TIMESTAMP)
+      return read_time(out, json, source_ == JsonSource::request ? parse_truncated_json_date : parse_json_date);
     if (known == Descriptor::WELLKNOWNTYPE_DURATION) return read_time(out, json, parse_json_duration);
     if (known == Descriptor::WELLKNOWNTYPE_FIELDMASK) return read_mask(out, json);
     return is_wrapper_type(type) ? read_single(out, *type.field(0), json) : expected("an object", json);
@@ -119,13 +104,15 @@ class StandardReader {
   bool read_member(std::string& out, const FieldDescriptor& field, const JsonValue& member, Seen& seen) {
     const bool is_unset = member.is_null() && (field.is_repeated() || !has_null_value(field));
     const bool may_replace = source_ == JsonSource::request && !is_unset && !field.is_repeated() && field.message_type() == nullptr;
-    const bool is_replaced = std::ranges::count(seen, &field, &Seen::value_type::first) > 1;
-    for (const auto& [other, earlier] : seen) {
-      if (other == &field && !is_replaced && earlier.text() == member.text()) return true;
-      if (other == &field && (!may_replace || earlier.name().value_or("") == member.name().value_or("")))
+    for (auto& [other, earlier] : seen) {
+      if (other == &field && earlier.text() == member.text()) return true;
+      if (other == &field && !may_replace)
         return fail("the field appears twice, first as \"" + earlier.name().value_or("") + "\"; keep one");
       if (!is_unset && field.containing_oneof() != nullptr && field.containing_oneof() == other->containing_oneof())
         return fail("\"" + earlier.name().value_or("") + "\" is in the same oneof; keep one");
+      if (other != &field) continue;
+      earlier = member;
+      return read_field(out, field, member);
     }
     if (is_unset) return true;
     if (!kHasJsonForGroupsAndExtensions && (field.is_extension() || field.type() == FieldDescriptor::TYPE_GROUP))
@@ -216,13 +203,9 @@ class StandardReader {
   bool read_mask(std::string& out, const JsonValue& json) {
     const base::Result<std::string> text = json.string();
     if (!text) return fail(text.error().detail);
-    for (std::size_t begin = 0; !text->empty() && begin <= text->size();) {
-      const std::size_t end = std::min(text->find(',', begin), text->size());
-      const std::optional<std::string> path = mask_path_of(std::string_view(*text).substr(begin, end - begin));
-      if (!path) return expected(R"(whole paths like "user.displayName,photo")", json);
-      base::wire::append_message(out, 1, *path);
-      begin = end + 1;
-    }
+    const std::optional<std::vector<std::string>> paths = parse_json_mask(*text);
+    if (!paths) return expected(R"(whole paths like "user.displayName,photo")", json);
+    for (const std::string& path : *paths) base::wire::append_message(out, 1, path);
     return true;
   }
 

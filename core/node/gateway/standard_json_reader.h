@@ -4,7 +4,8 @@
 // between the releases that the members of one cluster may have. This reader stores what the text says, or refuses it.
 //
 // Released gateways also accept forms that the mapping lacks. Those that have only one meaning remain: a single value in place of a list, a
-// well-known type as an object of its fields, a field that is repeated with the same text, and the spellings of json_tree.h and json_scalar.h.
+// well-known type as an object of its fields, a field that is repeated with the same text, and the spellings of json_tree.h,
+// json_scalar.h and json_mask.h.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +20,7 @@ namespace node::inline lockstep_internal {
 
 // The two differ only where releases have read them differently.
 enum class JsonSource : std::uint8_t {
-  request,    // As in Python's protobuf, `-0` is zero, and a scalar field that appears under both of its names has the later value.
+  request,    // `-0` is zero, a scalar field that appears twice has the later value, and a date is truncated to nanoseconds.
   edit_file,  // `-0` is the negative zero, for which a dump prints it. No field may have two values.
 };
 

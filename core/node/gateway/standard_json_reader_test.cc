@@ -73,6 +73,12 @@ TEST_CASE("JSON keeps the unambiguous forms that released gateways accept") {
       {R"({"count":"+01","weights":[1.,-.5],"user_name":"b","userName":"a","count":"+01"})", "count: 1 weights: [1, -0.5] user_name: 'a'"},
       {R"({"created":{"seconds":5},"note":{"value":"a"},"mask":"user_name"})",
        "created {seconds: 5} note {value: 'a'} mask {paths: 'user_name'}"},
+      {R"({"count":1,"count":2,"user_name":"a","userName":"b","user_name":"a"})", "count: 2 user_name: 'a'"},
+      {R"({"created":"1970-01-01T00:00:00.1234567899Z"})", "created {nanos: 123456789}"},
+      {R"({"mask":",a,,b,"})", "mask {paths: ['a', 'b']}"},
+      {R"({"mask":"a(b(c,d),eF),g"})", "mask {paths: ['a.b.c', 'a.b.d', 'a.e_f', 'g']}"},
+      {R"({"mask":"UserName,Part.URLPath,UserID"})", "mask {paths: ['user_name', 'part.url_path', 'user_id']}"},
+      {R"({"mask":"labels[\"a,B\"].cD"})", R"(mask {paths: 'labels["a,B"].c_d'})"},
   });
 }
 
@@ -87,8 +93,7 @@ TEST_CASE("JSON that cannot be stored as it is written is refused, with the fiel
       {R"({"labels":{"a":null}})", R"(labels["a"]: null is not a value)"},
       {R"({"cards":{"1":{},"01":{"month":1}}})", R"(cards["01"]: the key appears twice)"},
       {R"({"tagNames":["a"],"tag_names":["b"]})", R"(tag_names: the field appears twice, first as "tagNames")"},
-      {R"({"count":1,"count":2})", "count: the field appears twice"},
-      {R"({"user_name":"a","userName":"b","user_name":"a"})", "user_name: the field appears twice"},
+      {R"({"part":{"count":1},"part":{"port":2}})", "part: the field appears twice"},
       {R"({"none":9})", "none: expected a value of google.protobuf.NullValue"},
       {R"({"count":1,"count":null})", "count: the field appears twice"},
       {R"({"iban":"a","card":{}})", R"(card: "iban" is in the same oneof)"},
@@ -100,7 +105,10 @@ TEST_CASE("JSON that cannot be stored as it is written is refused, with the fiel
       {R"({"extra":1e400})", "extra: expected a number"},
       {R"({"state":"open"})", "state: expected a value of json_test.State"},
       {R"({"blob":"a b"})", "blob: expected base64"},
-      {R"({"mask":"a,,b"})", "mask: expected whole paths"},
+      {R"({"mask":"a(b,c"})", "mask: expected whole paths"},
+      {R"x({"mask":"a),b"})x", "mask: expected whole paths"},
+      {R"({"mask":"labels[\"a]"})", "mask: expected whole paths"},
+      {R"({"mask":"a_.b"})", "mask: expected whole paths"},
       {R"({"wallet":[{},{"mnth":1}]})", R"(wallet[1]: json_test.Card has no field "mnth")"},
       {R"({"detail":{"month":3}})", R"(detail: expected an object with "@type")"},
       {R"({"detail":{"@type":"type.googleapis.com/no.Such"}})", "no.Such"},
@@ -116,6 +124,12 @@ TEST_CASE("JSON that cannot be stored as it is written is refused, with the fiel
   });
 }
 
+TEST_CASE("parentheses cannot make a field mask many times as large as its text") {
+  std::string mask = std::string(1000, 'a') + "(b";
+  for (int i = 0; i < 1000; ++i) mask += ",b";
+  CHECK_FALSE(from_standard_json(*json_test::Fields::descriptor(), R"({"mask":")" + mask + ")\"}").has_value());
+}
+
 TEST_CASE("a time that JSON could not print again, or that has several meanings, is refused") {
   check_refused<json_test::Fields>({
       {R"({"created":"9999-12-31T23:59:59-05:00"})", R"(created: "9999-12-31T23:59:59-05:00" is outside the years 1 to 9999)"},
@@ -125,7 +139,7 @@ TEST_CASE("a time that JSON could not print again, or that has several meanings,
       {R"({"created":"2027-02-29T12:00:00Z"})", "is not a date"},
       {R"({"created":1803902400})", "is not a date"},
       {R"({"created":"2027-03-01 12:00:00"})", "has no time zone"},
-      {R"({"created":"2027-03-01T12:00:00.1234567891Z"})", "more precise than a nanosecond"},
+      {R"({"ttl":"0.30000000000000004s"})", "more precise than a nanosecond"},
       {R"({"ttl":" -3.5s"})", "is not a duration"},
       {R"({"ttl":""})", "is not a duration"},
       {R"({"ttl":"315576000001s"})", "longer than 10 000 years"},
