@@ -37,6 +37,7 @@ foreach name, program : {
   'seed-16416023533094-tenth-kill-in-one-handler': jobs_sim_exe,
   'seed-16078416867308-blocked-member-lacks-its-leader': keys_sim_exe,
   'seed-9462203109380-write-waits-for-a-fill-without-space': keys_sim_exe,
+  'seed-102100034-fill-of-the-last-check-counts-as-run': keys_sim_exe,
   'seed-344133438004-wrong-build-lacks-a-method': keys_sim_exe,
   'seed-344133438776-refused-repair-succeeds-later': keys_sim_exe,
   'seed-344133438919-skip-of-a-step-that-never-runs': keys_sim_exe,

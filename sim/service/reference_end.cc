@@ -20,14 +20,14 @@ constexpr int kLastDescriptionsMax = 12;
 
 void Reference::finish() {
   // The model's members cannot be restored, so it takes no part.
-  auto present = std::tuple(tables_, moment, std::exchange(waiting_, {}), std::move(model_));
+  auto present = std::tuple(tables_, moment, std::exchange(waiting_, {}), std::move(model_), settled_);
   last_descriptions_left_ = kLastDescriptionsMax;
   finish_fills();
   check_tasks_end();
   if (has_user_checks()) check_conditions();
   if (is_simulated_) check_outboxes_deliver();
   last_descriptions_left_.reset();
-  std::tie(tables_, moment, waiting_, model_) = std::move(present);
+  std::tie(tables_, moment, waiting_, model_, settled_) = std::move(present);
 }
 
 void Reference::finish_work_before(std::uint32_t version) {
