@@ -90,6 +90,28 @@ SWITCHED = {
     # No change wakes a waiting write. It succeeds all the same, because its client tries another member after some seconds.
     'writes-never-woken': ('core/service/request/waiters.cc', 'void Waiters::wake_next(WaitLine& line) {',
                            'void Waiters::wake_next(WaitLine& line) {\n  if (BUG && Kind{line.name.front()} != Kind::read) return;'),
+    # A live query runs only at every second change.
+    'features-stream-is-late': ('core/service/request/live_query.cc', 'void LiveQuery::schedule_run() {',
+                                'void LiveQuery::schedule_run() {\n  if (BUG && joining_.is_empty() && !std::exchange(must_run_, true)) return;'),
+    # A client that resumes a live query passes on the response that it already had.
+    'features-stream-repeats': ('core/service/client/stream_client.cc', 'if (std::exchange(last_hash_, hash) == hash)',
+                                'if (std::exchange(last_hash_, hash) == hash && !BUG)'),
+    # A handler is enabled as soon as the leader has a new build.
+    'features-enabled-too-early': ('core/service/recovery/build_monitor.cc', 'running.insert(report.build());',
+                                   'if (!BUG) running.insert(report.build());'),
+    # A starting build compares only the first row of an index.
+    'keys-index-sampled-once': ('core/service/recovery/start_check.cc', 'if (position == count)', 'if (BUG || position == count)'),
+    # Below feature level 20, a write that sets a failed timer again leaves it in the list of failed work.
+    'reminders-failed-timer-stays': ('core/service/state/earlier/failed_list.cc', 'if (work.kind == WorkKind::timer) rows.put(',
+                                     'if (!BUG && work.kind == WorkKind::timer) rows.put('),
+    # A client keeps its position in a history that a restore has ended.
+    'features-keeps-foreign-position': ('core/service/client/client.cc', 'if (status == foreign_position())',
+                                        'if (!BUG && status == foreign_position())'),
+    # An archiver writes a record for each poll of an idle cluster.
+    'archive-grows-when-idle': ('core/archive/writer.cc', 'if (log_ && batch.entries().empty() &&', 'if (!BUG && log_ && batch.entries().empty() &&'),
+    # A restore to the end is refused whenever a bucket has several archives.
+    'archive-end-always-in-doubt': ('core/archive/target.cc', 'if (ends_its_archive && !is_continued_by(*other, newest))',
+                                    'if (ends_its_archive && (BUG || !is_continued_by(*other, newest)))'),
     # An edit does not create a row.
     'last-profiles-edit-creates-nothing': ('core/service/state/edits.cc', '    if (row.erases()) continue;',
                                            '    if (row.erases() || (BUG && row.expected_digest().empty())) continue;'),

@@ -112,6 +112,8 @@ class MemberOperator {
     if (draw_below(4) != 0) context_.bugs.remove_causes();
     ++remedy_count_;
     if (remedy.path.ends_with("/Enable") && has_faults() && draw_below(2) == 0) return roll_out_fix();
+    if (lockstep::EnableHandlerRequest request; remedy.path.ends_with("/Enable") && node::parse(request, remedy.request))
+      context_.crashes.on_enable_requested(request.name());
     send(remedy);
   }
 
@@ -266,6 +268,7 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
     lines.push_back({plan.clients, 50 + left, when, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
   }
   if (plan.scenario == kLifeScenario) {
+    plan.sizes[std::string(kEarlyExceptionsSize)] = 1;
     const std::chrono::milliseconds upgrade_at(size_or(plan, kUpgradeAtSize, 0));
     const auto add = [&](std::uint32_t number, std::string_view what, base::Duration when) {
       if (decisions.below("plan-upgrade-fault", {number}, 3) == 0) lines.push_back({plan.clients, number, when, std::string(what)});

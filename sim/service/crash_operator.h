@@ -42,7 +42,7 @@ class CrashOperators final : public ClientKind {
   struct Context {
     const Plan& plan;
     HandlerBugs& bugs;
-    const CrashOracle& crashes;
+    CrashOracle& crashes;
     ServiceOracle& oracle;
   };
 

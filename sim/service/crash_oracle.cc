@@ -19,7 +19,10 @@ void CrashOracle::on_committed(const base::Entry& entry) {
   if (command->kind == CommandKind::enable) {
     ++counts_["crashes_forgotten"];
     crashes_outside_log_.erase(std::string(command->handler));
+    check_enabled(std::string(command->handler), committed_);
   }
+  if (command->kind == CommandKind::skip || command->kind == CommandKind::count_crash)
+    first_crash_builds_.emplace(command->handler, command->builds);
   if (command->kind == CommandKind::confirm_error) {
     ++counts_["errors_confirmed"];
     // A deposed leader could pass on an earlier entry without its confirmation.
@@ -36,6 +39,18 @@ void CrashOracle::on_committed(const base::Entry& entry) {
                    "entry " + to_text(entry.id.index) + " skips entry " + to_text(command->entry) +
                        ", which a member has applied and may have acknowledged",
                    {.index = command->entry});
+}
+
+// A later command may be the duplicate of an earlier one, so only a handler's first is judged. No member goes back to an earlier build.
+void CrashOracle::check_enabled(const std::string& handler, base::LogIndex index) {
+  if (!enabled_.insert(handler).second) return;
+  ++counts_["handlers_enabled_automatically"];
+  for (const auto& [member, build] : builds_) {
+    if (!first_crash_builds_[handler].contains(build)) continue;
+    findings_.safety(kName,
+                     "the cluster has enabled a handler, although " + member + " runs the build in which it crashed (" + handler + ")",
+                     {.member = member, .index = index});
+  }
 }
 
 std::vector<CrashOracle::Decided> CrashOracle::on_applied(base::LogIndex index) {

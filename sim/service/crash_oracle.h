@@ -4,6 +4,7 @@
 //   - No member completes a handler that the cluster has skipped.
 //   - A member that was down while work threw, and until that error was confirmed, does not run that work.
 //   - A handler that always crashes outside the log is disabled after a few crashes of each member.
+//   - The cluster does not enable a handler by itself while a member still runs the build in which it has crashed.
 //   - A member blames a handler after three deaths without a record at one place that has not returned between them, or after ten
 //     consecutive ones in one read handler, and never after fewer.
 //
@@ -53,6 +54,9 @@ class CrashOracle {
   void on_handler_returned(const std::string& member, base::LogIndex entry, std::uint64_t step);
   void on_process_ended(const std::string& member) { absences_[member].first = committed_; }
   void on_process_started(const std::string& member) { absences_[member].second = committed_; }
+  // The member's process has this build. Call it only if the membership never changes.
+  void on_build(const std::string& member, std::uint64_t build) { builds_[member] = build; }
+  void on_enable_requested(const std::string& handler) { enabled_.insert(handler); }
   void on_crash_outside_log(std::string_view handler);
 
   void on_death_without_record(std::uint32_t member, const ::service::CrashRecord& place);
@@ -68,6 +72,8 @@ class CrashOracle {
   int deaths_since_return(std::uint32_t member, const ::service::CrashRecord& place) const;
 
  private:
+  void check_enabled(const std::string& handler, base::LogIndex index);
+
   using Place = std::tuple<base::LogIndex, std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t>;
   static Place place_of(const ::service::CrashRecord& at) { return {at.entry, at.request_id, at.step, at.build, at.handler}; }
 
@@ -85,6 +91,9 @@ class CrashOracle {
   std::map<std::pair<base::LogIndex, std::uint64_t>, base::LogIndex> confirmed_errors_;  // with the index of the confirmation
   std::map<std::string, std::pair<base::LogIndex, base::LogIndex>> absences_;  // the commit index before and after each member's last one
   std::map<std::string, std::uint32_t, std::less<>> crashes_outside_log_;      // by handler, since it was last enabled
+  std::map<std::string, std::uint64_t> builds_;                                // of each member's last process
+  std::map<std::string, std::set<std::uint64_t>> first_crash_builds_;          // by handler
+  std::set<std::string> enabled_;                                              // the handlers that may have been enabled before
   std::map<std::pair<std::uint32_t, Place>, int> deaths_;                      // without a record, by member
   std::map<std::pair<std::uint32_t, Place>, int> open_deaths_;                 // those since the place has last returned there
   std::map<std::uint32_t, std::pair<std::uint64_t, int>>

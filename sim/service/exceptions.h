@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -23,8 +24,11 @@ class Exceptions {
     calls,   // the next few writes that cannot wait
   };
 
-  // No new run throws unless `are_allowed` holds.
-  explicit Exceptions(std::function<bool()> are_allowed) : are_allowed_(std::move(are_allowed)) {}
+  // Feature levels below 20 store an exception's text, so their members would diverge if each had its own.
+  enum class Allowed : std::uint8_t { none, same_text, any_text };
+
+  // `allowed` says what a new run may throw.
+  explicit Exceptions(std::function<Allowed()> allowed) : allowed_(std::move(allowed)) {}
 
   // It settles on the next run that fits it.
   void arm(Kind kind);
@@ -39,12 +43,12 @@ class Exceptions {
  private:
   bool throws(const std::string& handler, bool is_call, std::uint64_t index);
 
-  const std::function<bool()> are_allowed_;
+  const std::function<Allowed()> allowed_;
   std::deque<Kind> armed_;        // for work
   std::uint32_t calls_left_ = 0;  // that will throw
   std::set<std::string> broken_;
   std::uint64_t decided_until_ = 0;  // an index
-  std::set<std::pair<std::string, std::uint64_t>> thrown_;
+  std::map<std::pair<std::string, std::uint64_t>, Allowed> thrown_;
 };
 
 }  // namespace sim::service

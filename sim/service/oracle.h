@@ -120,6 +120,8 @@ class ServiceOracle {
   std::optional<Tables> rows_at(base::LogIndex applied) const;
   // Returns null if the entry is not committed.
   const Replay::Effect* effect_of(base::LogIndex index) const;
+  // Requires: the entry is committed.
+  std::uint32_t version_at(base::LogIndex applied) const { return log_.at(applied.value() - 1).version; }
   // The call that the entry executed, or an equal one.
   std::optional<OperationName> asked_by(base::LogIndex index) const;
   Counts& counts() { return counts_; }

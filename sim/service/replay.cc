@@ -279,9 +279,7 @@ void Replay::take_result(const ::service::Command& command) {
   effect_.result = {outbox, result->row, std::string(result->response)};
   if (is_skipped(0, Role::uncalled, 0)) {
     if (parks_failed_work()) return set_parked(name, Parked{"crash", effect_.result->response});
-    const lockstep::detail::OutboxRow row = *lockstep::detail::decode_outbox_row(*find_row(reference_.tables(), outbox, result->row));
-    set_failed(reference_.moment.index, Failed{WorkKind::result, outbox, Cause::crash, row.key, row.request, effect_.result->response});
-    return change_without_handler({{outbox, result->row, std::nullopt}});
+    return list_failed_result(name, Cause::crash);
   }
   if (!result->may_grow && has_precise_limits()) {
     const std::int64_t own_bytes = std::ssize(result->row) + std::ssize(*find_row(reference_.tables(), outbox, result->row));
@@ -289,6 +287,8 @@ void Replay::take_result(const ::service::Command& command) {
   }
   const Execution execution = reference_.take_result(outbox, result->row, effect_.result->response);
   if (!execution.has_thrown) return record_effects(execution);
+  thrown_.emplace(entry_.index, 0);
+  if (!parks_failed_work()) return list_failed_result(name, Cause::error);
   set_parked(name, Parked{"error", effect_.result->response});
   count_error(name, {}, 0);
 }
@@ -353,8 +353,7 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
   if (!fills_index && !begun_.contains({timer.table, timer.key})) effect_.has_other_work = true;
   if (is_skipped(step, Role::uncalled, 0, timer.key)) {
     if (parks_failed_work()) return park(timer, "crash");
-    if (!fills_index) set_failed(reference_.moment.index, Failed{WorkKind::timer, timer.table, Cause::crash, timer.key});
-    return change_without_handler({{timer.table, timer.key, std::nullopt}});
+    return list_failed_timer(timer, Cause::crash);
   }
   if (is_refused(timer.table, Role::uncalled, 0)) return park(timer, "disabled");
   const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
@@ -364,6 +363,8 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
   if (execution.waits_for && keeps_work()) return park(timer, *execution.waits_for);
   if (begun_.contains({timer.table, timer.key})) note_begun_tasks(execution);
   if (!execution.has_thrown) return record_effects(execution);
+  thrown_.emplace(entry_.index, step);
+  if (!parks_failed_work()) return list_failed_timer(timer, Cause::error);
   park(timer, "error");
   count_error({timer.table, timer.key}, timer.deadline, step);
 }

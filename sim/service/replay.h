@@ -183,6 +183,8 @@ class Replay {
 
   // These functions are defined in replay_earlier_work.cc.
   void set_failed(std::uint64_t id, std::optional<Failed> work);
+  void list_failed_timer(const Timer& timer, Cause cause);
+  void list_failed_result(const WorkName& name, Cause cause);
   std::optional<std::uint64_t> first_pending_hook() const;
   void retry_work(const ::service::Command& command);
   void discard_work(std::uint64_t id);

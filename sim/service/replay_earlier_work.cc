@@ -27,6 +27,19 @@ void Replay::set_failed(std::uint64_t id, std::optional<Failed> work) {
   failed_[id] = std::move(*work);
 }
 
+// The leader starts a fill again, so that is not listed.
+void Replay::list_failed_timer(const Timer& timer, Cause cause) {
+  if (!timer.table.starts_with('$')) set_failed(reference_.moment.index, Failed{WorkKind::timer, timer.table, cause, timer.key});
+  change_without_handler({{timer.table, timer.key, std::nullopt}});
+}
+
+void Replay::list_failed_result(const WorkName& name, Cause cause) {
+  const auto& [outbox, key] = name;
+  const lockstep::detail::OutboxRow row = *lockstep::detail::decode_outbox_row(*find_row(reference_.tables(), outbox, key));
+  set_failed(reference_.moment.index, Failed{WorkKind::result, outbox, cause, row.key, row.request, effect_.result->response});
+  change_without_handler({{outbox, key, std::nullopt}});
+}
+
 void Replay::record_effects(const Execution& execution) {
   for (const auto& timer : execution.timers) {
     const auto is_it = [&timer](const auto& one) { return std::pair(one.second.handler, one.second.key) == timer; };

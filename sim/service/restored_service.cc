@@ -10,7 +10,9 @@
 
 #include "core/replica/command.h"
 #include "core/service/backup/backup_file.h"
+#include "core/service/client/client.h"
 #include "core/service/client/stream_client.h"
+#include "core/service/protocol.h"
 #include "core/service/server/application.h"
 #include "sim/node/backup/second_restore.h"
 #include "sim/node/sizes/sizes.h"
@@ -93,8 +95,14 @@ class RestoredService final : public Restoration {
       if (method.is_stream) streams.emplace_back(world, cluster_.addresses(), options, *method.request, *method.response);
     }
     cluster_.simulation().run_for(std::chrono::seconds(1));
+    ::service::Client client(world, cluster_.addresses());
+    read_stale(client, world);
 
     wrong = restore_again(cluster_, *this, findings_);
+    // The first read may report that the cluster has been restored.
+    if (wrong.empty() && read_stale(client, world) == ::service::foreign_position() &&
+        read_stale(client, world) == ::service::foreign_position())
+      return "the stale reads of a client keep failing after a restore";
     const auto have_ended = [&streams] { return std::all_of(streams.begin(), streams.end(), has_ended); };
     if (!wrong.empty() || cluster_.simulation().run_until(have_ended, std::chrono::seconds(15))) return wrong;
     return "a stream goes on after a restore without an error, so its client may miss messages";
@@ -116,6 +124,19 @@ class RestoredService final : public Restoration {
     const RestoredService& service;
     StoredTables stored;
   };
+
+  // Returns OK if the service has no stale reads.
+  rpc::Status read_stale(::service::Client& client, const io::World& world) {
+    const Definition& definition = backup_.workload.definition();
+    const auto method = std::ranges::find_if(definition.methods, [](const auto& one) { return one.allows_stale && !one.is_stream; });
+    if (method == definition.methods.end()) return {};
+    std::optional<rpc::Status> status;
+    client.call_stale("/" + definition.name + "/" + method->name, {}, world.clock.now() + std::chrono::seconds(5),
+                      [&status](rpc::Status ended, const std::string& /*response*/) { status = std::move(ended); });
+    const bool has_ended = cluster_.simulation().run_until([&status] { return status.has_value(); }, std::chrono::seconds(10));
+    ASSERT(has_ended);  // by its deadline
+    return *status;
+  }
 
   bool draws(std::uint64_t choice) const { return base::mix64(backup_.plan.seed, choice) % 2 == 0; }
 

@@ -65,6 +65,7 @@ void draw_service_quota(Decisions& decisions, std::uint64_t range_bytes, Plan& p
 void draw_wrong_builds(Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kFirstId = 31'000;  // after those of the rollouts
   plan.sizes[std::string(kWrongBuildsSize)] = 30 + decisions.below("plan-wrong-builds", {}, 40);
+  if (decisions.happens("plan-one-wrong-row", {}, 600'000)) plan.sizes[std::string(kOneWrongRowSize)] = 1;
   for (std::uint32_t round = 0; round < 3; ++round) {
     const base::Duration at = plan.operations[decisions.below("plan-deploy-at", {round}, plan.operations.size())].at;
     const std::uint64_t chosen = decisions.below("plan-deploy-on", {round}, plan.members + 2);

@@ -223,6 +223,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     const std::uint32_t build = bugs_.start_process(member);
     settings.options.config.build = "build " + std::to_string(build);
     changes_.on_start(config.name);
+    if (plan_.spares == 0 && plan_.scenario != kLifeScenario) crashes_.on_build(config.name, base::hash64(settings.options.config.build));
     MemberEvents events = events_of(member, build);
     if (has_crashes_)
       events.plant = [this, text = "in " + settings.options.config.build + " of " + config.name](Definition& own) {
@@ -252,6 +253,8 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     if (kind == WrongBuild::Kind::write && has_crashes_ && findings_.exempt(Exemption::no_wrong_write_with_crashes)) return;
     events.wrong_build = WrongBuild::make(kind, notes.in_memory.read(), oracle_, findings_);
     if (events.wrong_build == nullptr) return;
+    if (kind == WrongBuild::Kind::index && size_or(plan_, kOneWrongRowSize, 0) > 0)
+      events.wrong_build->limit_to_one_row(settings.options.limits);
     settings.options.libraries = "wrong " + std::to_string(draw(4));
     events.on_change = [wrong = events.wrong_build, right = events.on_change](const std::string& table, std::string_view key, auto value) {
       if (wrong->on_change(key)) right(table, key, value);
@@ -335,8 +338,14 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
       const std::string sample = "lockstep_service_table_rows{table=\"" + table.name + "\"}";
       if (samples.contains(sample)) tables[sample] = table.name;
     }
-    for (const auto& [sample, table] : tables) {
-      const auto count = static_cast<std::int64_t>(expected[table].size());
+    for (const lockstep::detail::IndexDefinition& index : oracle_.definition().indexes) {
+      const std::string sample = "lockstep_service_index_filling{index=\"" + oracle_.definition().tables[index.entries].name + "\"}";
+      if (samples.contains(sample)) tables[sample] = oracle_.definition().tables[index.fill].name;
+    }
+    if (!expected["$keys"].empty()) tables["lockstep_service_idempotency_keys"] = "$keys";
+    std::map<std::string, std::int64_t> values = {{"lockstep_service_version", oracle_.version_at(applied)}};
+    for (const auto& [sample, table] : tables) values[sample] = std::ssize(expected[table]);
+    for (const auto& [sample, count] : values) {
       if (sample_of(samples, sample) == count) continue;
       return sample + " is " + std::to_string(sample_of(samples, sample)) + ", but the log gives " + std::to_string(count) + " at entry " +
              base::to_text(applied);
@@ -370,8 +379,12 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   }
 
   const bool has_crashes_;
-  // Earlier feature levels store an exception's text, so their members would diverge.
-  Exceptions exceptions_{[this] { return now() < plan_.faults_until && oracle_.replay().parks_failed_work(); }};
+  Exceptions exceptions_{[this] {
+    if (now() >= plan_.faults_until) return Exceptions::Allowed::none;
+    if (oracle_.replay().parks_failed_work()) return Exceptions::Allowed::any_text;
+    const bool has_early_ones = oracle_.replay().keeps_work() && size_or(plan_, kEarlyExceptionsSize, 0) > 0;
+    return has_early_ones ? Exceptions::Allowed::same_text : Exceptions::Allowed::none;
+  }};
   const Workload workload_;
   const Settings settings_;
   Findings& findings_;

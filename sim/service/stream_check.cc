@@ -31,7 +31,7 @@ std::vector<Execution> StreamCheck::next_steps(Tables& tables, const Moment& mom
   return steps;
 }
 
-bool StreamCheck::is_quiet(const Execution& step) const { return step.waits_for || (!call_.method->cursor && step.answer == last_); }
+bool StreamCheck::is_quiet(const Execution& step) const { return step.waits_for || repeats(step.answer); }
 
 void StreamCheck::accept(const Execution& step, const Tables& tables) {
   last_ = step.answer;

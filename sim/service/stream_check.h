@@ -34,6 +34,8 @@ class StreamCheck {
   bool has_message() const { return last_.has_value(); }
   // Whether the step gives the client nothing new.
   bool is_quiet(const Execution& step) const;
+  // Whether this is a live query, and has had this as its last message.
+  bool repeats(const Answer& answer) const { return !call_.method->cursor && answer == last_; }
   // The client has received the message of this step, which next_steps() has returned for these rows.
   void accept(const Execution& step, const Tables& tables);
   // Returns what is wrong, or an empty string.

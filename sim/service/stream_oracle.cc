@@ -37,6 +37,7 @@ void StreamOracle::on_message(Id id, const std::string& message) {
   ++counts_["stream_messages"];
   stream.reading_since.reset();
   if (stream.check.call().rejection) return reject(stream, "a message, although the authenticator rejects it");
+  if (stream.check.repeats({0, message})) return reject(stream, "the same message twice");
   // This checks the handler itself.
   if (stream.check.call().method->since <= reference_.moment.version) reference_.perform(stream.check.call());
   if (find_step(stream, {0, message}, false)) return;

@@ -2,7 +2,7 @@
 //
 //   - The first message is the reference's at some moment after the stream was opened.
 //   - Each later message is the reference's at the same or a later moment. A cursor's follows from the position of the one before.
-//   - A cursor has no gap (stream_check.h).
+//   - A cursor has no gap (stream_check.h), and a live query repeats no message, not even when its client resumes it.
 //   - At the end of the run, an open stream has caught up.
 #pragma once
 

@@ -1,11 +1,15 @@
 #include "sim/service/wrong_build.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
+#include <iterator>
 #include <string>
 #include <tuple>
 #include <variant>
+
+#include "core/base/hash.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -29,7 +33,7 @@ std::unique_ptr<WrongBuild> WrongBuild::make(Kind kind, const std::optional<::se
 }
 
 const io::World& WrongBuild::wrap(const io::World& machine) {
-  if (kind_ != Kind::write) return machine;
+  if (kind_ != Kind::write && !limits_) return machine;
   machine_ = &machine;
   io::Observer& observer = *this;
   return world_.emplace(io::World{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, observer});
@@ -68,11 +72,12 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
       must_refuse_ = true;
       break;
     case Kind::index:
+      own_definition_ = &definition;
       // Within a handler it would be the kind `write`. A wrong index would hide a wrong copy, so a service with copies keeps its indexes.
       for (lockstep::detail::IndexDefinition& index : definition.indexes) {
         if (!definition.migrations.empty()) break;
         index.prefix_of = [this, &definition, right = index.prefix_of](std::string_view value) -> std::optional<std::string> {
-          if (definition.rows != nullptr) return right(value);
+          if (definition.rows != nullptr || (wrong_row_ && value != wrong_row_->value)) return right(value);
           must_refuse_ = true;
           return "wrong";
         };
@@ -98,6 +103,40 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
   }
 }
 
+void WrongBuild::choose_wrong_row(base::LogIndex stored) {
+  const Definition& definition = *own_definition_;
+  std::optional<Tables> tables = oracle_.rows_at(stored);
+  if (!tables || !definition.migrations.empty()) return;
+  for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
+    const std::string& name = definition.tables[index.table].name;
+    const std::string& state = definition.tables[index.state].name;
+    const Table& rows = (*tables)[name];
+    if (rows.empty() || !find_row(*tables, state, "complete")) continue;
+    const auto row = std::next(rows.begin(), static_cast<std::ptrdiff_t>(base::mix64(stored.value(), 0) % rows.size()));
+    wrong_row_ = WrongRow{name, state, row->first, row->second, stored};
+    return;
+  }
+}
+
+// The member has compared one of the states since its start. So each of them must have the row, in a table that is compared whole.
+bool WrongBuild::must_find_wrong_row() const {
+  constexpr std::size_t kLengthBytesMax = 8;  // a stored row also has its table's name, its key, and their lengths
+  if (!wrong_row_ || has_replaced_store_) return false;
+  const std::size_t row_bytes = wrong_row_->table.size() + wrong_row_->key.size() + wrong_row_->value.size() + kLengthBytesMax;
+  if (row_bytes > limits_->sampled_row_bytes_max) return false;
+  Table rows = (*oracle_.rows_at(wrong_row_->stored))[wrong_row_->table];
+  for (base::LogIndex index = wrong_row_->stored.next(); oracle_.effect_of(index) != nullptr; index = index.next()) {
+    for (const Change& change : oracle_.effect_of(index)->changes) {
+      if (change.table == wrong_row_->index_state || (change.table == wrong_row_->table && change.key == wrong_row_->key)) return false;
+      if (change.table == wrong_row_->table) rows[change.key];
+    }
+  }
+  const auto drops_index = [this](const lockstep::detail::Drop& drop) {
+    return drop.name == ::service::declared_name(wrong_row_->index_state);
+  };
+  return rows.size() <= limits_->sampled_keys && std::ranges::none_of(oracle_.definition().drops, drops_index);
+}
+
 void WrongBuild::on_write(const Definition& definition, const lockstep::Write& at, io::ReplayHook& hook) {
   if (at.version < definition.oldest_version) findings_.safety(kName, "a member runs a call below the oldest version of its build");
   if (hook.verdict(at.index > last_wrong_write_)) return;
@@ -113,6 +152,11 @@ bool WrongBuild::on_change(std::string_view key) {
 
 void WrongBuild::on_event(const io::Event& event) {
   const auto* const recovered = std::get_if<io::Recovered>(&event);
+  if (kind_ == Kind::index) {
+    if (recovered != nullptr && !wrong_row_) choose_wrong_row(recovered->store.applied);
+    has_replaced_store_ = has_replaced_store_ || std::holds_alternative<io::Installed>(event);
+    return machine_->observer.on_event(event);
+  }
   if (recovered != nullptr && recovered->store.generation == noted_.generation && recovered->last.index >= noted_.entry.index) {
     last_wrong_write_ = oracle_.effect_of(noted_.entry.index)->write_count;
   }
@@ -127,7 +171,7 @@ void WrongBuild::on_event(const io::Event& event) {
 }
 
 void WrongBuild::on_ready() {
-  if (must_refuse_)
+  if (must_refuse_ || must_find_wrong_row())
     findings_.safety(kName, std::string("a member serves with a wrong build (") + kWrongBuildNames[static_cast<std::size_t>(kind_)] + ")");
 }
 

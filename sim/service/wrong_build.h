@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
+#include "core/service/batch_limits.h"
 #include "core/service/crash/applied_note.h"
 #include "io/world.h"
 #include "sim/service/oracle.h"
@@ -36,6 +38,9 @@ class WrongBuild final : private io::Observer {
   WrongBuild(Kind kind, const ::service::AppliedState& noted, ServiceOracle& oracle, Findings& findings)
       : kind_(kind), noted_(noted), oracle_(oracle), findings_(findings) {}
 
+  // A wrong index function then differs for one row. The member must find that row if these limits let it compare the whole table.
+  void limit_to_one_row(const ::service::Limits& limits) { limits_ = limits; }
+
   const io::World& wrap(const io::World& machine);
   // Makes the right build wrong.
   void change(Definition& definition, const io::World& world);
@@ -52,6 +57,8 @@ class WrongBuild final : private io::Observer {
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
     machine_->observer.log(level, message, fields);
   }
+  void choose_wrong_row(base::LogIndex stored);
+  bool must_find_wrong_row() const;
   void on_write(const Definition& definition, const lockstep::Write& at, io::ReplayHook& hook);
 
   const Kind kind_;
@@ -61,6 +68,18 @@ class WrongBuild final : private io::Observer {
   const std::optional<::service::StoredSchema> schema_ = oracle_.replay().schema();  // at the start
   const io::World* machine_ = nullptr;
   std::optional<io::World> world_;
+
+  struct WrongRow {
+    std::string table;
+    std::string index_state;  // the table that says whether the index is complete
+    std::string key;
+    std::string value;
+    base::LogIndex stored;  // the member's state is never older
+  };
+  std::optional<::service::Limits> limits_;
+  const Definition* own_definition_ = nullptr;
+  std::optional<WrongRow> wrong_row_;
+  bool has_replaced_store_ = false;
 
   std::uint64_t last_wrong_write_ = 0;  // lockstep::Write::index
   bool is_replaying_wrongly_ = false;

@@ -17,6 +17,8 @@ foreach bug, expected : {
   'garbage-stays': ['store', 'long'],
   'no-read-index': ['linearizability', 'long'],
   'bank-no-rollback': ['linearizability', 'long'],
+  'features-stream-is-late': ['steady progress', 'long'],
+  'features-stream-repeats': ['streams', 'long'],
   'features-empty-scan': ['streams', ['sim', 'slow']],
   'features-erase-wakes-none': ['streams', 'long'],
   'features-no-read-index': ['streams', 'long'],
@@ -50,6 +52,7 @@ foreach bug, oracle : {
   'features-kills-not-noted': 'crashed handlers',
   'features-one-kill-blocks': 'crashed handlers',
   'features-kills-add-up': 'crashed handlers',
+  'features-enabled-too-early': 'crashed handlers',
 }
   test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'crashes'])
@@ -86,6 +89,9 @@ foreach bug, oracle : {
   'keys-expire-early': 'retries',
   'keys-index-not-loaded': 'process',
   'keys-timer-stops': 'process',
+  'keys-index-sampled-once': 'builds',
+  'features-keeps-foreign-position': 'backups',
+  'reminders-failed-timer-stays': 'store',
   'reminders-failed-timer-is-lost': 'kept work',
   'reminders-confirmed-error-runs': 'crashed handlers',
   'reminders-exception-is-stored': 'state hash',
@@ -117,6 +123,11 @@ test('planted_trusts-any-state', python, suite: 'sim', timeout: 900, env: {'LOCK
 foreach bug, oracle : {'corrupt-backup-not-marked': 'backups', 'archive-keeps-diverged-base': 'archive'}
   test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'divergence'])
+endforeach
+
+foreach bug : ['archive-grows-when-idle', 'archive-end-always-in-doubt']
+  test('planted_' + bug, python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
+    args: [files('../mistakes_test.py'), planted_sim_exe, 'archive', 'archive'])
 endforeach
 
 test('service_bugs', python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)

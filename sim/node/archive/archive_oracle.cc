@@ -62,6 +62,21 @@ bool is_restorable(const archive::Point& point) {
   });
 }
 
+// A batch without entries is due once a second, before one with entries, at the start of a file, and after a crash or a jump of the clock.
+std::string check_idle_growth(io::Disk& disk, const archive::History& history, const archive::Range& range) {
+  constexpr std::int64_t kDisturbances = 40;
+  archive::LogReader reader(disk, history, range.base->name.index);
+  std::optional<std::int64_t> began;
+  std::int64_t surplus = 0;
+  while (reader.next().value_or(false)) {
+    const auto second = static_cast<std::int64_t>(reader.batch().running_time() / 1'000'000'000);
+    began = began.value_or(second);
+    surplus += reader.batch().entries().empty() ? 1 : -1;
+    if (surplus > 2 * (second - *began) + std::ssize(history.logs) + kDisturbances) return "the archive grows while the cluster is idle";
+  }
+  return {};
+}
+
 }  // namespace
 
 base::Result<ArchivedState> state_at_end(const std::map<std::string, std::string>& files, std::optional<std::uint64_t> history,
@@ -190,6 +205,7 @@ std::string ArchiveOracle::check_points(archive::ReplayHost& host, const std::ve
       if (wrong.empty()) wrong = check_state(replay);
       revisions.push_back(replay.machine().revision());
     });
+    if (wrong.empty() && last) wrong = check_idle_growth(host.archive(), history, range);
     if (!wrong.empty()) return wrong;
     if (!last) return "the archive cannot be replayed (" + last.error().detail + ")";
     if (*last != range.extent.last) return "the replay ends before the last point that the archive lists (" + to_text(*last) + ")";
@@ -228,6 +244,12 @@ std::string ArchiveOracle::check_latest(archive::ReplayHost& host, const std::ve
   if (!point) {
     ++counts_["archive_ends_refused"];
     const bool is_one_archive = archive::archive_of(histories.front().number) == archive::archive_of(histories.back().number);
+    const archive::History& newest = histories.back();
+    const auto is_continued = [&newest](const archive::History& other) {
+      return archive::is_same_source(other.source, newest.source) && find_end(other) <= find_end(newest);
+    };
+    if (!newest.bases.empty() && !newest.source.went_back() && std::ranges::all_of(histories, is_continued))
+      return "the end is in doubt, although the newest history continues all others (" + point.error().detail + ")";
     if (!is_one_archive) findings_.exempt(Exemption::archive_end_in_doubt);
     return is_one_archive ? "the end of the only archive is in doubt (" + point.error().detail + ")" : "";
   }

@@ -3,6 +3,7 @@
 //   - Each restorable point is a state that the members had at that index.
 //   - No file is missing or damaged, and none changes after it is sealed.
 //   - What the archiver has reported as durable is restorable after any crash, unless it has expired.
+//   - The archive of an idle cluster grows by about one record a second.
 //   - Nothing expires that a point within the retention needs.
 //   - A restore to a time has the entries that it claims to have, and no later one, whatever the archiver's clock has done.
 //   - A restore to an index, a revision or the end reaches that point, also from a bucket with the files of several directories.
