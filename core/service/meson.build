@@ -61,7 +61,7 @@ test('service', executable('service_test',
   implicit_include_directories: false, dependencies: [features_dep, service_dep, io_sim_dep, test_dep]), timeout: 180)
 test('service_member', executable('service_member_test',
   'backup/backup_file_test.cc',
-  'client/client_test.cc',
+  'client/client_test.cc', 'client/metadata_test.cc',
   'crash/judgement_test.cc', 'crash/running_note_test.cc',
   'evolution/comparison_test.cc', 'evolution/generated_schemas_test.cc',
   'inspect/inspect_test.cc',

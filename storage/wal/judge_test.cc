@@ -172,10 +172,12 @@ PROPERTY("arbitrary damage: it is refused, or what is read was written, and noth
     for (int i = 0; i < count; ++i) {
       std::string& file = log.files[*rc::gen::inRange<std::uint64_t>(1, 4)];
       const std::size_t sector = *rc::gen::inRange<std::size_t>(0, TestLog::kBytes / 512) * 512;
-      switch (*rc::gen::inRange<int>(0, 4)) {
+      switch (*rc::gen::inRange<int>(0, 6)) {
         case 0: file[sector + *rc::gen::inRange<std::size_t>(0, 512)] ^= static_cast<char>(*rc::gen::inRange<int>(1, 256)); break;
         case 1: file.replace(sector, 512, 512, '\0'); break;
         case 2: file.replace(sector, 512, good_log().files[*rc::gen::inRange<std::uint64_t>(1, 4)], *rc::gen::inRange<std::size_t>(0, 16) * 512, 512); break;
+        case 3: file = good_log().files[*rc::gen::inRange<std::uint64_t>(1, 4)]; break;  // an operator copies or renames a segment
+        case 4: file.swap(log.files[*rc::gen::inRange<std::uint64_t>(1, 4)]); break;
         default: file.replace(sector, 512, *rc::gen::container<std::string>(512, rc::gen::arbitrary<char>())); break;
       }
     }
@@ -185,6 +187,7 @@ PROPERTY("arbitrary damage: it is refused, or what is read was written, and noth
       return;
     }
     RC_TAG("read");
+    for (const auto& [number, file] : log.files) RC_ASSERT(decode_header(file.substr(0, kSectorBytes))->number.value() == number);
     std::uint64_t expected = 1;
     for (const ScannedBatch& batch : judged->batches) {
       RC_ASSERT(batch.number.value() == expected);
