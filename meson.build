@@ -26,7 +26,7 @@ add_project_arguments(cpp.get_supported_arguments(
     '-ffile-prefix-map=' + meson.global_build_root() / '..' + '/=../'),
   language: 'cpp')
 if get_option('dassert')
-  add_project_arguments('-DLOCKSTEP_DASSERT', language: 'cpp')
+  add_project_arguments('-DLOCKSTEP_DASSERT', '-D_GLIBCXX_ASSERTIONS', language: 'cpp')
 endif
 if get_option('fuzzers')
   if cpp.get_id() != 'clang' or not get_option('b_sanitize').contains('address')

@@ -21,4 +21,4 @@ void property(const std::string& claim, Testable&& testable) {
 
 }  // namespace property_tests
 
-#define PROPERTY(claim) TEST_CASE(claim)
+#define PROPERTY(claim) TEST_CASE(claim * doctest::test_suite("property"))

@@ -83,6 +83,7 @@ double JointSearch::weight_of(const Strategy& strategy) const {
   }
   const bool is_sweep = strategy.name == "sweep";
   if (options_.uses_only_sweep ? !is_sweep : is_sweep && cpu_seconds_ < kSweepAfterCpuSeconds) return 0;
+  if (strategy.is_of_properties) return 0;
   if (strategy.scenario.empty()) return strategy.weight * std::min(missing, 1.0);
   return kJointScenarioWeight * std::sqrt(missing) * share_of_scenario(strategy);
 }

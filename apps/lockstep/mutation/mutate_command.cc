@@ -32,6 +32,10 @@ using Json = nlohmann::ordered_json;
 constexpr std::size_t kSpareShare = 2;
 constexpr int kUnitTestSeconds = 300;
 
+bool is_run_by_search(std::string_view program) {
+  return std::ranges::any_of(kStrategies, [program](const Strategy& one) { return one.program == program && !one.is_of_properties; });
+}
+
 // The test programs of the folder, or of its nearest parent that has any. The paths are relative to the build directory.
 std::vector<std::string> nearest_tests_of(const fs::path& build, const std::string& folder) {
   const Json tests = Json::parse(read_file(build / "meson-info/intro-tests.json"), nullptr, false);
@@ -41,7 +45,7 @@ std::vector<std::string> nearest_tests_of(const fs::path& build, const std::stri
       const Json& command = test["cmd"];
       if (command.size() != 1 || test["suite"].size() != 1 || test["suite"][0] != "lockstep") continue;  // other suites are slow
       const std::string program = fs::relative(command[0].get<std::string>(), build).string();
-      if (fs::path(program).parent_path() == at && !programs_for({""}).contains(program)) out.insert(program);
+      if (fs::path(program).parent_path() == at && !is_run_by_search(program)) out.insert(program);
     }
     if (!out.empty()) return {out.begin(), out.end()};
   }
@@ -68,7 +72,7 @@ struct Numbered {
 class MutationRun {
  public:
   MutationRun(const Arguments& arguments)
-      : arguments_(arguments), copy_(arguments.source, arguments.work), work_(fs::absolute(arguments.work)) {
+      : arguments_(arguments), copy_(arguments.source, arguments.work, "-Ddassert=true"), work_(fs::absolute(arguments.work)) {
     std::ifstream lines(work_ / "mutants.jsonl");
     for (std::string line; std::getline(lines, line);) {
       if (auto done = examined_from_line(line)) done_.insert(std::move(*done));

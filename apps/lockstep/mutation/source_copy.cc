@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <fstream>
+#include <utility>
 
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/runs/shell_word.h"
@@ -12,8 +13,9 @@ bool shell(const std::string& command, const std::filesystem::path& log) {
   return std::system(("{ " + command + "; } >>" + shell_word(log.string()) + " 2>&1").c_str()) == 0;
 }
 
-SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work)
-    : source_(std::filesystem::absolute(source)),
+SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work, std::string options)
+    : options_(std::move(options)),
+      source_(std::filesystem::absolute(source)),
       tree_(std::filesystem::absolute(work) / "source"),
       build_(tree_ / "build"),
       log_(std::filesystem::absolute(work) / "log") {
@@ -30,7 +32,8 @@ bool SourceCopy::refresh() const {
     return false;
   if (std::filesystem::exists(build_ / "build.ninja")) return true;
   std::filesystem::remove_all(build_);  // an interrupted setup would pass for a finished one
-  return shell("CXX=${CXX:-\"$(command -v ccache) g++\"} meson setup " + shell_word(build_.string()) + " " + shell_word(tree_.string()),
+  return shell("CXX=${CXX:-\"$(command -v ccache) g++\"} meson setup " + options_ + " " + shell_word(build_.string()) + " " +
+                   shell_word(tree_.string()),
                log_);
 }
 

@@ -13,7 +13,8 @@ bool shell(const std::string& command, const std::filesystem::path& log);
 
 class SourceCopy {
  public:
-  SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work);
+  // `options` are for `meson setup`.
+  SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work, std::string options = {});
 
   // Updates the copy of every file that git tracks, and configures the build. On failure it returns false, and the log has the reason.
   bool refresh() const;
@@ -27,6 +28,7 @@ class SourceCopy {
   const std::filesystem::path& log() const { return log_; }
 
  private:
+  const std::string options_;
   const std::filesystem::path source_;
   const std::filesystem::path tree_;
   const std::filesystem::path build_;

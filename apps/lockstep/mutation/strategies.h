@@ -13,12 +13,19 @@ struct Strategy {
   // A simulator's flags. Or a test program's command, in which $program, $seed and $seconds are set.
   std::string_view command;
   unsigned weight;                 // follows docs/scoreboard.md
-  std::string_view variable = {};  // NAME=VALUE, for a simulator that has several services
+  std::string_view variable = {};  // NAME=VALUE, for a simulator that has several services, or for the command
+  bool is_of_properties = false;   // it runs the property tests of a program that has unit tests too; only `mutate` uses it
 };
+
+// `cases` sets how many random cases of each property take about one second.
+constexpr Strategy properties_of(std::string_view program, std::string_view cases) {
+  constexpr std::string_view kCommand = "RC_PARAMS=\"seed=$seed max_success=$((seconds * cases)) noshrink=1\" $program -ts=property";
+  return {"properties", "", program, kCommand, 1, cases, true};
+}
 
 inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
 
-inline constexpr std::array<Strategy, 37> kStrategies = {{
+inline constexpr std::array<Strategy, 45> kStrategies = {{
     {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
     {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
     {"focused", "cluster", kSimulatorProgram, "--scenario cluster --focused", 5},
@@ -57,6 +64,14 @@ inline constexpr std::array<Strategy, 37> kStrategies = {{
     {"seeds", "features", "property_tests/evolution/profiles_sim", "--scenario life", 2},
     {"seeds", "features", "property_tests/evolution/profiles_sim", "--scenario life", 2, "STOCK=1"},
     {"seeds", "features", "property_tests/evolution/profiles_sim", "--scenario life", 1, "PROFILES_LAST=1"},
+    {"seeds", "features", "property_tests/service/features_sim", "--scenario life", 3},
+    {"seeds", "features", "property_tests/service/features_sim", "--scenario lineage", 1},
+    {"seeds", "features", "property_tests/service/accounts_sim", "--scenario cluster", 2},
+    properties_of("storage/wal/wal_test", "cases=6000"),
+    properties_of("storage/sqlite/sqlite_backend_test", "cases=90"),
+    properties_of("storage/mvcc/mvcc_test", "cases=90"),
+    properties_of("core/archive/archive_test", "cases=2500"),
+    properties_of("core/service/service_member_test", "cases=300"),
 }};
 
 }  // namespace lockstep

@@ -23,7 +23,7 @@ constexpr std::size_t kSurveyLimitsMax = 10;  // all surveys together may take t
 constexpr int kRunCpuSecondsMax = 30;         // also catches a hang, because a simulation never sleeps
 
 bool applies_to(const Strategy& strategy, std::string_view scenario) {
-  return strategy.scenario.empty() || scenario.empty() || strategy.scenario == scenario;
+  return scenario.empty() || (strategy.scenario.empty() && !strategy.is_of_properties) || strategy.scenario == scenario;
 }
 
 std::set<unsigned> switches_in(const std::string& line) {
@@ -103,8 +103,9 @@ void SwitchSearch::collect_candidates(const std::vector<const Strategy*>& strate
 void SwitchSearch::survey_program(const Strategy& strategy, std::uint64_t seconds) {
   const std::uint64_t round = used_seeds_[&strategy]++;
   const std::uint64_t seed = options_.seeds.first + 100 * round;
-  const std::string command = "program=" + word_of(build_ / strategy.program) + " seed=" + std::to_string(seed) +
-                              " seconds=" + std::to_string(seconds) + "; " + std::string(strategy.command);
+  const std::string command = std::string(strategy.variable) + " program=" + word_of(build_ / strategy.program) +
+                              " seed=" + std::to_string(seed) + " seconds=" + std::to_string(seconds) + "; " +
+                              std::string(strategy.command);
   const fs::path log = file_of(strategy, ".log");
   pool_.add("export LOCKSTEP_SURVEY=" + word_of(file_of(strategy, ".survey")) + "; " + command + " >" + word_of(log) + " 2>&1",
             [this, &strategy, command, seed, log](const ProcessPool::Result& result) {
