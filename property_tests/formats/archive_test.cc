@@ -2,9 +2,12 @@
 #include <doctest/doctest.h>
 #include <string>
 
+#include "core/api/maintenance.pb.h"
 #include "core/archive/points.h"
 #include "core/archive/times.h"
 #include "core/archive/writer.h"
+#include "core/node/command.h"
+#include "core/replica/command.h"
 #include "property_tests/formats/disk.h"
 #include "property_tests/formats/golden.h"
 
@@ -13,6 +16,7 @@ namespace {
 
 const std::string kArchive = "archive-v1.txt";
 const std::string kArchiveWithId = "archive-v1-with-id.txt";
+const std::string kArchiveWithDivergence = "archive-v1-with-divergence.txt";
 constexpr std::int64_t kSecond = 1'000'000'000;
 constexpr std::int64_t kArchiveBegin = 1'700'000'000 * kSecond;
 
@@ -75,6 +79,36 @@ TEST_CASE("an archive is written in version 1") {
   Pieces pieces("an archive: a base, a sealed log file, a gap, another base, and an open log file");
   for (const std::string& name : disk.list("").value_or(std::vector<std::string>())) pieces.add(name, read_file(disk, name));
   check_golden(kArchiveWithId, pieces.text());
+}
+
+TEST_CASE("the header of a log file names the divergences that its entries report") {
+  io::sim::Simulation sim(1);
+  io::Disk& disk = sim.add_node("archiver").world().disk;
+  archive::Writer writer(disk, {});
+  REQUIRE(writer.open({kArchiveBegin}));
+  REQUIRE(writer.begin_history(archive_source(0xab, 0xcd), 7));
+  archive_base(writer, 10, 0);
+
+  etcdserverpb::AlarmRequest alarm;
+  alarm.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
+  alarm.set_alarm(etcdserverpb::CORRUPT);
+  lockstep::records::Divergence divergence;
+  divergence.set_agreed_index(7);
+  archive::Batch batch;
+  archive::LogEntry& report = *batch.add_entries();
+  report.set_term(2);
+  report.set_kind(static_cast<std::uint32_t>(base::EntryKind::command));
+  report.set_data(replica::encode_command({}, node::encode_command(node::kAlarmCommand, alarm) + divergence.SerializeAsString()));
+  batch.set_received_at(kArchiveBegin + kSecond);
+  REQUIRE(writer.append(batch));
+
+  Pieces pieces("an archive: a base, and a log file whose entry reports a divergence after index 7");
+  for (const std::string& name : disk.list("").value_or(std::vector<std::string>())) pieces.add(name, read_file(disk, name));
+  check_golden(kArchiveWithDivergence, pieces.text());
+
+  io::Disk& copy = sim.add_node("copy").world().disk;
+  for (const auto& [name, bytes] : Pieces::read(read_golden(kArchiveWithDivergence))) REQUIRE(write_file(copy, name, bytes));
+  CHECK(archive::read_catalog(copy).value().back().doubt_at(base::LogIndex(10)) == base::LogIndex(11));
 }
 
 TEST_CASE("an archiver whose disk is full removes the files that have expired") {
