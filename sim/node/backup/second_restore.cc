@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/api/maintenance.pb.h"
 #include "core/archive/archiver.h"
 #include "sim/exemptions.h"
 #include "sim/node/archive/archive_oracle.h"
@@ -51,9 +52,26 @@ class RunningArchiver final : private archive::ArchiverListener {
   std::optional<archive::Archiver> archiver_;
 };
 
+// A backup of etcd keeps its alarms, and the restored members may have the IDs that these name. Such a member gives no base.
+void disarm_corrupt_alarms(RestoredCluster& cluster) {
+  constexpr std::string_view kAlarmPath = "/etcdserverpb.Maintenance/Alarm";
+  std::string bytes;
+  etcdserverpb::AlarmResponse list;
+  if (cluster.call(kAlarmPath, {}, bytes).code != rpc::StatusCode::ok || !list.ParseFromString(bytes)) return;
+  for (const etcdserverpb::AlarmMember& alarm : list.alarms()) {
+    if (alarm.alarm() != etcdserverpb::CORRUPT) continue;
+    etcdserverpb::AlarmRequest request;
+    request.set_action(etcdserverpb::AlarmRequest::DEACTIVATE);
+    request.set_alarm(alarm.alarm());
+    request.set_memberid(alarm.memberid());
+    cluster.call(kAlarmPath, request.SerializeAsString(), bytes);
+  }
+}
+
 }  // namespace
 
 std::string restore_again(RestoredCluster& cluster, const Restoration& backup, Findings& findings) {
+  disarm_corrupt_alarms(cluster);
   RunningArchiver archiver(cluster);
   const std::optional<std::uint32_t> first = archiver.catch_up(0);
   const RestoredCluster::Log first_log = cluster.log();
@@ -61,6 +79,7 @@ std::string restore_again(RestoredCluster& cluster, const Restoration& backup, F
   if (std::string wrong = cluster.restore(); !wrong.empty()) return wrong;
   cluster.interrupt_start();
   if (std::string wrong = cluster.wait_until_ready(); !wrong.empty()) return wrong;
+  disarm_corrupt_alarms(cluster);
   if (archiver.is_refused && findings.exempt(Exemption::restored_archive_refused)) return {};
   if (!first || !archiver.catch_up(*first)) return "the archiver does not begin a new history after a restore";
 
