@@ -38,7 +38,7 @@ struct ProposalsFixture {
     return out;
   }
 
-  Proposals proposals{100};
+  Proposals proposals{100, 1000};
   std::deque<WaitingProposal> waiting;
 };
 
