@@ -174,7 +174,8 @@ PROPERTY("a copy keeps each needed point, whichever files the directory has lost
     const int kept_tenths = *rc::gen::inRange(1, 10);
     std::erase_if(lost, [kept_tenths](const FileName& /*name*/) { return *rc::gen::inRange(0, 10) < kept_tenths; });
     const std::vector<History> left = without(model.histories, lost);
-    RC_PRE(!left.empty() && archive_of(left.back().number) == kOwnId);
+    RC_PRE(!left.empty());  // RC_PRE evaluates both sides of `&&`
+    RC_PRE(archive_of(left.back().number) == kOwnId);
 
     const Inventory directory{left, left.back(), {{model.now}, model.now}, base::Duration(retention)};
     const std::optional<Expiry> expiry = find_expired_in_copy(directory, names_of(left), copied);

@@ -162,7 +162,7 @@ base::Status check_free_bytes(io::Disk& disk, std::uint64_t needed) {
 base::Status write_store(io::Disk& disk, io::Random& random, const BackupRows& rows, const RowTotals& totals,
                          const sqlite::BackendOptions& options, base::EntryId last, RestoreTimeouts& timeouts) {
   sqlite::SnapshotBuilder builder(disk, random, options, {kRestoredGeneration, last.index});
-  Pieces pieces(builder, options.batch_bytes, totals.count, timeouts);
+  Pieces pieces(builder, options.batch_bytes / 4, totals.count, timeouts);
   pieces.begin({last, totals.hash, totals.hash});
   if (base::Status visited = rows(pieces); !visited) return visited;
   if (base::Status ended = pieces.end(totals); !ended) return ended;
