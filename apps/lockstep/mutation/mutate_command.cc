@@ -91,7 +91,7 @@ class MutationRun {
     if (mutants_.empty()) return refuse("no mutant can be generated from these paths");
     if (!build()) return false;
     if (mutants_.size() > arguments_.count) mutants_.resize(arguments_.count);
-    return examine_all();
+    return check_unit_tests() && examine_all();
   }
 
   std::vector<Examined> results() const {
@@ -147,6 +147,35 @@ class MutationRun {
     copy_.write("mutant.h", mutant_header());
   }
 
+  // A test that fails by itself would seem to detect every mutant.
+  bool check_unit_tests() const {
+    std::set<std::string> programs;
+    for (const Numbered& one : mutants_) {
+      if (!done_.contains(one.mutant.name())) programs.insert(one.unit_tests.begin(), one.unit_tests.end());
+    }
+    ProcessPool pool(arguments_.jobs);
+    bool have_passed = true;
+    for (const std::string& program : programs) {
+      const fs::path directory = work_ / "without-mutants" / fs::path(program).filename();
+      pool.add(unit_test_command(program, 0, directory), [&have_passed, &program, directory](const ProcessPool::Result& ended) {
+        if (ended.has_succeeded) return;
+        have_passed = false;
+        std::fprintf(stderr, "lockstep: %s fails without any mutant; see %s\n", program.c_str(), (directory / "output").c_str());
+      });
+    }
+    pool.run();
+    return have_passed;
+  }
+
+  // Creates the directory, in which the command leaves the file `output`. Mutant 0 is the original code.
+  std::string unit_test_command(const std::string& program, unsigned mutant, const fs::path& directory) const {
+    std::error_code ignored;
+    fs::create_directories(directory, ignored);
+    const char* const flags = program.ends_with("_test") ? " --abort-after=1" : "";  // others are not doctest's
+    return "cd " + shell_word(directory.string()) + " && ulimit -t " + std::to_string(kUnitTestSeconds) +
+           " && LOCKSTEP_MUTANT=" + std::to_string(mutant) + " " + shell_word((copy_.build() / program).string()) + flags + " >output 2>&1";
+  }
+
   bool examine_all() {
     std::vector<Suspect> suspects;
     for (const Numbered& one : mutants_) {
@@ -180,11 +209,8 @@ class MutationRun {
     std::error_code ignored;
     fs::remove_all(directory, ignored);
     if (!result.simulator.empty() || !result.unit_tests.empty() || index == one.unit_tests.size()) return save(one, result);
-    fs::create_directories(directory, ignored);
     const std::string& program = one.unit_tests[index];
-    const char* const flags = program.ends_with("_test") ? " --abort-after=1" : "";  // others are not doctest's
-    pool.add("cd " + shell_word(directory.string()) + " && ulimit -t " + std::to_string(kUnitTestSeconds) + " && LOCKSTEP_MUTANT=" +
-                 std::to_string(one.number) + " " + shell_word((copy_.build() / program).string()) + flags + " >output 2>&1",
+    pool.add(unit_test_command(program, one.number, directory),
              [this, &pool, &one, &program, result, index, directory](const ProcessPool::Result& ended) mutable {
                const std::string failed = failed_test(read_file(directory / "output"));
                if (!ended.has_succeeded) result.unit_tests = failed.empty() ? fs::path(program).filename().string() : failed;
