@@ -27,6 +27,8 @@ test('orders', needs, args: with_ordersd + [files('orders_test.py'), ordersd_exe
 test('features_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12'])
 test('features_silent_voter', features_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-9025262731491-silent-voter-knows-a-promotion.trace.json')])
+test('features_hash_after_repair_notice', features_sim_exe, suite: 'sim',
+  args: ['replay', files('../../traces/service/seed-102200067-hash-between-the-notice-and-the-fence.trace.json')])
 test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['replay', files('../../traces/service/pages-during-a-repair.trace.json')])
 test('features_one_sync', features_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-3200070810759-one-sync-counted-twice.trace.json')])

@@ -12,14 +12,15 @@ namespace node::inline lockstep_internal {
 
 namespace {
 
-std::string activation(etcdserverpb::AlarmType alarm, base::MemberId member, base::LogIndex agreed) {
+std::string activation(etcdserverpb::AlarmType alarm, base::MemberId member, base::LogIndex agreed, base::StoreGeneration store = {}) {
   etcdserverpb::AlarmRequest request;
   request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
   request.set_alarm(alarm);
   request.set_memberid(member.value());
-  // Every release ignores the further field when it applies the command.
+  // Every release ignores the further fields when it applies the command.
   lockstep::records::Divergence divergence;
   divergence.set_agreed_index(agreed.value());
+  divergence.set_store_generation(store.value());
   return encode_command(kAlarmCommand, request) + divergence.SerializeAsString();
 }
 
@@ -29,9 +30,11 @@ bool has_corrupt_alarm(const Machine& machine, base::MemberId member) {
   return machine.alarms().all().count({etcdserverpb::CORRUPT, member}) > 0;
 }
 
-bool may_be_corrupt(const Machine& machine) {
+bool is_concerned_by_alarm(const Machine& machine) {
   return has_corrupt_alarm(machine, machine.member()) || has_corrupt_alarm(machine, base::MemberId::none);
 }
+
+bool may_be_corrupt(const Machine& machine) { return is_concerned_by_alarm(machine) || machine.is_named_for_repair(); }
 
 std::optional<base::LogIndex> reported_divergence(std::string_view command) {
   if (!command.starts_with(static_cast<char>(kAlarmCommand))) return std::nullopt;
@@ -44,10 +47,11 @@ std::optional<base::LogIndex> reported_divergence(std::string_view command) {
   return is_report ? std::optional(base::LogIndex(divergence.agreed_index())) : std::nullopt;
 }
 
-void CorruptAlarm::announce_repair(base::MemberId member, base::LogIndex agreed, std::function<void()> on_end) {
+void CorruptAlarm::announce_repair(base::MemberId member, base::StoreGeneration store, base::LogIndex agreed,
+                                   std::function<void()> on_end) {
   if (context_.is_stopped) return;
   on_announced_ = std::move(on_end);
-  if (!announcer_.propose_in_term(activation(etcdserverpb::NONE, member, agreed))) on_announced_();
+  if (!announcer_.propose_in_term(activation(etcdserverpb::NONE, member, agreed, store))) on_announced_();
 }
 
 void CorruptAlarm::raise(base::MemberId member, base::LogIndex agreed) {

@@ -18,7 +18,10 @@ namespace node::inline lockstep_internal {
 // Whether the alarm is active for `member`. MemberId::none stands for the whole cluster.
 bool has_corrupt_alarm(const Machine& machine, base::MemberId member);
 
-// Whether the alarm names this member, or no member. Its state may then lack acknowledged writes, and must not be copied.
+// Whether the alarm names this member, or no member.
+bool is_concerned_by_alarm(const Machine& machine);
+// Whether the alarm or the notice of a repair concerns this member. Its state may then lack acknowledged writes, and must not be copied. An
+// archive would trust a hash or a base from after that entry.
 bool may_be_corrupt(const Machine& machine);
 
 // Returns nullopt unless the command raises the alarm, or is a notice from CorruptAlarm::announce_repair(). Otherwise returns the last entry
@@ -38,7 +41,7 @@ class CorruptAlarm {
   // Notes in the log that `member` has a diverged store and repairs it, so that archivers stop trusting what it has served. The notice
   // activates the alarm NONE, which changes no state. `on_end` follows unless stop() comes first, also if the proposal fails, and may be
   // called from within the replica.
-  void announce_repair(base::MemberId member, base::LogIndex agreed, std::function<void()> on_end);
+  void announce_repair(base::MemberId member, base::StoreGeneration store, base::LogIndex agreed, std::function<void()> on_end);
   void stop();  // no effect when idle
 
  private:

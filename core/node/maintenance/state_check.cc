@@ -138,7 +138,7 @@ bool StateCheck::repair(const StateDifference& difference, const Reports& report
   fence_.set_member_id(named->second.member_id());
   fence_.set_store_generation(named->second.store_generation());
   fence_.set_reason("the store differs from that of a majority of the voters at log index " + to_text(difference.index));
-  alarm_.announce_repair(fencing_, agreed_, [this] {
+  alarm_.announce_repair(fencing_, base::StoreGeneration(fence_.store_generation()), agreed_, [this] {
     if (fencing_ != base::MemberId::none && !std::exchange(is_fence_due_, true)) context_.loop.at_end_of_turn(*this);
   });
   return true;
@@ -157,7 +157,8 @@ void StateCheck::on_end_of_turn() {
 
 void StateCheck::on_damage_reported(bool is_confirmed) {
   const base::MemberId member = std::exchange(fencing_, base::MemberId::none);
-  is_confirmed ? alarm_.announce_repair(member, agreed_, [] {}) : alarm_.raise(member, agreed_);
+  if (!is_confirmed) return alarm_.raise(member, agreed_);
+  alarm_.announce_repair(member, base::StoreGeneration(fence_.store_generation()), agreed_, [] {});
 }
 
 void StateCheck::break_off() {

@@ -2,7 +2,11 @@
 
 #include <utility>
 
+#include "core/api/log.pb.h"
+#include "core/api/maintenance.pb.h"
 #include "core/base/assert.h"
+#include "core/node/command.h"
+#include "core/node/parse.h"
 #include "core/node/state/cluster_change_log.h"
 #include "io/measure_list.h"
 
@@ -132,6 +136,14 @@ void Machine::begin_command(const replica::Command& command) {
   applying_ = command.id;
   applying_kind_ = command.bytes.empty() ? 0 : static_cast<std::uint8_t>(command.bytes.front());
   applying_since_ = world_.clock.moment();
+  if (applying_kind_ == kAlarmCommand) note_repair(command.bytes.substr(1));
+}
+
+void Machine::note_repair(std::string_view alarm) {
+  etcdserverpb::AlarmRequest request;
+  lockstep::records::Divergence divergence;
+  if (!parse(request, alarm) || !parse(divergence, alarm) || divergence.store_generation() == 0) return;
+  repair_notice_.emplace(base::MemberId{request.memberid()}, base::StoreGeneration(divergence.store_generation()));
 }
 
 replica::Effect Machine::finish_command(bool is_good) {

@@ -81,6 +81,8 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   // The index of the snapshot that the store comes from, unless a majority had confirmed its sender's state. Otherwise 0. After a restart
   // it is an upper limit.
   base::LogIndex copied_at() const { return copied_at_; }
+  // Whether this process has applied the leader's notice that its present store has diverged. A fence follows soon.
+  bool is_named_for_repair() const { return repair_notice_ == std::pair(member_, generation()); }
   // Runs work off the event loop, if that work needs none of the member's state. close() waits for it.
   OffLoop& off_loop() { return stores_.off_loop(); }
   // The rows in the store's files, for a worker that reads all of them `times` times.
@@ -138,6 +140,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   void on_failed(const base::Error& error) final { listener_->on_failed(error); }
   replica::Effect finish_entry(base::EntryId id);
   void answer_committed();
+  void note_repair(std::string_view alarm);
 
   replica::StateMachineListener* listener_ = nullptr;
   AppliedGroupListener* group_listener_ = nullptr;
@@ -145,6 +148,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   base::MemberId member_;
   base::IntrusiveList<CommitWait> committing_;  // in the order of their batches
   StateHashes marks_;
+  std::optional<std::pair<base::MemberId, base::StoreGeneration>> repair_notice_;  // the last one
   base::EntryId applying_;
   std::uint8_t applying_kind_ = 0;
   base::Instant applying_since_;

@@ -10,7 +10,7 @@ namespace service::inline lockstep_internal {
 
 std::string CallContext::read(std::size_t method, std::string& request, std::string_view caller) {
   if (is_stopped) return answer_of(status_of(node::ErrorId::stopped));
-  if (node::may_be_corrupt(machine)) return answer_of(status_of(node::ErrorId::corrupt));
+  if (node::is_concerned_by_alarm(machine)) return answer_of(status_of(node::ErrorId::corrupt));
   const Method& own = machine.schema().definition().methods[method];
   if (own.until <= machine.header().version) return answer_of(method_retired(own.name));
   base::Result<std::string> answer = machine.handlers().read(method, request, caller);
