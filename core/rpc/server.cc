@@ -41,8 +41,7 @@ Status too_large_to_send(std::size_t size) {
 class Server::Impl final : public Attention {
  public:
   Impl(const io::World& world, ServerOptions options)
-      : core_{world, completed(std::move(options)), *this, {}, {}, {}, make_server_callbacks(), make_server_option(), std::string(kServerReadBytes, '\0'), {},
-              Compression(world.loop, world.random.replay_hook(), core_.options.compression)},
+      : core_{world, completed(std::move(options)), *this, {}, {}, {}, make_server_callbacks(), make_server_option(), std::string(kServerReadBytes, '\0'), {}},
         flush_hook_(*this),
         next_turn_hook_(*this) {
     core_.own_http_memory.set_bound(kOwnHttpMemoryBytes);

@@ -39,7 +39,7 @@ struct ServerCore {
   OptionPtr option;
   std::string input;    // of one read
   std::string scratch;  // of one flush
-  Compression compression;
+  Compression compression{world.loop, world.random.replay_hook(), options.compression};
   io::DeferredFree deferred_free{world.loop};
   io::MemoryLedger own_memory{world.loop};  // for who was given none
   io::MemoryLedger& memory = options.memory != nullptr ? *options.memory : own_memory;

@@ -1,5 +1,6 @@
 #include "sim/service/crash_oracle.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "sim/exemptions.h"
@@ -45,12 +46,12 @@ void CrashOracle::on_committed(const base::Entry& entry) {
 void CrashOracle::check_enabled(const std::string& handler, base::LogIndex index) {
   if (!enabled_.insert(handler).second) return;
   ++counts_["handlers_enabled_automatically"];
-  for (const auto& [member, build] : builds_) {
-    if (!first_crash_builds_[handler].contains(build)) continue;
-    findings_.safety(kName,
-                     "the cluster has enabled a handler, although " + member + " runs the build in which it crashed (" + handler + ")",
-                     {.member = member, .index = index});
-  }
+  const auto has_crashed = [&](const auto& one) { return first_crash_builds_[handler].contains(one.second); };
+  const auto old = std::ranges::find_if(builds_, has_crashed);
+  if (old == builds_.end()) return;
+  findings_.safety(kName,
+                   "the cluster has enabled a handler, although " + old->first + " runs the build in which it crashed (" + handler + ")",
+                   {.member = old->first, .index = index});
 }
 
 std::vector<CrashOracle::Decided> CrashOracle::on_applied(base::LogIndex index) {

@@ -52,14 +52,15 @@ constexpr std::array kOwnSizes = {
     OwnSize{kKeyCount, 1, 40},
 };
 
+using ::service::Limits;
+
 // The value is drawn from [first, last), independently of the others (draw_limit()).
 struct LimitRange {
   std::string_view name;
   std::uint64_t first;
   std::uint64_t last;
-  std::uint64_t ::service::Limits::*field;
+  std::uint64_t Limits::*field;
 };
-using ::service::Limits;
 constexpr std::array kServiceLimits = {
     LimitRange{"read_ranges_max", 1, 3, &Limits::read_ranges_max},
     LimitRange{"wake_key_bytes_max", 1, 9, &Limits::wake_key_bytes_max},
