@@ -57,6 +57,17 @@ TEST_CASE("a session expires after its last write, and a retry then fails instea
   CHECK(cluster.has_metric(0, "lockstep_service_sessions 0"));
 }
 
+TEST_CASE("a session's ID has sixteen hexadecimal digits, and a key has up to 255 printable characters") {
+  CHECK(parse_session("00000000000000aF") == 0xafU);
+  for (const char* const wrong : {"", "af", "0000000000000000", "0000000000000afx", "-00000000000000a", "000000000000000af"})
+    CHECK_MESSAGE(!parse_session(wrong), wrong);
+
+  CHECK(parse_key("\" a~\"") == " a~");
+  CHECK(parse_key(std::string(255, 'k')).has_value());
+  for (const std::string& wrong : std::vector<std::string>{"", "\"\"", "a\x1f", "a\x7f", "\xc3\xa4", std::string(256, 'k')})
+    CHECK_MESSAGE(!parse_key(wrong), wrong);
+}
+
 TEST_CASE("a write in a session outlives the leader that lost it") {
   ScriptCluster cluster(3);
   cluster.start();

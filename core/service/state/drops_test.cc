@@ -191,6 +191,28 @@ TEST_CASE_FIXTURE(RetiringCluster, "an edit erases a task between its steps") {
   CHECK_EQ(rows_of("loops"), 0);
 }
 
+TEST_CASE("a member refuses an edit without rows, or with too many rows or bytes") {
+  FeaturesCluster cluster(1);
+  cluster[0].options.has_edits = true;
+  cluster.start();
+  lockstep::EditRequest edit;
+  edit.set_schema_hash(declared_schema(Schema(cluster[0].make_service())).hash());
+  const auto erase = [&edit](std::string key) {
+    lockstep::EditRequest::Row& named = *edit.add_rows();
+    named.set_table("rows");
+    named.set_key(std::move(key));
+    named.set_erases(true);
+  };
+  SUBCASE("no rows") {}
+  SUBCASE("too many rows") {
+    for (int i = 0; i <= kEditRowsMax; ++i) erase(std::to_string(i));
+  }
+  SUBCASE("too many bytes") { erase(std::string(kEditBytesMax, 'k')); }
+  const auto applied = cluster.call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", edit);
+  REQUIRE_FALSE(static_cast<bool>(applied));
+  CHECK_NE(applied.error().message.find("split it"), std::string::npos);
+}
+
 TEST_CASE("from feature level 21 on, an edit fails if a row that it only expects has changed") {
   for (const node::Level level : {node::Level::parked_work, node::kNewestLevel}) {
     FeaturesCluster cluster(1);
