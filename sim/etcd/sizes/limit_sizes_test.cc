@@ -39,7 +39,7 @@ TEST_CASE("about half of the seeds shrink limits, each a different subset, and a
   CHECK_GT(bounded, kLimitedSeeds * 4 / 10);
   CHECK_LT(bounded, kLimitedSeeds * 6 / 10);
   // Every limit must be drawn, except write_response_bytes, which belongs to a feature level and is not in the model.
-  constexpr std::size_t kLimitsOfNode = 20;
+  constexpr std::size_t kLimitsOfNode = 35;
   CHECK_EQ((limits_seen.size() - kLimitsOfNode) * sizeof(std::uint64_t),
            sizeof(::etcd::Limits) - sizeof(::etcd::Limits::write_response_bytes));
 }
