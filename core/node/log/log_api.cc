@@ -14,8 +14,6 @@
 
 namespace node::inline lockstep_internal {
 
-namespace {}  // namespace
-
 std::uint64_t entry_hash(base::Term term, std::string_view data) { return base::hash64(data, term.value()) | 1U; }
 
 std::string hash_bytes(const base::Hash128& hash) {
