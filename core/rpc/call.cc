@@ -430,6 +430,7 @@ void Call::respond(std::string_view message) {
   ASSERT(stage_ == Stage::open);
   ASSERT(has_request_);
   if (message.size() > kSendBytesMax) return fail(too_large_to_send(message.size()));
+  stop_building();  // the builder may serve another call before this response is compressed
   const bool is_large = message.size() > connection_->core().options.small_answer_bytes;
   if (is_large) use_ = io::MemoryUse::answers;
   route_->counts.send(message.size());
