@@ -13,6 +13,8 @@ constexpr std::uint32_t kFoundingRoundsMax = 3;
 // The leader waits this long for a founder that has connected, and then does not respond. This is a time and not a number of
 // rounds, because a round fails at once while a founder restarts.
 constexpr base::Duration kFounderWaitMax = std::chrono::seconds(6);
+// An earlier release responds with UNIMPLEMENTED, but so does any member if the request's path was damaged on the way.
+constexpr std::uint32_t kUnimplementedRoundsMin = 3;
 
 }  // namespace
 
@@ -57,6 +59,9 @@ void Founding::on_timer() {
 }
 
 void Founding::on_round_over(std::vector<PeerResponse> responses) {
+  const bool has_unimplemented = std::ranges::any_of(responses, &PeerResponse::is_unimplemented);
+  if (has_unimplemented && ++unimplemented_count_ < kUnimplementedRoundsMin) return poll_later();
+
   std::uint32_t lowest = level_.supported;
   const raft::Configuration& configuration = context_.replica.configuration();
   const auto is_voter = [&configuration](const PeerResponse& response) { return configuration.is_voter(response.member); };

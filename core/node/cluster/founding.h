@@ -58,9 +58,10 @@ class Founding final : private io::Timer, private PeerRoundListener {
   PeerRound round_;
   Reconciler reconciler_{context_, [this](const Reconciler::Result& result) { result ? on_raised() : poll_later(); }};
   std::uint32_t round_count_ = 0;
-  base::Instant first_round_at_;  // valid once a round has begun
-  std::uint32_t target_ = 0;      // the level that the members support
-  base::Term target_term_;        // in which this member has polled them for it
+  std::uint32_t unimplemented_count_ = 0;  // the rounds in which a founder has not known the request
+  base::Instant first_round_at_;           // valid once a round has begun
+  std::uint32_t target_ = 0;               // the level that the members support
+  base::Term target_term_;                 // in which this member has polled them for it
   bool is_over_ = false;
 };
 
