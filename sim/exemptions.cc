@@ -67,7 +67,7 @@ constexpr ExemptionInfo kExemptions[] = {
     {Exemption::hindered_by_membership, "hindered_by_membership",
      "Stalls and recoveries are not judged until 8 s after a membership change, because refused peers are dialled late."},
     {Exemption::hindered_by_transfer, "hindered_by_transfer",
-     "Clients may wait during a leadership transfer, because its target may be hindered."},
+     "Clients, and members that are not ready yet, may wait during a leadership transfer, because its target may be hindered."},
     {Exemption::waits_on_dead_connections, "waits_on_dead_connections",
      "Clients' waits are not judged after a power loss that may leave half-open connections."},
     {Exemption::waits_with_memory_limit, "waits_with_memory_limit",

@@ -93,6 +93,11 @@ void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
   // Forwarded writes reach only the second of these probes.
   const bool is_transfer = probe == base::Mark::proposal_while_handing_over || probe == base::Mark::transfer_given_up;
   if (is_transfer && course_.findings.exempt(Exemption::hindered_by_transfer)) hindrances_.hinder_clients(now());
+  // A member becomes ready by a forwarded write, which such a transfer holds back too.
+  for (const Member* const one : course_.members) {
+    if (probe != base::Mark::transfer_waits_for_log || one->number() == member || view_[one->number()].is_ready) continue;
+    if (course_.findings.exempt(Exemption::hindered_by_transfer)) hindrances_.hinder_member(one->number(), now() + rules_.election_timeout);
+  }
   // The member asks its peers again within this time.
   if (probe == base::Mark::service_state_too_old && course_.findings.exempt(Exemption::hindered_by_old_state))
     hindrances_.hinder_member(member, now() + 2 * rules_.election_timeout);

@@ -146,6 +146,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'checks/seed-7063626646125-initial-check-waits-for-a-peer',
     'membership/seed-16058125313447-corrupted-frame-type',
     'cluster/seed-4607977810738-builder-kept-during-compression',
+    'life/seed-4023424320419-transfer-holds-a-publication-back',
     'life/seed-4023424317670-restored-members-keep-their-alarms',
     'life/seed-2384355644569-added-voter-cannot-join',
     'life/seed-14462828442350-stale-page-hides-an-event',
