@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: .ci/campaign.sh CPU-MINUTES [FLAG...]
 #
-# Runs a campaign with fresh seeds for lockstepd and for seven services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
+# Runs a campaign with fresh seeds for lockstepd and for nine services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
 # the FLAGs. The results are in build/campaign. The exit code is 1 if a run failed.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -17,8 +17,8 @@ shift
 # Each simulator, and its share of the time in percent. Together they use every feature of the framework.
 simulators=(apps/lockstep/lockstep property_tests/service/features_sim property_tests/service/accounts_sim apps/examples/queue/jobs_sim
             apps/examples/orders/orders_sim property_tests/service/keys_sim property_tests/evolution/profiles_sim
-            property_tests/service/reminders_sim apps/examples/profiles/people_sim)
-shares=(42 8 9 5 6 7 7 9 7)
+            property_tests/service/reminders_sim apps/examples/profiles/people_sim apps/examples/ledger/ledger_sim)
+shares=(40 8 9 5 5 7 7 8 6 5)
 
 require_packages "${packages_build[@]}" libcurl4-openssl-dev
 configure build g++

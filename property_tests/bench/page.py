@@ -23,7 +23,7 @@ from servers import Server
 
 HERE = Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / 'docs/benchmarks.md'
-COMPARE = HERE.parents[1] / 'apps/examples/kv/bench/compare.py'
+COMPARE = HERE.parents[1] / 'apps/examples/bench/compare.py'
 PAIRS = 3
 OPERATIONS_SCALE = 0.3  # the share of the operation counts in table.py
 COLUMNS = ['CPU per request', 'throughput', 'p50', 'p99']

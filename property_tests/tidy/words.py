@@ -32,7 +32,6 @@ TERMS = {
     'witness': 'write replay hook',
     'blanked|blanking|fillers?': 'write redact, placeholder',
     'untaken': 'write unread',
-    'ledgers?': 'write tracker',
     'errands?': 'write task',
 }
 # A word that touches one of these characters is part of a name: `sim/tenant.h`, `calm_at`, `--tape`, `sim::Tenant`, `{told}`.

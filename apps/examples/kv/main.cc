@@ -1,4 +1,4 @@
-// kvd: one member of a key-value service, for the benchmarks in bench/.
+// kvd: one member of a key-value service, for the benchmarks in ../bench/.
 #include <optional>
 #include <string>
 #include <utility>

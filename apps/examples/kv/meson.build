@@ -1,3 +1,2 @@
-kvd_exe = executable('kvd', 'main.cc', proto_code.process('kv.proto'), implicit_include_directories: false, dependencies: [daemon_dep, without_lines])
-executable('keyed_kvd', 'bench/keyed_main.cc', proto_code.process('kv.proto'), implicit_include_directories: false,
-  dependencies: [daemon_dep, without_lines])
+kv_code = proto_code.process('kv.proto')
+kvd_exe = executable('kvd', 'main.cc', kv_code, implicit_include_directories: false, dependencies: [daemon_dep, without_lines])

@@ -18,13 +18,18 @@ type client struct {
 	metadata []hpack.HeaderField
 	request  []byte
 	response []byte
+	check    func(response []byte) error // nil: any response will do
 
 	step    uint64    // the number of requests that it has sent
 	since   time.Time // when it became free, or when its request was due
 	session string
 }
 
-var workloads = map[string]func(*client){"put": put, "get": get, "session": putInSession, "key": putWithKey, "queue": putTakeAck}
+var workloads = map[string]func(*client){
+	"put": put, "get": get, "session": putInSession, "key": putWithKey,
+	"queue":    putTakeAck,
+	"accounts": createAccounts, "transfers": postTransfers, "audit": audit,
+}
 
 var (
 	keysUsed atomic.Uint64

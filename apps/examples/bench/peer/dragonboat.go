@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cockroachdb/pebble/bloom"
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
 	"github.com/lni/dragonboat/v4/config"
@@ -69,7 +70,7 @@ type node struct {
 	self    uint64
 }
 
-func start(dir string, self uint64, members map[uint64]string, onDisk bool) *node {
+func start(dir string, self uint64, members map[uint64]string, onDisk, isLedger bool) *node {
 	hostConfig := config.NodeHostConfig{NodeHostDir: dir, RaftAddress: members[self], RTTMillisecond: 100}
 	hostConfig.Expert.LogDBFactory = tan.Factory // Faster than the default, Pebble. It syncs every batch of entries.
 	// One Raft group needs one worker of each kind.
@@ -81,28 +82,40 @@ func start(dir string, self uint64, members map[uint64]string, onDisk bool) *nod
 		SnapshotEntries: 1_000_000, CompactionOverhead: 10_000,
 	}
 	if onDisk {
-		create := func(_, _ uint64) sm.IOnDiskStateMachine { return &diskStore{dir: dir + "/store"} }
+		create := func(_, _ uint64) sm.IOnDiskStateMachine {
+			if isLedger {
+				return &diskLedgerStore{diskStore{dir: dir + "/store", filter: bloom.FilterPolicy(10)}}
+			}
+			return &diskStore{dir: dir + "/store"}
+		}
 		check(host.StartOnDiskReplica(members, false, create, shardConfig))
 	} else {
-		create := func(_, _ uint64) sm.IConcurrentStateMachine { return &store{rows: map[string][]byte{}} }
+		create := func(_, _ uint64) sm.IConcurrentStateMachine {
+			if isLedger {
+				return newLedgerStore()
+			}
+			return &store{rows: map[string][]byte{}}
+		}
 		check(host.StartConcurrentReplica(members, false, create, shardConfig))
 	}
 	return &node{host, host.GetNoOPSession(shard), self}
 }
 
-// put uses the asynchronous call, which needs no timer per request.
-func (n *node) put(request []byte) error {
-	pending, err := n.host.Propose(n.session, request, timeout)
+// propose uses the asynchronous call, which needs no timer per request.
+func (n *node) propose(command []byte) ([]byte, error) {
+	pending, err := n.host.Propose(n.session, command, timeout)
 	if err != nil {
-		return status.Error(codes.Unavailable, err.Error())
+		return nil, status.Error(codes.Unavailable, err.Error())
 	}
 	defer pending.Release()
-	if result := <-pending.AppliedC(); !result.Completed() {
-		return status.Error(codes.Unavailable, "the proposal was dropped or timed out")
+	result := <-pending.AppliedC()
+	if !result.Completed() {
+		return nil, status.Error(codes.Unavailable, "the proposal was dropped or timed out")
 	}
-	return nil
+	return result.GetResult().Data, nil
 }
 
+// get is a linearizable lookup. The ledger takes an AuditRequest as the key.
 func (n *node) get(key []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

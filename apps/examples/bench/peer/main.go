@@ -1,8 +1,9 @@
-// Command peer serves kv.proto on dragonboat, with the flags and health endpoints of the Lockstep example.
+// Command peer serves kv.proto or ledger.proto on dragonboat, with the flags and health endpoints of the Lockstep examples.
 package main
 
 import (
 	"context"
+	"encoding/binary"
 	"flag"
 	"fmt"
 	"log"
@@ -11,6 +12,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"syscall"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -52,19 +54,46 @@ func decode(message []byte) (key, value []byte, ok bool) {
 	return key, value, true
 }
 
-func method(name string, handle func(request, key []byte) ([]byte, error)) grpc.MethodDesc {
+var errMalformed = status.Error(codes.InvalidArgument, "malformed request")
+
+func method(name string, handle func(request []byte) ([]byte, error)) grpc.MethodDesc {
 	handler := func(_ any, _ context.Context, receive func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		var request []byte
 		if err := receive(&request); err != nil {
 			return nil, err
 		}
-		key, _, ok := decode(request)
-		if !ok {
-			return nil, status.Error(codes.InvalidArgument, "malformed request")
-		}
-		return handle(request, key)
+		return handle(request)
 	}
 	return grpc.MethodDesc{MethodName: name, Handler: handler}
+}
+
+func kvService(node *node) *grpc.ServiceDesc {
+	put := func(request []byte) ([]byte, error) {
+		if _, _, ok := decode(request); !ok {
+			return nil, errMalformed
+		}
+		return node.propose(request)
+	}
+	get := func(request []byte) ([]byte, error) {
+		key, _, ok := decode(request)
+		if !ok {
+			return nil, errMalformed
+		}
+		value, err := node.get(key)
+		return protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), value), err
+	}
+	return &grpc.ServiceDesc{ServiceName: "kv.Store", Methods: []grpc.MethodDesc{method("Put", put), method("Get", get)}}
+}
+
+func ledgerService(node *node) *grpc.ServiceDesc {
+	post := func(request []byte) ([]byte, error) {
+		if !visitBatch(request, func(byte, record) {}) {
+			return nil, errMalformed
+		}
+		now := binary.BigEndian.AppendUint64(make([]byte, 0, 8+len(request)), uint64(time.Now().UnixNano()))
+		return node.propose(append(now, request...))
+	}
+	return &grpc.ServiceDesc{ServiceName: "ledger.Ledger", Methods: []grpc.MethodDesc{method("Post", post), method("Audit", node.get)}}
 }
 
 // queueListener accepts the connections that route sends to it.
@@ -98,6 +127,7 @@ func main() {
 	clientURL := flag.String("listen-client-urls", "", "one URL for gRPC, /readyz and /metrics")
 	cluster := flag.String("initial-cluster", "", "NAME=URL of each member, comma-separated, in the same order on all members")
 	onDisk := flag.Bool("on-disk", false, "keep the state in Pebble instead of a map")
+	isLedger := flag.Bool("ledger", false, "serve ledger.proto instead of kv.proto")
 	for _, ignored := range []string{"advertise-client-urls", "listen-peer-urls", "initial-advertise-peer-urls", "log-level"} {
 		flag.String(ignored, "", "ignored")
 	}
@@ -115,18 +145,16 @@ func main() {
 		log.Fatal("--data-dir and --listen-client-urls are required, and --initial-cluster must contain --name")
 	}
 	debug.SetGCPercent(400) // Spend memory to save CPU.
-	node := start(*dir, self, members, *onDisk)
+	node := start(*dir, self, members, *onDisk, *isLedger)
 
 	// Fixed windows turn off bandwidth probes, and workers save the stack growth of a new goroutine per request.
 	server := grpc.NewServer(grpc.ForceServerCodec(rawCodec{}), grpc.NumStreamWorkers(256),
 		grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(16<<20))
-	server.RegisterService(&grpc.ServiceDesc{ServiceName: "kv.Store", Methods: []grpc.MethodDesc{
-		method("Put", func(request, _ []byte) ([]byte, error) { return nil, node.put(request) }),
-		method("Get", func(_, key []byte) ([]byte, error) {
-			value, err := node.get(key)
-			return protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), value), err
-		}),
-	}}, nil)
+	if *isLedger {
+		server.RegisterService(ledgerService(node), nil)
+	} else {
+		server.RegisterService(kvService(node), nil)
+	}
 	http.HandleFunc("/readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if _, err := node.get(nil); status.Code(err) == codes.Unavailable {
 			w.WriteHeader(http.StatusServiceUnavailable)

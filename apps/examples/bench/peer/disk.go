@@ -16,13 +16,14 @@ var appliedKey = []byte("applied index")
 
 // diskStore keeps the rows in Pebble. As in Lockstep, the Raft log makes a write durable, so the store has no log of its own.
 type diskStore struct {
-	dir string
-	db  *pebble.DB
+	dir    string
+	filter pebble.FilterPolicy // nil: none, which suits blind writes
+	db     *pebble.DB
 }
 
 func (s *diskStore) Open(<-chan struct{}) (applied uint64, err error) {
 	options := &pebble.Options{DisableWAL: true, MemTableSize: 16 << 20, Cache: pebble.NewCache(64 << 20),
-		Levels: []pebble.LevelOptions{{Compression: pebble.NoCompression}}}
+		Levels: []pebble.LevelOptions{{Compression: pebble.NoCompression, FilterPolicy: s.filter}}}
 	if s.db, err = pebble.Open(s.dir, options); err != nil {
 		return 0, err
 	}
@@ -35,13 +36,18 @@ func (s *diskStore) Open(<-chan struct{}) (applied uint64, err error) {
 
 func (s *diskStore) Update(entries []sm.Entry) ([]sm.Entry, error) {
 	batch := s.db.NewBatch()
-	defer batch.Close()
 	for _, entry := range entries {
 		key, value, _ := decode(entry.Cmd)
 		batch.Set(key, value, nil)
 	}
+	return entries, commit(batch, entries)
+}
+
+// commit writes and closes the batch that has the changes of these entries.
+func commit(batch *pebble.Batch, entries []sm.Entry) error {
+	defer batch.Close()
 	batch.Set(appliedKey, binary.BigEndian.AppendUint64(nil, entries[len(entries)-1].Index), nil)
-	return entries, batch.Commit(pebble.NoSync)
+	return batch.Commit(pebble.NoSync)
 }
 
 func (s *diskStore) Lookup(key any) (any, error) {

@@ -1,4 +1,4 @@
-module lockstep/kvbench
+module lockstep/bench
 
 go 1.26.0
 

@@ -17,6 +17,7 @@ import (
 
 const (
 	prefixSize      = 5 // of a gRPC message
+	frameSizeMax    = 16384
 	responseTimeout = 30 * time.Second
 )
 
@@ -94,7 +95,11 @@ func (c *connection) send(due time.Time) {
 		c.encoder.WriteField(field)
 	}
 	c.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: c.stream, BlockFragment: c.headers.Bytes(), EndHeaders: true})
-	c.framer.WriteData(c.stream, true, client.request)
+	for rest := client.request; len(rest) > 0; {
+		size := min(len(rest), frameSizeMax)
+		c.framer.WriteData(c.stream, size == len(rest), rest[:size])
+		rest = rest[size:]
+	}
 	c.sendWindow -= len(client.request)
 	c.busy[c.stream] = client
 	c.stream += 2
@@ -104,6 +109,11 @@ func (c *connection) finish(stream uint32) error {
 	client := c.busy[stream]
 	if c.status != "0" {
 		return fmt.Errorf("%s failed with status %s: %s", client.path, c.status, c.message)
+	}
+	if client.check != nil {
+		if err := client.check(client.response); err != nil {
+			return err
+		}
 	}
 	c.status = ""
 	now := time.Now()
@@ -182,7 +192,7 @@ func drive(number, count int) ([]time.Duration, error) {
 		interval = time.Second / time.Duration(*rate)
 	}
 	due, more := began.Add(time.Duration(number)*interval), true
-	maySend := func() bool { return more && len(c.free) > 0 && c.sendWindow >= *valueSize+32 }
+	maySend := func() bool { return more && len(c.free) > 0 && c.sendWindow >= max(*valueSize, *batch*itemSizeMax)+32 }
 	for {
 		for maySend() && (*rate == 0 || time.Until(due) <= 0) {
 			if more = !isOver(); more {
