@@ -1,14 +1,20 @@
 #include "lockstep/encoding.h"
 
+#include <array>
 #include <limits>
 
+#include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/unknown_field_set.h>
 
 namespace lockstep::detail {
 
 void append_number(std::string& out, std::uint64_t number) {
-  for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(number >> shift));
+  std::array<char, sizeof number> bytes{};
+#pragma GCC unroll 8
+  for (std::size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(number >> (56 - 8 * i));
+  out.append(bytes.data(), bytes.size());
 }
 
 bool take_number(std::string_view& in, std::uint64_t& number) {
@@ -29,6 +35,24 @@ void append_message(std::string& out, const google::protobuf::Message& message, 
   message.SerializeWithCachedSizes(&stream);
   stream.Trim();  // the stream buffers the last bytes
   if (order == FieldOrder::by_number) sort_fields(*message.GetDescriptor(), {out.data() + begin, size});
+}
+
+const google::protobuf::Reflection* reflection_if_flat(const google::protobuf::Message& message) {
+  const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (type.field(i)->message_type() != nullptr) return nullptr;
+  }
+  return type.extension_range_count() == 0 ? message.GetReflection() : nullptr;
+}
+
+void append_flat_message(std::string& out, const google::protobuf::Message& message, const google::protobuf::Reflection& reflection,
+                         FieldOrder order) {
+  if (!reflection.GetUnknownFields(message).empty()) return append_message(out, message, order);
+  const std::size_t begin = out.size();
+  const std::size_t size = message.ByteSizeLong();
+  out.resize(begin + size);
+  if (size > std::numeric_limits<int>::max()) return;  // as in append_message()
+  message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(out.data() + begin));
 }
 
 // protobuf offers its process-wide switch only to friends, and nothing else reaches a handler's call of PackFrom(). An explicit

@@ -33,10 +33,20 @@ concept Encodable = requires {
 template <typename T>
 concept ProtobufMessage = std::derived_from<T, google::protobuf::Message>;
 
+template <typename T>
+concept GeneratedMessage = ProtobufMessage<T> && requires {
+  T::default_instance();
+};
+
 void append_number(std::string& out, std::uint64_t number);
 bool take_number(std::string_view& in, std::uint64_t& number);
 // Appends the serialized message to `out`, with each map in the order of its keys.
 void append_message(std::string& out, const google::protobuf::Message& message, FieldOrder order);
+// A *flat* type has no field that is a message or a map, and no extensions. Returns the reflection of such a type, and otherwise null.
+const google::protobuf::Reflection* reflection_if_flat(const google::protobuf::Message& message);
+// As append_message(), for a message of a flat type. protobuf writes its known fields in order, so only unknown ones need sorting.
+void append_flat_message(std::string& out, const google::protobuf::Message& message, const google::protobuf::Reflection& reflection,
+                         FieldOrder order);
 // From now on protobuf's own functions, such as Any::PackFrom(), also write maps in that order, in the whole process.
 void serialize_maps_in_order();
 bool parse_message(std::string_view in, google::protobuf::Message& message);
@@ -118,8 +128,15 @@ struct Encoding<std::pair<First, Second>> : TupleEncoding<std::pair<First, Secon
 template <typename T>
 std::string encode(const T& value, [[maybe_unused]] FieldOrder order = FieldOrder::by_number) {
   std::string bytes;
-  if constexpr (ProtobufMessage<T>) append_message(bytes, value, order);
-  else if constexpr (Encodable<T>) Encoding<T>::append(bytes, value, true);
+  if constexpr (GeneratedMessage<T>) {
+    static const google::protobuf::Reflection* const kFlat = reflection_if_flat(T::default_instance());
+    if (kFlat != nullptr) append_flat_message(bytes, value, *kFlat, order);
+    else append_message(bytes, value, order);
+  } else if constexpr (ProtobufMessage<T>) {
+    append_message(bytes, value, order);
+  } else if constexpr (Encodable<T>) {
+    Encoding<T>::append(bytes, value, true);
+  }
   return bytes;
 }
 

@@ -2,7 +2,7 @@
 //
 //   lockstep::Table<std::string, Account> accounts{this, "accounts"};
 //
-// Lockstep stores, hashes, replicates and backs up the rows. Keys stay in memory, and values are read from the disk when they are needed.
+// Lockstep stores, hashes, replicates and backs up the rows. Keys stay in memory, and values are read from the disk unless they are cached.
 // encoding.h lists the types. Only handlers and gauges may use a table, and only handlers that are not const may change it.
 #pragma once
 

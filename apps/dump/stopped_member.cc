@@ -11,6 +11,7 @@
 #include "core/node/repair/files.h"
 #include "io/real/random.h"
 #include "storage/sqlite/directory.h"
+#include "storage/sqlite/row_cursor.h"
 #include "storage/sqlite/schema.h"
 #include "storage/sqlite/value_reader.h"
 #include "storage/sqlite/vfs.h"
@@ -56,16 +57,14 @@ base::Result<LogSummary> read_wal(io::Disk& disk) {
 
 base::Status read_bucket(sqlite::Connection& connection, sqlite::ValueReader& values, sqlite::Bucket bucket, node::RowConsumer& consumer,
                          base::Hash128& sum) {
-  base::Result<sqlite::Statement> select = connection.prepare(sqlite::select_all_sql(bucket));
-  if (!select) return base::fail(select.error());
+  base::Result<sqlite::RowCursor> rows = sqlite::RowCursor::open(connection, bucket);
+  if (!rows) return base::fail(rows.error());
   for (;;) {
-    const base::Result<bool> has_row = select->step();
-    if (!has_row) return base::fail(has_row.error());
-    if (!*has_row) return {};
-    const base::Result<sqlite::RowView> row = values.read(bucket, *select);
+    const base::Result<std::optional<sqlite::RowView>> row = rows->next(values);
     if (!row) return base::fail(row.error());
-    sum.add(hash(*row));
-    if (base::Status taken = consumer.take(*row); !taken) return taken;
+    if (!*row) return {};
+    sum.add(hash(**row));
+    if (base::Status taken = consumer.take(**row); !taken) return taken;
   }
 }
 

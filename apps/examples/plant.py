@@ -30,6 +30,7 @@ QUEUE, BANK = 'apps/examples/queue/queue.h', 'apps/examples/bank/bank.cc'
 ORDERS = 'apps/examples/orders/orders.h'
 MIGRATION = 'lockstep/migration.cc'
 KEYS, METHODS = 'core/service/state/idempotency_keys.cc', 'core/service/request/methods.cc'
+TABLES, KEY_TABLE = 'core/service/state/tables.cc', 'storage/sqlite/key_table.cc'
 SCHEDULER = 'core/service/state/scheduler.cc'
 # The file, the correct text, and a text that is wrong only if `BUG` is true.
 SWITCHED = {
@@ -52,8 +53,35 @@ SWITCHED = {
     'snapshot-wakes-none': ('core/service/state/machine.cc', 'state_.listener()->on_all_changed();',
                             'BUG ? void() : state_.listener()->on_all_changed();'),
     # Erasing a key leaves its garbage row, so the key returns after a restart.
-    'garbage-stays': ('core/service/state/tables.cc', 'if (change.after.contains(id)) {',
-                      'if (change.after.contains(id) || (BUG && was_garbage && !change.is_put())) {'),
+    'garbage-stays': (TABLES, 'if (!change.is_kept[i]) obsolete_',
+                      'if (!change.is_kept[i] && !(BUG && i > 0 && !change.is_put)) obsolete_'),
+    # An erased row stays in the cache.
+    'erased-row-is-cached': (TABLES, '  if (cached != nullptr) cache_->erase(*cached);\n  tables_',
+                             '  if (cached != nullptr && !BUG) cache_->erase(*cached);\n  tables_'),
+    # An evicted row does not give its newest ID to the index.
+    'ledger-eviction-loses-id': (TABLES, 'if (row.is_ahead_of_index) set_', 'if (!BUG && row.is_ahead_of_index) set_'),
+    # A value that has grown too large for the cache leaves its predecessor there.
+    'ledger-old-value-is-cached': (TABLES, '} else if (cached != nullptr) {', '} else if (cached != nullptr && !BUG) {'),
+    # A rollback leaves the new value in the cache.
+    'bank-rollback-keeps-value': (TABLES, 'cache_->peek(change.table, key)) cache_->erase', 'BUG ? nullptr : cache_->peek(change.table, key)) cache_->erase'),
+    # A rollback does not give the index the ID that only the cache had.
+    'bank-rollback-loses-id': (TABLES, 'return set_newest_row(change.table,', 'return BUG ? void() : set_newest_row(change.table,'),
+    # After a rollback, the row that the handler has superseded still counts as garbage.
+    'bank-rollback-keeps-garbage': (TABLES, '  update_garbage(change, true);', '  if (!BUG) update_garbage(change, true);'),
+    # A row is also dropped from a sealed batch, which may reach the files without the row that has superseded it.
+    'ledger-drop-from-sealed-batch': ('storage/sqlite/tail.cc', '  const auto found = rows(bucket).find(id);\n  if (found != ',
+                                      '  if (BUG && sealed_.size() > 1 && sealed_.back()->appended.find(id)) {\n'
+                                      '    sealed_bytes_ -= sealed_.back()->written_bytes();\n'
+                                      '    sealed_.back()->appended.drop(id);\n'
+                                      '    return static_cast<void>(sealed_bytes_ += sealed_.back()->written_bytes());\n'
+                                      '  }\n  const auto found = rows(bucket).find(id);\n  if (found != '),
+    # A read misses the rows of the batch that is being written.
+    'ledger-sealed-rows-not-read': ('storage/sqlite/tail.cc', 'if ((*batch)->appended.covers(id))', 'if (!BUG && (*batch)->appended.covers(id))'),
+    # A batch is committed without its last pack.
+    'ledger-last-pack-is-lost': (KEY_TABLE, 'base::Status inserted = insert_pack();\n  if (inserted) inserted',
+                                 'if (BUG) packed_.clear();\n  base::Status inserted = insert_pack();\n  if (inserted) inserted'),
+    # Deleting one row of a pack deletes the others too.
+    'ledger-pack-loses-neighbours': (KEY_TABLE, 'if (pack_.empty()) return count;', 'if (BUG || pack_.empty()) return count;'),
     # A read does not wait for a read index.
     'no-read-index': ('core/service/request/read_call.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
     # The changes of a handler that fails are kept. No handler of the queue fails after a change.
@@ -361,6 +389,7 @@ MAIN = '''int main(int argc, char** argv) {
   const std::string_view bug = kPlantedBug != nullptr ? kPlantedBug : "";
   lockstep::detail::Workload workload = bug.starts_with("bank-")       ? bank::BankSimulation().workload()
                                         : bug.starts_with("orders-")   ? shop::OrdersSimulation().workload()
+                                        : bug.starts_with("ledger-")   ? ledger::LedgerSimulation().workload()
                                         : bug.starts_with("last-profiles-") ? service::testing::LastProfilesSimulation().workload()
                                         : bug.starts_with("profiles-") ? service::testing::ProfilesSimulation().workload()
                                         : bug.starts_with("totals-")   ? service::testing::TotalsSimulation().workload()
@@ -400,9 +429,10 @@ def plant_one(name: str, source: Path, others: list[Path], output: Path) -> None
 
 
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
-    patterns = ('lockstep/*.cc', 'core/service/**/*.cc', 'core/archive/*.cc')
+    patterns = ('lockstep/*.cc', 'core/service/**/*.cc', 'core/archive/*.cc', 'storage/sqlite/*.cc')
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
+                                         *(f'apps/examples/ledger/{name}.h' for name in ('ledger', 'model', 'simulation')),
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
                                          'property_tests/service/accounts_simulation.h', 'property_tests/service/reminders_simulation.h',
                                          'property_tests/evolution/profiles_simulation.h', 'property_tests/evolution/totals_simulation.h',
@@ -415,7 +445,7 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     joined = ''.join(f'#line 1 "{path.relative_to(root)}"\n{text}' for path, text in texts.items())
     output.write_text(SWITCH + joined + MAIN, encoding='utf-8')
     # A meson.build changes when a source is added.
-    inputs = [*texts, *(root / folder / 'meson.build' for folder in ('lockstep', 'core/service', 'core/archive'))]
+    inputs = [*texts, *(root / folder / 'meson.build' for folder in ('lockstep', 'core/service', 'core/archive', 'storage/sqlite'))]
     depfile.write_text(f'{output}: ' + ' '.join(str(path).replace(' ', '\\ ') for path in inputs) + '\n', encoding='utf-8')
 
 

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "core/base/assert.h"
+#include "core/base/prefetch.h"
 #include "core/base/varint.h"
 
 namespace base::inline lockstep_internal {
@@ -68,11 +69,13 @@ bool KeyBlock::Cursor::next() {
 }
 
 KeyBlock::Place KeyBlock::locate(std::string_view key) const {
+  prefetch({bytes_.data(), bytes_.size()});
   std::size_t matched = 0;  // with the previous entry, which is below `key`
   for (std::size_t offset = 0; offset < bytes_.size();) {
-    // Most entries share more with the previous one than `key` does, and have sizes of one byte.
+    // Most entries have sizes of one byte. They share more with the previous one than `key` does, or their next byte is below that of `key`.
     const auto* const head = reinterpret_cast<const std::uint8_t*>(bytes_.data() + offset);
-    if (head[0] > matched && (head[0] | head[1]) < 0x80U) {
+    const auto has_lower_byte = [&] { return head[1] > 0 && matched < key.size() && head[3] < static_cast<std::uint8_t>(key[matched]); };
+    if ((head[0] | head[1]) < 0x80U && (head[0] > matched || (head[0] == matched && has_lower_byte()))) {
       offset += std::size_t{3} + head[1] + head[2];
       continue;
     }

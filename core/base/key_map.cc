@@ -25,6 +25,7 @@ bool KeyMap::fits(std::size_t count, std::size_t bytes) const {
 // --- reading ----------------------------------------------------------------------------------------
 
 std::optional<std::string_view> KeyMap::find(std::string_view key) const {
+  if (is_above_all(key)) return std::nullopt;
   const KeyBlock& keys = block_of(key)->second.keys;
   const KeyBlock::Place place = keys.locate(key);
   return place.is_found ? std::optional(keys.value(place)) : std::nullopt;
@@ -53,6 +54,21 @@ std::optional<std::string> KeyMap::last_before(std::optional<std::string_view> k
 }
 
 // --- changing ---------------------------------------------------------------------------------------
+
+void KeyMap::append(std::string_view key, std::string_view value) {
+  auto block = std::prev(blocks_.end());
+  std::string_view last_in_block = last_key_;
+  if (!fits(block->second.count + 1, block->second.keys.size() + key.size() - common_prefix_size(last_key_, key))) {
+    block->second.keys.shrink();
+    block = blocks_.try_emplace(blocks_.end(), separator_between(last_key_, key));
+    bytes_ += block->first.size();
+    last_in_block = {};
+  }
+  change(block->second, [&](KeyBlock& keys) { keys.append(last_in_block, key, value); });
+  ++block->second.count;
+  ++size_;
+  last_key_ = key;
+}
 
 void KeyMap::insert(Blocks::iterator block, const KeyBlock::Place& place, std::string_view key, std::string_view value) {
   change(block->second, [&](KeyBlock& keys) { keys.insert(place, key, value); });
@@ -95,6 +111,7 @@ bool KeyMap::erase(std::string_view key) {
   const bool is_first = block == blocks_.begin();
   if (block->second.count == 0 && !is_first) remove(block);
   else if (!merge_with_next_if_small(block) && !is_first) merge_with_next_if_small(std::prev(block));
+  if (key == last_key_) last_key_ = last_before(std::nullopt).value_or("");
   return true;
 }
 
@@ -111,23 +128,5 @@ bool KeyMap::merge_with_next_if_small(Blocks::iterator block) {
   remove(next);
   return true;
 }
-
-// --- filling ----------------------------------------------------------------------------------------
-
-KeyMap::Builder::Builder(KeyMap& map) : map_(map), block_(map.blocks_.begin()) { ASSERT(map.size_ == 0); }
-
-void KeyMap::Builder::add(std::string_view key, std::string_view value) {
-  if (!map_.fits(block_->second.count + 1, block_->second.keys.size() + key.size() - common_prefix_size(last_key_, key))) {
-    block_->second.keys.shrink();
-    block_ = map_.blocks_.try_emplace(map_.blocks_.end(), separator_between(std::exchange(last_key_, {}), key));
-    map_.bytes_ += block_->first.size();
-  }
-  map_.change(block_->second, [&](KeyBlock& keys) { keys.append(last_key_, key, value); });
-  ++block_->second.count;
-  ++map_.size_;
-  last_key_ = key;
-}
-
-void KeyMap::Builder::finish() { block_->second.keys.shrink(); }
 
 }  // namespace base

@@ -1,6 +1,7 @@
 // core/base/key_map.h: an ordered map from keys to short values, which needs a few bytes for each key.
 //
-// It is a B-tree of prefix-compressed blocks. So a search touches little memory, also in a map of millions of keys.
+// It is a B-tree of prefix-compressed blocks. So a search touches little memory, also in a map of millions of keys. A key above
+// all others, such as the next ID, needs no search at all, and such keys fill their blocks.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -17,9 +18,7 @@ namespace base::inline lockstep_internal {
 
 class KeyMap {
  public:
-  class Builder;
-
-  KeyMap() : KeyMap(32) {}
+  KeyMap() : KeyMap(64) {}
   // Requires: block_keys_max >= 2.
   explicit KeyMap(std::size_t block_keys_max) : block_keys_max_(block_keys_max) { blocks_.try_emplace({}); }
 
@@ -37,6 +36,7 @@ class KeyMap {
   // Stores `make(old value or nullopt)`, which has at most 255 bytes and is no view into the map.
   template <typename Make>
   void update(std::string_view key, const Make& make) {
+    if (is_above_all(key)) return append(key, make(std::optional<std::string_view>()));
     const auto block = block_of(key);
     const KeyBlock::Place place = block->second.keys.locate(key);
     if (!place.is_found) return insert(block, place, key, make(std::optional<std::string_view>()));
@@ -61,6 +61,8 @@ class KeyMap {
     apply(block.keys);
     bytes_ += block.keys.size();
   }
+  bool is_above_all(std::string_view key) const { return size_ == 0 || key > last_key_; }
+  void append(std::string_view key, std::string_view value);
   void remove(Blocks::iterator block);
   bool fits(std::size_t count, std::size_t bytes) const;
   void insert(Blocks::iterator block, const KeyBlock::Place& place, std::string_view key, std::string_view value);
@@ -70,23 +72,9 @@ class KeyMap {
 
   std::size_t block_keys_max_;
   Blocks blocks_;
+  std::string last_key_;  // empty if the map is
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;  // the size of the blocks and their separators
-};
-
-// Fills a map without searching.
-class KeyMap::Builder {
- public:
-  // Requires: the map is empty, and is not used before finish().
-  explicit Builder(KeyMap& map);
-  // Call add() in ascending order of the keys.
-  void add(std::string_view key, std::string_view value);
-  void finish();
-
- private:
-  KeyMap& map_;
-  Blocks::iterator block_;  // the last one
-  std::string last_key_;    // the last key in `block_`
 };
 
 }  // namespace base

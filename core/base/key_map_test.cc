@@ -42,9 +42,8 @@ TEST_CASE("a key map reads as a std::map while it grows and shrinks") {
     std::map<std::string, std::string> model;
     for (std::uint64_t i = 0; i < seed * 5; ++i) model[key_for(mix64(~seed, i))] = "built";
     KeyMap map(2 + seed % 8);
-    KeyMap::Builder builder(map);
-    for (const auto& [key, value] : model) builder.add(key, value);
-    builder.finish();
+    for (const auto& row : model)
+      map.update(row.first, [&](std::optional<std::string_view> /*old*/) { return std::string_view(row.second); });
     for (std::uint64_t step = 0; step < 2000; ++step) {
       const std::uint64_t draw = mix64(seed, step);
       const std::string key = key_for(draw);
@@ -106,9 +105,9 @@ TEST_CASE("long keys need no more memory while they are loaded than they did bef
     peak = std::max(peak, sorter.memory_bytes());
   }
   KeyMap loaded;
-  KeyMap::Builder builder(loaded);
-  sorter.drain([&](std::string_view key, std::span<const std::string_view> values) { builder.add(key, values.front()); });
-  builder.finish();
+  sorter.drain([&](std::string_view key, std::span<const std::string_view> values) {
+    loaded.update(key, [&](std::optional<std::string_view> /*old*/) { return values.front(); });
+  });
   CHECK_LE(peak, running.memory_bytes());
   CHECK_LE(loaded.memory_bytes(), running.memory_bytes());
 

@@ -11,6 +11,12 @@ namespace base::inline lockstep_internal {
 
 inline constexpr std::size_t kVarintBytesMax = 10;
 
+inline std::size_t varint_size(std::uint64_t value) {
+  std::size_t size = 1;
+  for (; value >= 0x80U; value >>= 7U) ++size;
+  return size;
+}
+
 // Writes `value` at `out`, which has space for kVarintBytesMax, and returns the end of what it wrote.
 inline char* put_varint(char* out, std::uint64_t value) {
   for (; value >= 0x80U; value >>= 7U) *out++ = static_cast<char>(value | 0x80U);

@@ -31,8 +31,9 @@ enum class Level : std::uint32_t {
   idempotency_keys = 19,  // a call of a service may have an idempotency key
   parked_work = 20,       // a service parks failed work, stores its level, and refuses a call that is too old for its key
   schema_history = 21,    // a service's schema has format 2, and its header names the tasks that its hooks have started
+  packs = 22,             // a service's store keeps small rows in packs, which earlier versions cannot open
 };
-inline constexpr Level kNewestLevel = Level::schema_history;
+inline constexpr Level kNewestLevel = Level::packs;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

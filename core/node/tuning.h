@@ -29,6 +29,9 @@ struct Tuning {
   base::Duration group_commit_interval = std::chrono::milliseconds(1);
   std::uint64_t store_batch_rows = 4000;
   base::Duration store_batch_delay = std::chrono::milliseconds(100);
+  std::uint64_t store_neighbour_rows = 1;
+  std::uint64_t store_batch_delays_max = 1;
+  std::uint64_t store_job_slice_us = 0;
   std::uint64_t store_wal_bytes_max = 64U << 20U;
   std::uint64_t stream_queued_bytes_max = 1U << 20U;  // a client with this much unread gets nothing new
   std::uint64_t store_snapshot_wal_bytes = 256U << 20U;
@@ -37,7 +40,9 @@ struct Tuning {
   std::uint64_t store_vacuum_pages = 1024;
   base::Duration store_vacuum_delay = std::chrono::seconds(1);
   std::uint64_t store_page_cache_bytes = 64U << 20U;
+  std::uint64_t store_lookup_cache_bytes = 0;  // a service derives it from its memory limit
   std::uint64_t store_bulk_bytes_min = 512;
+  std::uint64_t store_pack_bytes = 950;
   std::uint64_t store_volume_bytes = 8U << 20U;
   std::uint64_t store_scrub_bytes = 1U << 20U;  // the bytes that one step reads to find corruption; 0: disabled
   base::Duration store_scrub_delay = std::chrono::milliseconds(250);

@@ -16,7 +16,7 @@ service_messages_dep = declare_dependency(link_with: service_messages_lib, sourc
 
 service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', command: ui_assemble + ['@OUTPUT@', 'service', '@INPUT@'],
   input: ui_shared_files + files('ui/page.html', 'ui/page.css', 'ui/metrics.js', 'ui/health.js', 'ui/methods.js', 'ui/tables.js', 'ui/main.js'))
-service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_dep]
+service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_dep, absl_hash_map_dep]
 service_lib = static_library('lockstep_service',
   'canonical_any.cc', 'command.cc', 'fingerprint.cc', 'rules.cc', 'schema.cc', 'validation.cc',
   'backup/backup.cc', 'backup/backup_file.cc',
@@ -35,6 +35,7 @@ service_lib = static_library('lockstep_service',
   'state/build_check.cc', 'state/calls.cc', 'state/change_history.cc', 'state/crash_counter.cc', 'state/crash_tables.cc', 'state/deadlines.cc',
   'state/drops.cc', 'state/edits.cc', 'state/growth.cc', 'state/handler_reports.cc', 'state/handler_runner.cc', 'state/header.cc',
   'state/idempotency_keys.cc', 'state/index_comparison.cc', 'state/invariants.cc', 'state/machine.cc', 'state/migrations.cc', 'state/read_set.cc',
+  'state/row_cache.cc', 'state/row_format.cc',
   'state/scheduler.cc', 'state/sessions.cc', 'state/state.cc', 'state/store.cc', 'state/tables.cc', 'state/transaction.cc', 'state/version_keeper.cc',
   'state/earlier/earlier_work.cc', 'state/earlier/failed_list.cc',
   'ui/rows_endpoint.cc', 'ui/ui.cc',

@@ -38,6 +38,14 @@ std::vector<sqlite::Row> rows_in_db(bool has_compaction) {
 }
 sqlite::Row row_in_wal() { return row(sqlite::Bucket::key, 3, "later"); }
 
+// A pack of two rows, a row that is too large for one, and a small row that is alone.
+std::vector<sqlite::Row> appended_rows() {
+  return {{sqlite::Bucket::key, 1, 0, 0, "first"},
+          {sqlite::Bucket::key, 300, 0, 0, "second"},
+          {sqlite::Bucket::key, 301, 0, 0, std::string(500, 'v')},
+          {sqlite::Bucket::key, 302, 0, 0, "alone"}};
+}
+
 sqlite::Batch batch_of(const std::vector<sqlite::Row>& rows, base::EntryId applied) {
   sqlite::Batch batch;
   for (const sqlite::Row& one : rows) {
@@ -83,6 +91,14 @@ Files written_today(int version) {
     sqlite::BackendOptions options;
     options.bulk_of = [](std::string_view value) { return value.substr(2, value.size() - 5); };
     std::unique_ptr<sqlite::Writer> writer = sqlite::Writer::open(store, options).value();
+    if (version == 4) {
+      writer->use_packs();
+      sqlite::Batch batch = batch_of({}, {base::Term(2), base::LogIndex(5)});
+      for (const sqlite::Row& one : appended_rows()) batch.appended.add(one.id, one.value);
+      REQUIRE(writer->write(batch));
+      REQUIRE(writer->checkpoint().value());
+      return {read_file(disk, store.path("db")), {}};
+    }
     if (version == 3) writer->use_volumes();
     REQUIRE(writer->write(batch_of(rows_in_db(true), {base::Term(2), base::LogIndex(5)})));
     REQUIRE(writer->checkpoint().value());
@@ -148,6 +164,11 @@ void check_as_written(const std::string& name, const std::string& bytes) {
 }
 
 }  // namespace
+
+TEST_CASE("a store with a pack is that of version 4, and opens with what was in it") {
+  check_as_written("store-v4.db", written_today(4).db);
+  check_opens({read_golden("store-v4.db"), {}}, appended_rows(), base::LogIndex(5));
+}
 
 TEST_CASE("a store with a volume is that of version 3, and opens with what was in it") {
   const Files files = written_today(3);

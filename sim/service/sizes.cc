@@ -54,30 +54,29 @@ constexpr std::array kOwnSizes = {
 
 using ::service::Limits;
 
-// The value is drawn from [first, last), independently of the others (draw_limit()).
-struct LimitRange {
-  std::string_view name;
-  std::uint64_t first;
-  std::uint64_t last;
-  std::uint64_t Limits::*field;
-};
+using ServiceLimit = LimitRange<Limits>;
 constexpr std::array kServiceLimits = {
-    LimitRange{"read_ranges_max", 1, 3, &Limits::read_ranges_max},
-    LimitRange{"wake_key_bytes_max", 1, 9, &Limits::wake_key_bytes_max},
-    LimitRange{"small_row_bytes_max", 1, 32, &Limits::small_row_bytes_max},
-    LimitRange{"overdue_attempts_max", 2, 7, &Limits::overdue_attempts_max},
-    LimitRange{"overdue_attempts_per_request_max", 1, 3, &Limits::overdue_attempts_per_request_max},
-    LimitRange{"reported_errors", 1, 3, &Limits::reported_errors},
-    LimitRange{"sampled_keys", 1, 5, &Limits::sampled_keys},
-    LimitRange{"sampled_row_bytes_max", 1, 32, &Limits::sampled_row_bytes_max},
-    LimitRange{"remembered_changes", 8, 256, &Limits::remembered_changes},
-    LimitRange{"excerpt_changes", 1, 16, &Limits::excerpt_changes},
+    ServiceLimit{"read_ranges_max", 1, 3, &Limits::read_ranges_max},
+    ServiceLimit{"wake_key_bytes_max", 1, 9, &Limits::wake_key_bytes_max},
+    ServiceLimit{"small_row_bytes_max", 1, 32, &Limits::small_row_bytes_max},
+    ServiceLimit{"overdue_attempts_max", 2, 7, &Limits::overdue_attempts_max},
+    ServiceLimit{"overdue_attempts_per_request_max", 1, 3, &Limits::overdue_attempts_per_request_max},
+    ServiceLimit{"reported_errors", 1, 3, &Limits::reported_errors},
+    ServiceLimit{"sampled_keys", 1, 5, &Limits::sampled_keys},
+    ServiceLimit{"sampled_row_bytes_max", 1, 32, &Limits::sampled_row_bytes_max},
+    ServiceLimit{"remembered_changes", 8, 256, &Limits::remembered_changes},
+    ServiceLimit{"excerpt_changes", 1, 16, &Limits::excerpt_changes},
 };
 
-const LimitRange* find_limit(std::string_view name) {
-  const auto* const found = std::ranges::find(kServiceLimits, name, &LimitRange::name);
-  return found == kServiceLimits.end() ? nullptr : found;
-}
+// Only the store of a service uses these.
+using StoreLimit = LimitRange<node::Tuning>;
+constexpr std::array kStoreLimits = {
+    StoreLimit{"store_neighbour_rows", 1, 5, &node::Tuning::store_neighbour_rows},
+    StoreLimit{"store_batch_delays_max", 1, 4, &node::Tuning::store_batch_delays_max},
+    StoreLimit{"store_job_slice_us", 1, 50, &node::Tuning::store_job_slice_us},
+    StoreLimit{"store_pack_bytes", 40, 400, &node::Tuning::store_pack_bytes},
+    StoreLimit{"store_lookup_cache_bytes", 1, 4096, &node::Tuning::store_lookup_cache_bytes},
+};
 
 const OwnSize* find_own_size(std::string_view name) {
   const auto* const found = std::find_if(kOwnSizes.begin(), kOwnSizes.end(), [name](const OwnSize& size) { return size.name == name; });
@@ -113,7 +112,10 @@ void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::D
 }
 
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
-  for (const LimitRange& limit : kServiceLimits) draw_limit(decisions, limit.name, limit.first, limit.last, plan);
+  for (const ServiceLimit& limit : kServiceLimits) draw_limit(decisions, limit.name, limit.first, limit.last, plan);
+  for (const StoreLimit& limit : kStoreLimits) draw_limit(decisions, limit.name, limit.first, limit.last, plan);
+  // Each cache gets an eighth of this, which is then only a few rows or packs.
+  draw_limit(decisions, "store_page_cache_bytes", 1 << 10, 16 << 10, plan);
   if (decisions.happens("plan-short-sessions", {}, 400'000)) {
     // A client waits a second or more for a response. So a retry rarely finds its session expired, unless sessions are shorter than that.
     const std::uint64_t timeout_max = decisions.happens("plan-sessions-end-before-retries", {}, 500'000) ? 800 : kSessionTimeoutMax;
@@ -129,7 +131,7 @@ base::Result<Settings> settings_of(const Plan& plan) {
   Settings settings;
   prepare_members(plan, settings.options.config, settings.options.tuning);
   const auto is_own = [](std::string_view name, std::uint64_t /*value*/) {
-    return find_own_size(name) != nullptr || find_limit(name) != nullptr;
+    return find_own_size(name) != nullptr || find_limit(kServiceLimits, name) != nullptr || find_limit(kStoreLimits, name) != nullptr;
   };
   if (base::Status used = use_node_sizes(plan, settings.options.config, settings.options.tuning, is_own); !used)
     return base::fail(used.error());
@@ -139,10 +141,11 @@ base::Result<Settings> settings_of(const Plan& plan) {
       return base::fail(base::Code::invalid,
                         "`" + name + "` must be in [" + std::to_string(size->min) + ", " + std::to_string(size->max) + "]");
     }
-    if (const LimitRange* const limit = find_limit(name)) {
-      if (value == 0) return base::fail(base::Code::invalid, "`" + name + "` must not be 0");
-      settings.options.limits.*limit->field = value;
-    }
+    const ServiceLimit* const limit = find_limit(kServiceLimits, name);
+    const StoreLimit* const store_limit = find_limit(kStoreLimits, name);
+    if (value == 0 && (limit != nullptr || store_limit != nullptr)) return base::fail(base::Code::invalid, "`" + name + "` must not be 0");
+    if (limit != nullptr) settings.options.limits.*limit->field = value;
+    if (store_limit != nullptr) settings.options.tuning.*store_limit->field = value;
     if (name == kSessionTimeout) settings.session_timeout = std::chrono::milliseconds(value);
     if (name == kUnreadBytes) settings.options.limits.unread_bytes_max = value;
     if (name == kReadsWoken) settings.options.limits.reads_woken_at_once = value;

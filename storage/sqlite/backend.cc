@@ -1,6 +1,7 @@
 #include "storage/sqlite/backend.h"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "storage/sqlite/cold_rows.h"
 #include "storage/sqlite/jobs.h"
 #include "storage/sqlite/page.h"
+#include "storage/sqlite/recent_packs.h"
 #include "storage/sqlite/recent_rows.h"
 #include "storage/sqlite/scrub.h"
 #include "storage/sqlite/sources.h"
@@ -38,6 +40,9 @@ constexpr std::uint64_t kFreePagesPerVacuumStep = 100'000;
 constexpr std::int64_t kCleaningsPerBatchDelay = 4;
 constexpr std::uint64_t kCleaningsPerVolume = 32;
 
+// Dropped rows keep their memory until their batch is written. A restart applies their entries again, so this limits its time too.
+constexpr std::uint64_t kBatchMemoryPerWrittenByte = 4;
+
 constexpr int kScrubFailuresMax = 3;  // a disk that cannot read a place may be able to a moment later
 
 }  // namespace
@@ -54,6 +59,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
         own_queue_(queue == nullptr ? world.workers.open_queue("store") : nullptr),
         queue_(queue == nullptr ? *own_queue_ : *queue) {
     ASSERT(options_.batch_rows > 0);
+    ASSERT(options_.batch_delays_max > 0);
     ASSERT(options_.wal_bytes_max >= 2 * kWalFrameBytes);
     ASSERT(options_.vacuum_pages > 0);
   }
@@ -77,17 +83,22 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   }
   void on_change();
   void on_other_row(Bucket bucket, std::uint64_t id) {
-    if (bucket == Bucket::key) recent_.forget(id);
+    if (bucket != Bucket::key) return;
+    recent_.forget(id);
+    packs_.forget(id);
   }
   void use_volumes() { uses_volumes_ = true; }
+  void use_packs() { uses_packs_ = true; }
   void withhold_batches(bool withholds) {
     withholds_batches_ = withholds;
     if (!withholds) pump();
   }
   void want_durable();
+  void hurry() { hurried_batch_ = tail_->newest_batch(); }
   void shrink(ShrinkWait& wait);
   // With `wait`: as Backend::read_at_once().
   base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, RowWait* wait = nullptr);
+  base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind);
   io::Budget& budget() const { return world_.loop.budget(); }
   io::ReplayHook& replay_hook() const { return world_.random.replay_hook(); }
   base::Result<Step> step_to(Bucket bucket, std::uint64_t from, base::Duration work_max);
@@ -131,6 +142,8 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   };
 
   void pump();
+  bool is_hurried() const { return tail_->taken_batch() < hurried_batch_; }
+  Pace job_pace() const;
   void write_batch();
   bool needs_space() const { return !shrinking_.is_empty() || refuses_data_ || is_tight(); }
   bool begin_cleaning();
@@ -167,6 +180,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   void measure(const std::optional<Space>& space);
   void count_shrunk_pages();
   void go_on_shrinking();
+  bool is_batch_full() const;
   std::uint64_t batch_rows_max() const;
 
   const io::World world_;
@@ -187,6 +201,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   std::uint64_t clean_bytes_ = 0;     // of the last batch: cleaning moves as much, and so keeps pace with the writes
   std::uint64_t thorough_below_ = 0;  // shrink() asked for the garbage in the volumes below this number; 0: it is gone
   bool uses_volumes_ = false;
+  bool uses_packs_ = false;
   bool withholds_batches_ = false;
   CheckpointJob checkpoint_job_{*this};
   ScrubJob scrub_job_{*this};
@@ -194,6 +209,8 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   std::unique_ptr<Writer> writer_;  // the running job's; the loop only hands it on
   std::unique_ptr<Reader> reader_;
   RecentRows recent_{options_.recent_rows, recent_bytes_max(options_)};
+  RecentPacks packs_;
+  GrowingLimit packs_limit_{options_};
   Sources sources_{options_, *this};
   ColdRows cold_rows_{world_.workers, options_.cold_row_threads, *this};
 
@@ -212,6 +229,9 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   std::optional<std::uint64_t> shrink_pages_;  // still to give back for them; nothing: what is free will be known at the next checkpoint
   bool is_vacuuming_ = false;                  // the last checkpoint was to give some back
 
+  std::uint64_t batch_delays_left_ = 0;  // after the current one
+  std::uint64_t hurried_batch_ = 0;      // the newest one at the last call of hurry()
+  std::uint64_t dropped_count_ = 0;      // of the open batch, when its current delay began
   bool flush_is_due_ = false;       // the open batch should be written although it is small
   bool checkpoint_is_due_ = false;  // as soon as nothing is sealed
   bool last_checkpoint_was_incomplete_ = false;
@@ -265,7 +285,7 @@ void Backend::Impl::on_opened() {
     writer_ = open_job_.take_writer();
     reader_ = open_job_.take_reader();
     const Meta& meta = writer_->meta();
-    tail_ = std::make_unique<Tail>(meta.applied, meta.state);
+    tail_ = std::make_unique<Tail>(meta.applied, meta.state, options_.neighbour_rows);
     stored_ = meta.applied.index;
     sizes_ = writer_->sizes();
     measure(open_job_.space());
@@ -295,6 +315,12 @@ void Backend::Impl::on_retry_timer() {
 
 void Backend::Impl::close(io::Completion& done) {
   ASSERT(closed_ == nullptr);
+  // Tools read the files of a stopped member, which should lack no more than the last delay's entries.
+  if (batch_timer_.is_armed() && dropped_count_ > 0) {
+    hurry();
+    flush_is_due_ = true;
+    pump();
+  }
   closed_ = &done;
   sources_.end_work();
   cold_rows_.end();
@@ -327,16 +353,27 @@ void Backend::Impl::disarm_timers() {
 // After each entry and each discard.
 void Backend::Impl::on_change() {
   if (tail_->entry_is_open() || tail_->open_is_empty()) return;
-  const Batch& open = tail_->open();
-  if (open.bytes >= options_.batch_bytes || open.changes.size() >= batch_rows_max()) {
+  if (is_batch_full()) {
     tail_->seal();
     world_.clock.disarm(batch_timer_);
     pump();
   } else if (flush_is_due_) {
     pump();  // asked for while the entry was open
   } else if (!batch_timer_.is_armed() && closed_ == nullptr) {
+    batch_delays_left_ = options_.batch_delays_max - 1;
+    dropped_count_ = 0;
     arm(batch_timer_, options_.batch_delay);
   }
+}
+
+// Neighbours may still lie on several pages if they are large. So they count as one only while the disk has space for that.
+bool Backend::Impl::is_batch_full() const {
+  constexpr std::uint64_t kWalsOfSpace = 8;
+  const Batch& open = tail_->open();
+  const bool has_space = room_.free_bytes() / kWalsOfSpace >= options_.wal_bytes_max;
+  const std::uint64_t rows = open.changes.size() - (has_space ? open.neighbour_count : 0) + open.appended.count() / options_.neighbour_rows;
+  return open.written_bytes() >= options_.batch_bytes || open.memory_bytes() >= kBatchMemoryPerWrittenByte * options_.batch_bytes ||
+         rows >= batch_rows_max();
 }
 
 // Each row that goes may leave a page to write, and a batch needs room for all of its pages at once.
@@ -345,7 +382,14 @@ std::uint64_t Backend::Impl::batch_rows_max() const {
   return is_tight() ? std::max<std::uint64_t>(options_.batch_rows / kTightPart, 1) : options_.batch_rows;
 }
 
+// A disk that is nearly full needs the space that the batch may free.
 void Backend::Impl::on_batch_timer() {
+  const std::uint64_t dropped_count = tail_->open().appended.dropped_count();
+  const bool has_spared_rows = std::exchange(dropped_count_, dropped_count) < dropped_count;
+  if (has_spared_rows && batch_delays_left_ > 0 && !is_hurried() && !needs_space()) {
+    --batch_delays_left_;
+    return arm(batch_timer_, options_.batch_delay);
+  }
   flush_is_due_ = true;
   pump();
 }
@@ -432,12 +476,22 @@ void Backend::Impl::pump() {
   }
 }
 
+// A job at full speed would take a processor for tens of milliseconds, and on all members at once, because their batches fill together.
+// The more batches wait, the less it rests.
+Pace Backend::Impl::job_pace() const {
+  constexpr std::array<std::int64_t, 4> kRestByWaitingBatches = {6, 6, 3, 1};
+  const std::size_t waiting = tail_->sealed_count();
+  if (is_hurried() || needs_space() || waiting >= kRestByWaitingBatches.size()) return {};
+  return {options_.job_slice, kRestByWaitingBatches[waiting]};
+}
+
 void Backend::Impl::write_batch() {
   stage_ = Stage::writing;
   is_wal_copied_ = false;
   last_checkpoint_was_incomplete_ = false;
   if (uses_volumes_) writer_->use_volumes();
-  batch_job_.prepare(*store_, *writer_, tail_->oldest(), is_tight() ? room_.tight_wal_bytes() : options_.wal_bytes_max);
+  if (uses_packs_) writer_->use_packs();
+  batch_job_.prepare(*store_, *writer_, tail_->oldest(), is_tight() ? room_.tight_wal_bytes() : options_.wal_bytes_max, job_pace());
   batch_began_ = world_.clock.now();
   queue_.submit(batch_job_);
 }
@@ -550,7 +604,7 @@ void Backend::Impl::checkpoint() {
   bulk_bytes_ = 0;
   const std::uint64_t step = is_urgent ? options_.vacuum_pages : options_.vacuum_pages / (sizes_.free_pages / kFreePagesPerVacuumStep + 1);
   const std::uint64_t wal_bytes_max = refuses_data_ ? room_.tight_wal_bytes() : UINT64_MAX;
-  checkpoint_job_.prepare(*store_, *writer_, has_many_free ? step : 0, wal_bytes_max);
+  checkpoint_job_.prepare(*store_, *writer_, has_many_free ? step : 0, wal_bytes_max, job_pace());
   queue_.submit(checkpoint_job_);
 }
 
@@ -705,6 +759,9 @@ base::Result<std::optional<RowView>> Backend::Impl::read(Bucket bucket, std::uin
   if (const Change* change = tail().find(bucket, id); change != nullptr) {
     return change->kind == ChangeKind::put ? std::optional(change->row.view()) : std::nullopt;
   }
+  if (const std::optional<std::string_view> value = bucket == Bucket::key ? tail().find_appended(id) : std::nullopt) {
+    return std::optional(RowView{bucket, id, 0, 0, *value});
+  }
   ask_for_end_of_turn();
   const bool may_be_recent = bucket == Bucket::key;
   if (const std::optional<RowView> recent = may_be_recent ? recent_.find(id) : std::nullopt) {
@@ -721,6 +778,20 @@ base::Result<std::optional<RowView>> Backend::Impl::read(Bucket bucket, std::uin
   }
   if (may_be_recent && row && *row && (*row)->value.size() <= options_.recent_value_bytes) recent_.keep(**row);
   return row;
+}
+
+base::Result<std::optional<std::string_view>> Backend::Impl::read_appended(std::uint64_t id, ReadKind kind) {
+  if (const std::optional<std::string_view> value = tail().find_appended(id)) return value;
+  if (const std::optional<std::string_view> value = packs_.find(id)) {
+    budget().pay(io::Work::row_copied);
+    return value;
+  }
+  ask_for_end_of_turn();
+  Call call(*store_);
+  const base::Result<std::optional<RowView>> row = paid(call, reader_->read(Bucket::key, id, &packs_));
+  packs_.evict_down_to(packs_limit_.after(kind, packs_.memory_bytes()));
+  if (!row) return base::fail(row.error());
+  return *row ? std::optional((*row)->value) : std::nullopt;
 }
 
 // For a row that came out of the files, and for one that was looked for in vain.
@@ -743,6 +814,7 @@ base::Result<Step> Backend::Impl::step_to(Bucket bucket, std::uint64_t from, bas
       base::Result<std::optional<RowView>> found = paid(call, reader_->read_at_or_after(bucket, from));
       if (!found) return base::fail(std::move(found.error()));
       stored = *found;
+      if (!stored && bucket == Bucket::key) stored = tail().find_appended_at_or_after(from);  // they follow all rows in the files
       stored_is_current = true;
     }
     const Change* change = tail().find_at_or_after(bucket, from);
@@ -814,6 +886,7 @@ void Backend::open(const base::StoreMark& mark, base::LogIndex first_kept, RowVi
 void Backend::close(io::Completion& done) { impl_->close(done); }
 
 void Backend::use_volumes() { impl_->use_volumes(); }
+void Backend::use_packs() { impl_->use_packs(); }
 void Backend::withhold_batches(bool withholds) { impl_->withhold_batches(withholds); }
 
 base::LogIndex Backend::applied() const { return impl_->tail().applied().index; }
@@ -829,6 +902,10 @@ void Backend::erase(Bucket bucket, std::uint64_t id, const base::Hash128& replac
   impl_->on_other_row(bucket, id);
   impl_->tail().erase(bucket, id, replaced);
 }
+
+void Backend::append(std::uint64_t id, std::string_view value) { impl_->tail().append(id, value); }
+void Backend::append_owned(std::uint64_t id, std::string value) { impl_->tail().append_owned(id, std::move(value)); }
+bool Backend::is_in_open_batch(std::uint64_t id) const { return impl_->tail().open().appended.covers(id); }
 
 Changes Backend::finish_entry(base::EntryId id) {
   const Changes changes = impl_->tail().finish_entry(id);
@@ -859,6 +936,8 @@ base::Result<std::optional<std::string_view>> Backend::read_at_once(std::uint64_
   return *row ? std::optional((*row)->value) : std::nullopt;
 }
 
+base::Result<std::optional<std::string_view>> Backend::read_appended(std::uint64_t id, ReadKind kind) { return impl_->read_appended(id, kind); }
+
 base::Result<std::optional<RowView>> Backend::read_at_or_after(Bucket bucket, std::uint64_t from) {
   base::Result<Step> found = impl_->step_to(bucket, from, base::Duration::max());
   if (!found) return base::fail(std::move(found.error()));
@@ -873,6 +952,8 @@ bool Backend::has_room_for(std::uint64_t row_bytes) { return impl_->has_room_for
 bool Backend::is_tight() const { return impl_->is_tight(); }
 
 std::uint64_t Backend::unmaterialised_bytes() const { return impl_->tail().bytes(); }
+std::uint64_t Backend::tail_memory_bytes() const { return impl_->tail().memory_bytes(); }
+void Backend::hurry() { impl_->hurry(); }
 std::uint64_t Backend::newest_batch() const { return impl_->tail().newest_batch(); }
 std::uint64_t Backend::stored_batch() const { return impl_->tail().taken_batch(); }
 void Backend::want_durable() { impl_->want_durable(); }

@@ -103,11 +103,20 @@ class RowWait : public base::ListNode<RowWait>, public RowWaitNote {
   ~RowWait() = default;
 };
 
+// A scan reads most rows only once, so it must not fill the memory with them.
+enum class ReadKind : bool { scan, lookup };
+
 struct BackendOptions {
   std::string directory_prefix = "store-";  // generation 3 lives in `store-3`
   std::uint64_t batch_bytes = 4U << 20U;    // a tail this large is written at once
   std::uint64_t batch_rows = 4000;
-  base::Duration batch_delay = std::chrono::milliseconds(100);  // a smaller one after this long
+  // This many neighbouring IDs count as one of those rows, if they are appended or discarded: they mostly share a page. Not 0.
+  std::uint64_t neighbour_rows = 1;
+  base::Duration batch_delay = std::chrono::milliseconds(100);  // a smaller one after this long,
+  // or after up to this many delays, as long as each of them spares the store an appended row (appended_rows.h). Not 0.
+  std::uint64_t batch_delays_max = 1;
+  // While the store keeps up, its batches and checkpoints work in slices of this length, and leave the processors to others in between. 0: never.
+  base::Duration job_slice{};
   std::uint64_t wal_bytes_max = 64U << 20U;  // bound of SQLite's `-wal`; past half of it batches wait for a checkpoint
   base::Duration checkpoint_delay = std::chrono::seconds(5);  // from the first batch after a checkpoint to the next one
   // Free pages return to the disk bit by bit, with checkpoints, as long as there are more than this, and so many at a time. Each
@@ -125,8 +134,13 @@ struct BackendOptions {
   std::uint64_t page_cache_bytes = 64U << 20U;  // of the reading connection; a quarter is for rows that were read lately (recent_rows.h),
   std::uint64_t recent_rows = 1U << 14U;        // which are so many at most
   std::uint64_t recent_value_bytes = 16U << 10U;  // a longer value is not kept among them: it costs more to copy than it saves
+  // An application that appends rows caches them by key, with the three limits above. That cache, and the one of packs (recent_packs.h), each
+  // have an eighth of the page cache, and grow by this much more for rows that are looked up.
+  std::uint64_t lookup_cache_bytes = 0;
   std::uint64_t cold_row_threads = 4;           // that fetch rows which are not in memory (cold_rows.h); not 0
   std::uint64_t freed_changes = 10'000;         // of a batch that is written: more are freed over several turns
+  // A pack has up to this many bytes of values. A read of one row copies and searches its pack, and eight of these fill a page.
+  std::uint64_t pack_bytes = 950;
   // The bulk of a `key` row is the part of its value that a start does not need. A large one is stored in a volume (volumes.h).
   using BulkOf = std::string_view (*)(std::string_view value);
   BulkOf bulk_of = [](std::string_view value) { return value; };
@@ -231,12 +245,14 @@ class Backend {
   // or of a newer format.
   void open(const base::StoreMark& mark, base::LogIndex first_kept, RowVisitor& visitor, BackendListener& listener,
             io::Completion& done);
-  // Begins no further job and completes when those that run have ended. What is not yet in the store's files
+  // Begins no further job, except for a batch that has waited for more than one delay, and completes when those that run have ended. What is not yet in the store's files
   // is in the log. Afterwards only reading and destruction.
   void close(io::Completion& done);
 
   // From here on large values go to volumes, in this store and in those that receive its snapshots. Older versions cannot read those.
   void use_volumes();
+  // From here on small appended rows are stored in packs (pack_format.h). Older versions cannot read those.
+  void use_packs();
   // While this is on, changes stay in memory and the files keep their state.
   void withhold_batches(bool withholds);
 
@@ -254,6 +270,12 @@ class Backend {
   // Changes of one log entry. `replaced` is the hash of the row that goes away, if there was one.
   void put(Row row, const base::Hash128* replaced);
   void erase(Bucket bucket, std::uint64_t id, const base::Hash128& replaced);
+  // As put() of a new `key` row without a revision, but cheaper. The second suits a large value. Requires: the ID is above all earlier ones,
+  // and the value is not empty. Such a row can only be discarded, and a store that has one gets no put() or erase() of `key`.
+  void append(std::uint64_t id, std::string_view value);
+  void append_owned(std::uint64_t id, std::string value);
+  // Whether discarding this appended row would keep it from ever being written.
+  bool is_in_open_batch(std::uint64_t id) const;
   // Ends the entry: from here on its changes may be written. Requires: id.index == applied().next().
   Changes finish_entry(base::EntryId id);
 
@@ -269,6 +291,8 @@ class Backend {
   // A `key` row, as read(), but nothing waits for the device: where memory does not have the row this fails as `unavailable`, and `wait` is
   // told as soon as the same call will answer.
   base::Result<std::optional<std::string_view>> read_at_once(std::uint64_t id, RowWait& wait);
+  // As read(), for an appended row that exists, but it keeps the row's pack in memory. The view lives until the next call.
+  base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind);
   // The row with the smallest id at or above `from`: how a range of rows is walked. As read() otherwise.
   base::Result<std::optional<RowView>> read_at_or_after(Bucket bucket, std::uint64_t from);
   // The same, for whoever has to keep his turn short: many rows in a row may be removed, and still stand in the files.
@@ -280,7 +304,11 @@ class Backend {
   // The disk is nearly full.
   bool is_tight() const;
 
+  // What the tail will write to the files, and the memory that it holds.
   std::uint64_t unmaterialised_bytes() const;
+  std::uint64_t tail_memory_bytes() const;
+  // Until everything so far is in the files, no batch waits for a second delay, and no further job rests.
+  void hurry();
   // Everything changed and discarded so far is committed in the store's files once stored_batch() has reached what
   // newest_batch() says now; on_room() tells of each step. Committed is not yet durable: see durable_mark().
   std::uint64_t newest_batch() const;

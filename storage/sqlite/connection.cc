@@ -81,6 +81,8 @@ Statement& Statement::bind_text(int position, std::string_view bytes) {
 }
 
 base::Result<bool> Statement::step() {
+  constexpr base::Duration kWorkPerStep = std::chrono::microseconds(2);
+  if (Call* const call = Call::current()) call->pay(kWorkPerStep);
   const int result = until_settled(sqlite3_db_handle(statement_.get()), [&] {
     const int stepped = sqlite3_step(statement_.get());
     if (is_momentary(stepped)) sqlite3_reset(statement_.get());
@@ -114,6 +116,7 @@ std::string_view Statement::bytes(int column) const {
 }
 
 bool Statement::is_text(int column) const { return sqlite3_column_type(statement_.get(), column) == SQLITE_TEXT; }
+bool Statement::is_blob(int column) const { return sqlite3_column_type(statement_.get(), column) == SQLITE_BLOB; }
 
 // Connection.
 

@@ -43,6 +43,7 @@ class Statement {
   std::int64_t integer(int column) const;
   std::string_view bytes(int column) const;  // until the next step or reset
   bool is_text(int column) const;
+  bool is_blob(int column) const;
 
  private:
   friend class Connection;

@@ -250,7 +250,7 @@ TEST_CASE("files of somebody else are refused and not touched") {
 
   const std::string before = full.member.file("store-1/db");
   std::string page = before.substr(0, kPageBytes);
-  page[63] = 4;
+  page[63] = kFormatVersion + 1;
   seal(Page(std::as_writable_bytes(std::span(page))), PageNumber{1}, base::StoreGeneration(1));
   full.member.overwrite("store-1/db", 0, page);
   const base::Error error = full.refused();

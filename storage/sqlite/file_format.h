@@ -53,6 +53,7 @@ inline std::uint64_t local_size(std::uint64_t size) {
 struct StoredRow {
   RowView row;
   bool is_reference = false;  // its value is one (volume_format.h)
+  bool is_pack = false;       // pack_format.h
 };
 
 // §2.1. The value points into `record`. Returns nullopt unless the record has the columns of that bucket.

@@ -117,15 +117,17 @@ base::Status OpenJob::check(const Meta& meta) {
   return {};
 }
 
-void BatchJob::prepare(Store& store, Writer& writer, const Batch& batch, std::uint64_t wal_bytes_max) {
+void BatchJob::prepare(Store& store, Writer& writer, const Batch& batch, std::uint64_t wal_bytes_max, const Pace& pace) {
   wal_bytes_max_ = wal_bytes_max;
+  pace_ = pace;
   store_ = &store;
   writer_ = &writer;
   batch_ = &batch;
 }
 
 void BatchJob::run() {
-  const Call call(*store_, "store/batch", batch_->applied.index.value());
+  Call call(*store_, "store/batch", batch_->applied.index.value());
+  call.set_pace(pace_);
   status_ = writer_->limit_wal(wal_bytes_max_);
   if (status_) status_ = trimmed_if_full(*store_, writer_->write(*batch_));
   space_ = writer_->space(*store_);
@@ -144,8 +146,9 @@ void CleanJob::run() {
   space_ = writer_->space(*store_);
 }
 
-void CheckpointJob::prepare(Store& store, Writer& writer, std::uint64_t vacuum_pages, std::uint64_t wal_bytes_max) {
+void CheckpointJob::prepare(Store& store, Writer& writer, std::uint64_t vacuum_pages, std::uint64_t wal_bytes_max, const Pace& pace) {
   wal_bytes_max_ = wal_bytes_max;
+  pace_ = pace;
   store_ = &store;
   writer_ = &writer;
   vacuum_pages_ = vacuum_pages;
@@ -168,7 +171,8 @@ bool CheckpointJob::has_room_to_grow() const {
 }
 
 void CheckpointJob::checkpoint() {
-  const Call call(*store_, "store/checkpoint", writer_->meta().applied.index.value());
+  Call call(*store_, "store/checkpoint", writer_->meta().applied.index.value());
+  call.set_pace(pace_);
   // A vacuum goes through `-wal`. A full disk may have room there only for a smaller one, or for none and yet for the checkpoint.
   for (std::uint64_t pages = vacuum_pages_; pages > 0; pages /= 4) {
     const Call attempt(*store_, "store/vacuum", writer_->meta().applied.index.value());  // the error of one must not outlive it

@@ -15,6 +15,7 @@
 #include "storage/sqlite/reader.h"
 #include "storage/sqlite/shm.h"
 #include "storage/sqlite/tail.h"
+#include "storage/sqlite/vfs.h"
 #include "storage/sqlite/writer.h"
 
 namespace sqlite::inline lockstep_internal {
@@ -74,7 +75,7 @@ class BatchJob final : public io::Job {
  public:
   explicit BatchJob(JobListener& listener) : listener_(listener) {}
   // `wal_bytes_max`: what `-wal` shrinks to when it begins anew.
-  void prepare(Store& store, Writer& writer, const Batch& batch, std::uint64_t wal_bytes_max);
+  void prepare(Store& store, Writer& writer, const Batch& batch, std::uint64_t wal_bytes_max, const Pace& pace);
   void run() override;
   void finished() override { listener_.on_batch_written(); }
   void visit_results(io::ResultVisitor& visitor) override;
@@ -87,6 +88,7 @@ class BatchJob final : public io::Job {
   Writer* writer_ = nullptr;
   const Batch* batch_ = nullptr;
   std::uint64_t wal_bytes_max_ = 0;
+  Pace pace_;
   base::Status status_;
   std::optional<Space> space_;
 };
@@ -117,7 +119,7 @@ class CheckpointJob final : public io::Job {
   explicit CheckpointJob(JobListener& listener) : listener_(listener) {}
   // `wal_bytes_max`: a `-wal` that is larger, and of no use any more, goes. It would become smaller with the next batch alone, which may
   // wait for its room.
-  void prepare(Store& store, Writer& writer, std::uint64_t vacuum_pages, std::uint64_t wal_bytes_max);
+  void prepare(Store& store, Writer& writer, std::uint64_t vacuum_pages, std::uint64_t wal_bytes_max, const Pace& pace);
   void run() override;
   void finished() override { listener_.on_checkpointed(); }
   void visit_results(io::ResultVisitor& visitor) override;
@@ -136,6 +138,7 @@ class CheckpointJob final : public io::Job {
   Writer* writer_ = nullptr;
   std::uint64_t vacuum_pages_ = 0;
   std::uint64_t wal_bytes_max_ = 0;
+  Pace pace_;
   base::Result<bool> covered_ = false;
   std::optional<base::Error> shortage_;
   std::optional<Space> space_;

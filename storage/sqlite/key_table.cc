@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "storage/sqlite/pack_format.h"
 #include "storage/sqlite/schema.h"
 
 namespace sqlite::inline lockstep_internal {
@@ -22,6 +23,12 @@ std::size_t count_neighbours(std::span<const std::uint64_t> ids) {
   std::size_t count = 1;
   while (count < ids.size() && ids[count] - ids.front() < kMaskBits && ids[count] - ids[count - 1] <= kGapMax) ++count;
   return count;
+}
+
+Statement& bind_mask(Statement& statement, std::span<const std::uint64_t> ids) {
+  std::int64_t mask = 0;
+  for (const std::uint64_t id : ids) mask |= std::int64_t{1} << (id - ids.front());
+  return statement.bind(1, static_cast<std::int64_t>(ids.front())).bind(2, static_cast<std::int64_t>(ids.back())).bind(3, mask);
 }
 
 }  // namespace
@@ -45,7 +52,8 @@ base::Status KeyTable::prepare() {
                                   {select_, select_sql(Bucket::key)},
                                   {select_from_, select_from_sql(Bucket::key)},
                                   {select_masked_, select_masked_keys_sql()},
-                                  {erase_masked_, erase_masked_keys_sql()}});
+                                  {erase_masked_, erase_masked_keys_sql()},
+                                  {put_pack_, put_pack_sql()}});
 }
 
 base::Result<base::Hash128> KeyTable::load(std::uint64_t page_count, RowVisitor& visitor) {
@@ -86,6 +94,33 @@ base::Status KeyTable::put(const RowView& row, bool may_use_volume) {
   return appended_.size() < kRowsPerInsert ? base::Status() : insert_appended();
 }
 
+base::Status KeyTable::pack(const RowView& row, bool may_use_volume) {
+  const bool is_small = row.value.size() < std::min(options_.pack_bytes / 2, options_.bulk_bytes_min);
+  if (!is_small || packed_bytes_ + row.value.size() > options_.pack_bytes) {
+    if (base::Status inserted = insert_pack(); !inserted) return inserted;
+  }
+  if (!is_small) return put(row, may_use_volume);
+  packed_.push_back(row);
+  packed_bytes_ += row.value.size();
+  return {};
+}
+
+base::Status KeyTable::insert_pack() {
+  if (packed_.empty()) return {};
+  const RowView last = packed_.back();
+  const bool is_alone = packed_.size() == 1;
+  pack_.clear();
+  for (const RowView& row : packed_) append_to_pack(pack_, last.id, row);
+  packed_.clear();
+  packed_bytes_ = 0;
+  if (is_alone) return put(last, false);
+
+  if (base::Status inserted = insert_appended(); !inserted) return inserted;  // rows in order fill their pages
+  last_id_ = last.id;
+  has_packed_ = true;
+  return put_pack_.bind(1, static_cast<std::int64_t>(last.id)).bind(2, pack_).run();
+}
+
 base::Status KeyTable::insert_appended() {
   base::Status done;
   if (appended_.size() == kRowsPerInsert) {
@@ -99,12 +134,15 @@ base::Status KeyTable::insert_appended() {
 }
 
 base::Status KeyTable::flush(std::uint64_t unsynced_max) {
-  base::Status inserted = insert_appended();
+  base::Status inserted = insert_pack();
+  if (inserted) inserted = insert_appended();
   return inserted ? volumes_.flush(unsynced_max) : inserted;
 }
 
 void KeyTable::roll_back() {
   appended_.clear();
+  packed_.clear();
+  packed_bytes_ = 0;
   volumes_.roll_back();
 }
 
@@ -149,37 +187,69 @@ base::Result<base::Hash128> KeyTable::release(const Statement& select) {
 base::Status KeyTable::discard(std::span<const std::uint64_t> ids, base::Hash128& sum) {
   ASSERT(appended_.empty());
   ASSERT(std::ranges::adjacent_find(ids, std::greater_equal<>()) == ids.end());
+  // A row is usually stored in the same way as the one before it.
+  bool expects_pack = false;
+  bool has_missed = false;
   while (!ids.empty()) {
-    const std::size_t count = count_neighbours(ids);
-    base::Status discarded = discard_neighbours(ids.first(count), sum);
-    select_masked_.reset();
-    if (!discarded) return discarded;
-    ids = ids.subspan(count);
+    const base::Result<std::size_t> count =
+        expects_pack ? discard_from_pack(ids, sum) : discard_neighbours(ids.first(count_neighbours(ids)), sum);
+    (expects_pack ? select_from_ : select_masked_).reset();
+    if (!count) return base::fail(count.error());
+    if (*count == 0 && has_missed) return base::fail(lost_row_error(ids.front()));
+    has_missed = *count == 0;
+    if (has_missed) expects_pack = !expects_pack;
+    ids = ids.subspan(*count);
   }
   return {};
 }
 
-base::Status KeyTable::discard_neighbours(std::span<const std::uint64_t> ids, base::Hash128& sum) {
-  std::int64_t mask = 0;
-  for (const std::uint64_t id : ids) mask |= std::int64_t{1} << (id - ids.front());
-  for (Statement* const statement : {&select_masked_, &erase_masked_}) {
-    statement->bind(1, static_cast<std::int64_t>(ids.front())).bind(2, static_cast<std::int64_t>(ids.back())).bind(3, mask);
-  }
-
-  for (const std::uint64_t id : ids) {
+base::Result<std::size_t> KeyTable::discard_neighbours(std::span<const std::uint64_t> ids, base::Hash128& sum) {
+  bind_mask(select_masked_, ids);
+  std::size_t count = 0;
+  for (; count < ids.size(); ++count) {
     const base::Result<bool> found = select_masked_.step();
     if (!found) return base::fail(found.error());
-    if (!*found || static_cast<std::uint64_t>(select_masked_.integer(0)) != id) return base::fail(lost_row_error(id));
+    if (!*found || static_cast<std::uint64_t>(select_masked_.integer(0)) != ids[count] || is_pack(Bucket::key, select_masked_)) break;
     const base::Result<base::Hash128> released = release(select_masked_);
     if (!released) return base::fail(released.error());
     sum.remove(*released);
   }
   select_masked_.reset();
+  if (count == 0) return count;
 
-  if (base::Status erased = erase_masked_.run(); !erased) return erased;
+  if (base::Status erased = bind_mask(erase_masked_, ids.first(count)).run(); !erased) return base::fail(erased.error());
   // SQLite searches again after it has merged pages. A stale page can then lead it to other rows than the scan above saw.
-  if (static_cast<std::size_t>(sqlite3_changes(connection_.handle())) != ids.size()) return base::fail(lost_row_error(ids.front()));
-  return {};
+  if (static_cast<std::size_t>(sqlite3_changes(connection_.handle())) != count) return base::fail(lost_row_error(ids.front()));
+  return count;
+}
+
+// The rest of the pack keeps its ID. SQLite merges nearly empty pages after a deletion, but not after an update, so packs need no cleaning.
+base::Result<std::size_t> KeyTable::discard_from_pack(std::span<const std::uint64_t> ids, base::Hash128& sum) {
+  const base::Result<bool> found = select_from_.bind(1, static_cast<std::int64_t>(ids.front())).step();
+  if (!found) return base::fail(found.error());
+  std::size_t count = 0;
+  if (!*found || !is_pack(Bucket::key, select_from_)) return count;
+  const RowView stored = row_view(Bucket::key, select_from_);
+  pack_.clear();
+  for (PackReader pack(stored); !pack.is_at_end();) {
+    const base::Result<RowView> row = pack.next();
+    if (!row) return base::fail(row.error());
+    if (count < ids.size() && row->id == ids[count]) {
+      sum.remove(hash(*row));
+      ++count;
+    } else {
+      append_to_pack(pack_, stored.id, *row);
+    }
+  }
+  select_from_.reset();
+  if (count == 0) return count;
+
+  const auto pack_id = static_cast<std::int64_t>(stored.id);
+  if (base::Status erased = erase_.bind(1, pack_id).run(); !erased) return base::fail(erased.error());
+  if (sqlite3_changes(connection_.handle()) != 1) return base::fail(lost_row_error(ids.front()));
+  if (pack_.empty()) return count;
+  if (base::Status inserted = put_pack_.bind(1, pack_id).bind(2, pack_).run(); !inserted) return base::fail(inserted.error());
+  return count;
 }
 
 template <typename Visit>

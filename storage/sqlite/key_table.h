@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/hash.h"
@@ -31,6 +32,8 @@ class KeyTable {
 
   // The row's value must live until flush().
   base::Status put(const RowView& row, bool may_use_volume);
+  // As put() for a row that is above all others and has no revision, but it may share a pack with the next ones.
+  base::Status pack(const RowView& row, bool may_use_volume);
   // Inserts the appended rows, and calls Volumes::flush(). Call it before the commit.
   base::Status flush(std::uint64_t unsynced_max);
   void roll_back();
@@ -44,12 +47,18 @@ class KeyTable {
   // Verifies about `bytes` of values in volumes, from row `next` on. Leaves `next` at the row that failed or comes next, or 0 at the end.
   base::Status verify(std::uint64_t& next, std::uint64_t bytes);
 
+  // Whether it has stored a pack since the last call.
+  bool take_has_packed() { return std::exchange(has_packed_, false); }
+
   Volumes& volumes() { return volumes_; }
   const Volumes& volumes() const { return volumes_; }
 
  private:
   base::Status insert_appended();
-  base::Status discard_neighbours(std::span<const std::uint64_t> ids, base::Hash128& sum);
+  base::Status insert_pack();
+  // Both delete some of the first rows, and return how many. The first stops at a packed row, and the second at the end of a pack.
+  base::Result<std::size_t> discard_neighbours(std::span<const std::uint64_t> ids, base::Hash128& sum);
+  base::Result<std::size_t> discard_from_pack(std::span<const std::uint64_t> ids, base::Hash128& sum);
   // Releases the bulk of the selected row, if it has one, and returns the row's hash.
   base::Result<base::Hash128> release(const Statement& select);
   base::Status put_reference(const RowView& row, std::string_view bulk, Volumes::Age age);
@@ -61,12 +70,16 @@ class KeyTable {
   Store& store_;
   Connection& connection_;
   const BackendOptions& options_;
-  Statement put_, append_, erase_, select_, select_from_, select_masked_, erase_masked_;
+  Statement put_, append_, erase_, select_, select_from_, select_masked_, erase_masked_, put_pack_;
   Volumes volumes_;
   ValueReader values_;
   std::uint64_t last_id_ = 0;      // there is no row above it
   std::vector<RowView> appended_;  // not inserted yet; in the order of their IDs
-  std::string reference_;          // as it is bound
+  std::vector<RowView> packed_;    // likewise; they follow those
+  std::size_t packed_bytes_ = 0;   // of their values
+  bool has_packed_ = false;
+  std::string pack_;       // as it is bound
+  std::string reference_;  // as it is bound
 };
 
 }  // namespace sqlite

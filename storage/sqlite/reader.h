@@ -10,29 +10,15 @@
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <vector>
 
+#include "core/base/byte_arena.h"
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
+#include "storage/sqlite/recent_packs.h"
 #include "storage/sqlite/value_reader.h"
 
 namespace sqlite::inline lockstep_internal {
-
-// Bytes that live until the turn ends.
-class TurnBytes {
- public:
-  std::string_view keep(std::string_view bytes);
-  void clear();
-
- private:
-  struct Block {
-    std::unique_ptr<char[]> bytes;
-    std::size_t size = 0;
-  };
-  std::vector<Block> blocks_;
-  std::size_t used_ = 0;  // of the last block
-};
 
 class Reader {
  public:
@@ -40,8 +26,8 @@ class Reader {
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
-  // The views live until end_turn().
-  base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id);
+  // The views live until end_turn(). If the row is in a pack, `packs` gets a copy of that.
+  base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, RecentPacks* packs = nullptr);
   base::Result<std::optional<RowView>> read_at_or_after(Bucket bucket, std::uint64_t from);
 
   // The next read sees what was committed meanwhile. Views stay.
@@ -49,15 +35,24 @@ class Reader {
   void end_turn();
 
  private:
+  // For the first row in [first, last].
+  struct Search {
+    Bucket bucket = Bucket::key;
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
+    RecentPacks* packs = nullptr;
+  };
+
   Reader(Connection connection, ValueReader values) : connection_(std::move(connection)), values_(std::move(values)) {}
-  base::Result<std::optional<RowView>> run(Bucket bucket, Statement& select, std::uint64_t id);
+  base::Result<std::optional<RowView>> run(const Search& search);
+  base::Result<std::optional<RowView>> find_selected(const Search& search, Statement& select);
 
   // Declared before its statements, which must go first.
   Connection connection_;
   Statement begin_, rollback_;
-  std::array<Statement, kBucketCount> select_, select_at_or_after_;
+  std::array<Statement, kBucketCount> select_from_;
   ValueReader values_;
-  TurnBytes turn_bytes_;
+  base::ByteArena turn_bytes_;
   bool in_transaction_ = false;
 };
 

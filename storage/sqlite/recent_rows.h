@@ -3,6 +3,7 @@
 // The cache is direct-mapped by row ID. A row evicts the one in its slot, unless a view of that one was returned in the current turn.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -15,6 +16,23 @@ namespace sqlite::inline lockstep_internal {
 
 // This cache's share of the page cache size. SQLite gets the rest.
 inline std::uint64_t recent_bytes_max(const BackendOptions& options) { return options.page_cache_bytes / 4; }
+
+// The size limit of a cache of appended rows, or of their packs. It begins at half of that share, and only lookups raise it.
+class GrowingLimit {
+ public:
+  explicit GrowingLimit(const BackendOptions& options)
+      : limit_(recent_bytes_max(options) / 2), limit_max_(limit_ + options.lookup_cache_bytes) {}
+
+  // Returns the limit, now that a read of this kind has brought the cache to `bytes`.
+  std::uint64_t after(ReadKind kind, std::uint64_t bytes) {
+    if (kind == ReadKind::lookup) limit_ = std::clamp(bytes, limit_, limit_max_);
+    return limit_;
+  }
+
+ private:
+  std::uint64_t limit_;
+  std::uint64_t limit_max_;
+};
 
 class RecentRows {
  public:

@@ -34,10 +34,10 @@ base::Status RowReader::begin_transaction() {
   return {};
 }
 
-base::Status RowReader::prepare(Bucket bucket, const std::string& sql, bool has_values) {
+base::Status RowReader::prepare(Bucket bucket, bool has_values) {
   static_cast<void>(finish_pass().has_value());  // after an error, verify() reads that bucket again
   rows_.reset();
-  base::Result<Statement> rows = connection_.prepare(sql);
+  base::Result<RowCursor> rows = has_values ? RowCursor::open(connection_, bucket) : RowCursor::open_sizes(connection_, bucket);
   if (!rows) return base::fail(rows.error());
   rows_ = std::move(*rows);
   bucket_ = bucket;
@@ -46,41 +46,32 @@ base::Status RowReader::prepare(Bucket bucket, const std::string& sql, bool has_
   return {};
 }
 
-base::Status RowReader::begin(Bucket bucket) { return prepare(bucket, select_all_sql(bucket), true); }
-base::Status RowReader::begin_sizes(Bucket bucket) { return prepare(bucket, select_sizes_sql(bucket), false); }
-
-base::Result<bool> RowReader::step() {
-  if (!rows_) return false;
-  base::Result<bool> found = rows_->step();
-  if (!found || !*found) rows_.reset();
-  return found;
-}
+base::Status RowReader::begin(Bucket bucket) { return prepare(bucket, true); }
+base::Status RowReader::begin_sizes(Bucket bucket) { return prepare(bucket, false); }
 
 base::Result<std::optional<RowView>> RowReader::next() {
-  ASSERT(!rows_ || has_values_);
+  if (!rows_) return std::optional<RowView>();
+  ASSERT(has_values_);
   std::optional<base::Hash128> sum = std::exchange(pass_sum_, std::nullopt);
-  const base::Result<bool> found = step();
-  if (!found) return base::fail(found.error());
-  if (!*found) {
+  base::Result<std::optional<RowView>> row = rows_->next(values_);
+  if (!row) return row;
+  if (!*row) {
+    rows_.reset();
     if (sum && sums_.try_emplace(bucket_, *sum).first->second != *sum) have_passes_differed_ = true;
-    return std::optional<RowView>();
+    return row;
   }
-  const base::Result<RowView> row = values_.read(bucket_, *rows_);
-  if (!row) return base::fail(row.error());
-  if (sum) pass_sum_.emplace(*sum).add(hash(*row));
-  read_bytes_ += row->value.size() + kBytesBesideValue;
-  return std::optional(*row);
+  if (sum) pass_sum_.emplace(*sum).add(hash(**row));
+  read_bytes_ += (*row)->value.size() + kBytesBesideValue;
+  return row;
 }
 
 base::Result<std::optional<RowSize>> RowReader::next_size() {
-  ASSERT(!rows_ || !has_values_);
-  const base::Result<bool> found = step();
-  if (!found) return base::fail(found.error());
-  if (!*found) return std::optional<RowSize>();
-  const base::Result<RowSize> row = row_size(bucket_, *rows_);
-  if (!row) return base::fail(row.error());
-  read_bytes_ += row->value_bytes + kBytesBesideValue;
-  return std::optional(*row);
+  if (!rows_) return std::optional<RowSize>();
+  ASSERT(!has_values_);
+  base::Result<std::optional<RowSize>> row = rows_->next_size();
+  if (row && *row) read_bytes_ += (*row)->value_bytes + kBytesBesideValue;
+  if (row && !*row) rows_.reset();
+  return row;
 }
 
 // The rows that the caller has taken can be verified only together with the rest of their bucket.

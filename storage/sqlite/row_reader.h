@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
+#include "storage/sqlite/row_cursor.h"
 #include "storage/sqlite/value_reader.h"
 
 namespace sqlite::inline lockstep_internal {
@@ -37,14 +38,13 @@ class RowReader final : public Rows {
  private:
   RowReader(Store& store, Connection connection) : store_(store), connection_(std::move(connection)), values_(store, ReadsIn::job) {}
   base::Status begin_transaction();
-  base::Status prepare(Bucket bucket, const std::string& sql, bool has_values);
-  base::Result<bool> step();
+  base::Status prepare(Bucket bucket, bool has_values);
   base::Status finish_pass();
 
   Store& store_;
   // Declared before its statement, which must be destroyed first.
   Connection connection_;
-  std::optional<Statement> rows_;  // at the current row of bucket_; nullopt at the end
+  std::optional<RowCursor> rows_;  // of bucket_
   ValueReader values_;
   Bucket bucket_ = Bucket::key;
   bool has_values_ = false;

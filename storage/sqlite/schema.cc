@@ -57,6 +57,9 @@ std::string append_keys_sql(std::size_t rows) {
   return sql;
 }
 
+// A pack has an empty blob instead of a revision.
+std::string put_pack_sql() { return "INSERT OR FAIL INTO " + quoted(Bucket::key) + " VALUES(?1,x'',0,?2)"; }
+
 std::string erase_sql(Bucket bucket) { return "DELETE FROM " + quoted(bucket) + " WHERE id=?1"; }
 
 std::string select_masked_keys_sql() { return select_from(Bucket::key) + kWhereMasked + " ORDER BY id"; }
@@ -65,14 +68,13 @@ std::string erase_masked_keys_sql() { return "DELETE FROM " + quoted(Bucket::key
 
 std::string select_sql(Bucket bucket) { return select_from(bucket) + " WHERE id=?1"; }
 
-std::string select_at_or_after_sql(Bucket bucket) { return select_from_sql(bucket) + " LIMIT 1"; }
-
 std::string select_from_sql(Bucket bucket) { return select_from(bucket) + " WHERE id>=?1 ORDER BY id"; }
 
 std::string select_all_sql(Bucket bucket) { return select_from(bucket) + " ORDER BY id"; }
 
 std::string select_sizes_sql(Bucket bucket) {
-  const std::string columns = has_revision(bucket) ? "id,main,sub,iif(typeof(value)='text',value,length(value))" : "id,length(value)";
+  const std::string columns =
+      has_revision(bucket) ? "id,main,sub,iif(typeof(value)='text' OR typeof(main)='blob',value,length(value))" : "id,length(value)";
   return "SELECT " + columns + " FROM " + quoted(bucket) + " ORDER BY id";
 }
 
@@ -97,6 +99,8 @@ Statement& bind_reference(Statement& put, const RowView& row, std::string_view r
 }
 
 bool has_reference(Bucket bucket, const Statement& select) { return has_revision(bucket) && select.is_text(3); }
+
+bool is_pack(Bucket bucket, const Statement& select) { return has_revision(bucket) && select.is_blob(1); }
 
 RowView row_view(Bucket bucket, const Statement& select) {
   const auto id = static_cast<std::uint64_t>(select.integer(0));

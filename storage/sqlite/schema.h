@@ -18,10 +18,10 @@ std::string create_meta_sql();
 // Parameters as bind_row() sets them.
 std::string put_sql(Bucket bucket);
 std::string append_keys_sql(std::size_t rows);   // so many rows of `key` that do not exist yet
+std::string put_pack_sql();                      // ?1: id; ?2: the pack (pack_format.h)
 std::string erase_sql(Bucket bucket);            // ?1: id
 std::string select_sql(Bucket bucket);           // ?1: id; columns for row_view()
-std::string select_at_or_after_sql(Bucket bucket);  // ?1: id; at most one row
-std::string select_from_sql(Bucket bucket);      // the same, and all later rows
+std::string select_from_sql(Bucket bucket);      // ?1: id; that row and all later ones
 std::string select_all_sql(Bucket bucket);
 std::string select_sizes_sql(Bucket bucket);     // for row_size(); large values are not read
 
@@ -41,6 +41,8 @@ Statement& bind_reference(Statement& put, const RowView& row, std::string_view r
 RowView row_view(Bucket bucket, const Statement& select);
 // Whether that value is a reference.
 bool has_reference(Bucket bucket, const Statement& select);
+// Whether it is a pack. Call it before row_view().
+bool is_pack(Bucket bucket, const Statement& select);
 base::Result<RowSize> row_size(Bucket bucket, const Statement& select);
 
 }  // namespace sqlite

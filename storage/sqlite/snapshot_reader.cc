@@ -57,18 +57,16 @@ base::Status SnapshotReader::encode_next() {
   for (; bucket_ < kBucketCount; ++bucket_) {
     const auto bucket = static_cast<Bucket>(bucket_);
     if (!rows_) {
-      base::Result<Statement> rows = connection_.prepare(select_all_sql(bucket));
+      base::Result<RowCursor> rows = RowCursor::open(connection_, bucket);
       if (!rows) return base::fail(rows.error());
       rows_ = std::move(*rows);
     }
-    const base::Result<bool> found = rows_->step();
-    if (!found) return base::fail(found.error());
-    if (*found) {
-      const base::Result<RowView> row = values_.read(bucket, *rows_);
-      if (!row) return base::fail(row.error());
-      append_row(bytes_, *row);
+    const base::Result<std::optional<RowView>> row = rows_->next(values_);
+    if (!row) return base::fail(row.error());
+    if (*row) {
+      append_row(bytes_, **row);
       ++row_count_;
-      sum_.add(hash(*row));
+      sum_.add(hash(**row));
       return {};
     }
     rows_.reset();

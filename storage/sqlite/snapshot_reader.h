@@ -12,6 +12,7 @@
 
 #include "core/base/result.h"
 #include "storage/sqlite/connection.h"
+#include "storage/sqlite/row_cursor.h"
 #include "storage/sqlite/snapshot_format.h"
 #include "storage/sqlite/value_reader.h"
 
@@ -35,7 +36,7 @@ class SnapshotReader {
   Store& store_;
   // Declared before its statement, which must go first.
   Connection connection_;
-  std::optional<Statement> rows_;  // of bucket_, at its current row
+  std::optional<RowCursor> rows_;  // of bucket_
   ValueReader values_{store_, ReadsIn::loop};
   int bucket_ = 0;
   std::uint64_t row_count_ = 0;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "storage/sqlite/file_format.h"
+#include "storage/sqlite/pack_format.h"
 #include "storage/sqlite/page_source.h"
 #include "storage/sqlite/schema.h"
 
@@ -32,6 +33,7 @@ class StoreWalk {
   base::Status walk_table(std::uint64_t root, std::optional<Bucket> bucket) {
     bucket_ = bucket;
     last_id_.reset();
+    last_row_.reset();
     leaf_depth_.reset();
     if (base::Status claimed = claim(root, PageUse::root, 0); !claimed) return claimed;
     return walk_page(root, 0);
@@ -138,7 +140,19 @@ class StoreWalk {
       if (!bucket_) continue;
       const std::optional<format::StoredRow> row = format::parse_row(*bucket_, id, record);
       if (!row) return refuse(number, "has a row with the wrong columns");
-      if (base::Status visited = visitor_(row->row, row->is_reference); !visited) return visited;
+      if (base::Status visited = row->is_pack ? walk_pack(number, row->row) : visitor_(row->row, row->is_reference); !visited)
+        return visited;
+      last_row_ = id;
+    }
+    return {};
+  }
+
+  base::Status walk_pack(std::uint64_t number, const RowView& stored) {
+    for (PackReader pack(stored); !pack.is_at_end();) {
+      const base::Result<RowView> row = pack.next();
+      if (!row) return refuse(number, "has a malformed pack");
+      if (row->id <= last_row_) return refuse(number, "has a pack out of order");
+      if (base::Status visited = visitor_(*row, false); !visited) return visited;
     }
     return {};
   }
@@ -166,7 +180,8 @@ class StoreWalk {
 
   // These fields describe the table that is being walked.
   std::optional<Bucket> bucket_;
-  std::optional<std::uint64_t> last_id_;
+  std::optional<std::uint64_t> last_id_;  // of a row or in an inner page
+  std::optional<std::uint64_t> last_row_;
   std::optional<std::size_t> leaf_depth_;
 };
 

@@ -76,6 +76,9 @@ int file_read(sqlite3_file* file, void* into, int size, sqlite3_int64 offset) {
 
 int file_write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
   const std::span<const std::byte> data(static_cast<const std::byte*>(from), static_cast<std::size_t>(size));
+  // For a page, that includes reading it before, and its checksums.
+  constexpr base::Duration kWorkPerKilobyte = std::chrono::microseconds(2);
+  if (current_call != nullptr) current_call->pay(size / 1024 * kWorkPerKilobyte);
   const base::Status written = file_of(file).write(static_cast<std::uint64_t>(offset), data);
   if (current_call != nullptr) current_call->order_invocation();
   return written ? SQLITE_OK : report(written.error(), SQLITE_IOERR_WRITE);
@@ -279,6 +282,12 @@ void Call::wait() {
   constexpr base::Duration kRest = std::chrono::microseconds(200);
   if (++wait_count_ <= kYields) return yield_thread();
   store_.disk_now().rest(kRest);
+}
+
+void Call::pay(base::Duration work) {
+  if (pace_.slice == base::Duration() || pace_.rest_per_work == 0) return;
+  work_ += work;
+  if (work_ >= pace_.slice) store_.disk().rest(pace_.rest_per_work * std::exchange(work_, {}));
 }
 
 void Call::order_invocation() {

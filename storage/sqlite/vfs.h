@@ -16,6 +16,12 @@
 
 namespace sqlite::inline lockstep_internal {
 
+// After each slice of work, a job rests for a multiple of it. With a zero it never does.
+struct Pace {
+  base::Duration slice{};
+  std::int64_t rest_per_work = 0;
+};
+
 // What this thread does with SQLite at the moment. Everything that may reach the disk happens within one:
 // it supplies chance to SQLite and keeps the first error of the disk, of which SQLite passes on only a number.
 class Call {
@@ -34,6 +40,11 @@ class Call {
   void refuse_to_wait() { may_wait_ = false; }
   // How many pages the device had to bring since the last call.
   std::uint64_t take_fetched() { return std::exchange(fetched_, 0); }
+
+  // Only a job may rest.
+  void set_pace(const Pace& pace) { pace_ = pace; }
+  // Work has fixed prices, as in the loop's budget, so that a job rests at the same places in every world.
+  void pay(base::Duration work);
 
   // For the VFS.
   static Call* current();
@@ -61,6 +72,8 @@ class Call {
   std::optional<base::Error> error_;
   std::uint64_t wait_count_ = 0;
   std::uint64_t fetched_ = 0;
+  Pace pace_;
+  base::Duration work_{};  // since the last rest
   Call* const outer_;
 };
 

@@ -86,6 +86,9 @@ base::Result<std::unique_ptr<Writer>> Writer::open(Store& store, const BackendOp
   const base::Result<Meta> meta = sqlite::read_meta(writer->meta_read_);
   if (!meta) return base::fail(meta.error());
   writer->meta_ = *meta;
+  const base::Result<std::int64_t> version = writer->connection_.integer("PRAGMA user_version");
+  if (!version) return base::fail(version.error());
+  writer->format_version_ = *version;
   if (base::Status done = writer->read_sizes(); !done) return base::fail(done.error());
   return writer;
 }
@@ -155,9 +158,11 @@ std::uint64_t Writer::wal_bytes() const { return sizes_.wal_frames * kWalFrameBy
 // SQLite does not sync a commit, but it may reach the disk at any time. So the values that it refers to are synced first.
 base::Status Writer::commit(base::Status done, std::uint64_t unsynced_bytes_max) {
   const std::uint64_t bulk_bytes = volumes().totals().bytes - sizes_.volumes.bytes;
-  const bool sets_format = bulk_bytes > 0 && !has_volume_format_;
-  if (done && sets_format) done = connection_.run(("PRAGMA user_version=" + std::to_string(kFormatVersion)).c_str());
   if (done) done = keys_.flush(unsynced_bytes_max);
+  std::int64_t version = format_version_;
+  if (bulk_bytes > 0) version = std::max<std::int64_t>(version, kFormatVersionWithoutPacks);
+  if (keys_.take_has_packed()) version = kFormatVersion;
+  if (done && version != format_version_) done = connection_.run(("PRAGMA user_version=" + std::to_string(version)).c_str());
   if (done) done = commit_.run();
   if (!done) {
     roll_back();
@@ -168,7 +173,7 @@ base::Status Writer::commit(base::Status done, std::uint64_t unsynced_bytes_max)
   keys_.volumes().commit();
   sizes_.volumes = volumes().totals();
   last_bulk_bytes_ = bulk_bytes;
-  has_volume_format_ = has_volume_format_ || sets_format;
+  format_version_ = version;
   return {};
 }
 
@@ -198,6 +203,10 @@ base::Status Writer::write_rows(const Batch& batch, Meta& meta) {
         break;
     }
     if (!done) return done;
+  }
+  for (auto row = batch.appended.find_at_or_after(0); row; row = batch.appended.find_at_or_after(row->id + 1)) {
+    if (base::Status done = uses_packs_ ? keys_.pack(*row, uses_volumes_) : put(*row); !done) return done;
+    meta.rows.add(hash(*row));
   }
   meta.rows.add(batch.rows_delta);
   meta.applied = batch.applied;

@@ -70,6 +70,8 @@ class Writer {
   base::Result<base::Hash128> load(RowVisitor& visitor);
   // As Backend::use_volumes().
   void use_volumes() { uses_volumes_ = true; }
+  // As Backend::use_packs().
+  void use_packs() { uses_packs_ = true; }
 
   // As open() says, from the next time on.
   base::Status limit_wal(std::uint64_t wal_bytes_max);
@@ -119,7 +121,8 @@ class Writer {
   std::uint64_t wal_bytes_max_ = 0;
   std::uint64_t last_bulk_bytes_ = 0;
   bool uses_volumes_ = false;
-  bool has_volume_format_ = false;  // this writer has committed that version
+  bool uses_packs_ = false;
+  std::int64_t format_version_ = 0;  // as committed
 };
 
 }  // namespace sqlite

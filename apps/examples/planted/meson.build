@@ -2,7 +2,7 @@
 planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 'planted.d',
   command: [python, files('../plant.py'), '--switched', meson.project_source_root(), '@OUTPUT@', '@DEPFILE@'])
 planted_sim_exe = executable('planted_sim', planted_source, service_ui_assets, implicit_include_directories: false,
-  dependencies: [jobs_dep, bank_dep, orders_dep, features_dep, simulation_dep, without_lines], override_options: light_optimization)
+  dependencies: [jobs_dep, bank_dep, ledger_dep, orders_dep, features_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 # Bugs of the framework. For each: the oracle that must find it, and the suite.
 foreach bug, expected : {

@@ -20,7 +20,15 @@ constexpr std::int64_t kRecommendedMax = std::int64_t{8} << 30U;
 // The store's final size is unknown while compacted revisions are being removed. Until then it may exceed the quota by this much.
 std::int64_t leeway_of(std::int64_t quota) { return quota / 8; }
 
+constexpr std::uint64_t kOwnMemory = 160U << 20U;  // the memory that a member under load needs without its keys
+
+std::uint64_t memory_beside_keys(std::uint64_t limit) { return std::clamp(kOwnMemory, limit / 4, limit / 4 * 3); }
+
 }  // namespace
+
+std::uint64_t spare_memory_bytes(const Config& config) {
+  return std::max(memory_beside_keys(config.memory_limit_bytes), kOwnMemory) - kOwnMemory;
+}
 
 Quota::Quota(Context& context) : context_(context) { choose_quota(); }
 
@@ -67,11 +75,9 @@ void Quota::on_group() {
 
 std::uint64_t Quota::key_memory_max() const {
   constexpr std::uint64_t kKeyMemoryMin = 8U << 20U;  // a smaller limit is meant for clients alone
-  constexpr std::uint64_t kOwnMemory = 160U << 20U;   // the memory that a member under load needs without its keys
   const std::uint64_t limit = context_.config.memory_limit_bytes;
   if (limit == 0 || !context_.tuning.limits_key_memory) return INT64_MAX;
-  const std::uint64_t other_memory = std::clamp(kOwnMemory, limit / 4, limit / 4 * 3);
-  return std::max(limit - other_memory, kKeyMemoryMin);
+  return std::max(limit - memory_beside_keys(limit), kKeyMemoryMin);
 }
 
 bool Quota::has_key_reserve() const { return context_.machine.key_memory_bytes() < key_memory_max() + key_memory_max() / 8; }

@@ -33,6 +33,9 @@ class QuotaWait : public base::ListNode<QuotaWait> {
   ~QuotaWait() = default;
 };
 
+// The part of the memory limit that is left when the keys have their whole share, and the member is under load.
+std::uint64_t spare_memory_bytes(const Config& config);
+
 class Quota final : private io::EndOfTurn, private io::Timer {
  public:
   // `context` outlives it. Requires: the store is open.

@@ -20,8 +20,9 @@ std::int64_t number(std::uint64_t bytes) { return static_cast<std::int64_t>(std:
 
 std::uint64_t lent_bytes_max(const Config& config, const Tuning& tuning, std::uint64_t keys, std::uint64_t connections) {
   ASSERT(config.memory_limit_bytes > 0);
-  const std::uint64_t own = tuning.store_page_cache_bytes + tuning.unmaterialised_bytes_max + tuning.kept_bytes_max + keys * kKeyBytes +
-                            connections * kConnectionBytes;
+  const std::uint64_t caches = tuning.store_page_cache_bytes + 2 * tuning.store_lookup_cache_bytes;
+  const std::uint64_t own =
+      caches + tuning.unmaterialised_bytes_max + tuning.kept_bytes_max + keys * kKeyBytes + connections * kConnectionBytes;
   return std::max(config.memory_limit_bytes - std::min(config.memory_limit_bytes, own), config.memory_limit_bytes / 4);
 }
 

@@ -44,6 +44,9 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.batch_bytes = tuning.store_batch_bytes;
   options.batch_rows = tuning.store_batch_rows;
   options.batch_delay = tuning.store_batch_delay;
+  options.neighbour_rows = tuning.store_neighbour_rows;
+  options.batch_delays_max = tuning.store_batch_delays_max;
+  options.job_slice = std::chrono::microseconds(tuning.store_job_slice_us);
   options.wal_bytes_max = tuning.store_wal_bytes_max;
   options.snapshot_wal_bytes = tuning.store_snapshot_wal_bytes;
   options.snapshot_wal_bytes_max = tuning.store_snapshot_wal_bytes_max;
@@ -54,7 +57,9 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.room_delay = tuning.store_space_delay;
   options.cold_row_threads = tuning.cold_row_threads;
   options.page_cache_bytes = tuning.store_page_cache_bytes;
+  options.lookup_cache_bytes = tuning.store_lookup_cache_bytes;
   options.bulk_bytes_min = tuning.store_bulk_bytes_min;
+  options.pack_bytes = tuning.store_pack_bytes;
   options.volume_bytes = tuning.store_volume_bytes;
   options.volume_buffer_bytes = tuning.store_volume_buffer_bytes;
   options.fill_unsynced_bytes = tuning.store_fill_unsynced_bytes;

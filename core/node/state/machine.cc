@@ -48,6 +48,7 @@ void Machine::on_room() {
 bool Machine::wait_for_commit(CommitWait& wait) {
   wait.batch_ = backend().newest_batch();
   if (wait.batch_ <= backend().stored_batch()) return false;
+  backend().hurry();
   committing_.push_back(wait);
   return true;
 }

@@ -114,7 +114,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   base::Hash128 state_hash() const final { return backend().state(); }
   replica::Effect apply_empty(base::EntryId id) override { return finish_entry(id); }
   replica::Effect apply_configuration(base::EntryId id, const raft::Configuration& configuration) final;
-  std::uint64_t unmaterialised_bytes() const final { return backend().unmaterialised_bytes(); }
+  std::uint64_t unmaterialised_bytes() const final { return backend().tail_memory_bytes(); }
   void want_durable() final { backend().want_durable(); }
   bool is_short_of_space() const final { return backend().is_tight(); }
   base::Result<std::unique_ptr<replica::SnapshotSource>> take_snapshot() final;

@@ -123,6 +123,7 @@ void Members::raise_level(Level level) {
   const bool is_stored = level_ > Level::first;
   level_ = level;
   if (level_ >= Level::volumes) backend_.use_volumes();
+  if (level_ >= Level::packs) backend_.use_packs();
   write_level_row(is_stored);
 }
 

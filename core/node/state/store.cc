@@ -26,6 +26,7 @@ void Store::on_row(const sqlite::RowView& row) { row.bucket == sqlite::Bucket::a
 
 base::Status Store::adopt() {
   if (members_.level() >= Level::volumes) backend_.use_volumes();
+  if (members_.level() >= Level::packs) backend_.use_packs();
   if (base::Status alarms = alarms_.loaded(); !alarms) return alarms;
   return members_.loaded();
 }

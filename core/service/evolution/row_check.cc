@@ -54,6 +54,12 @@ std::string RowCheck::fault_in(TableId table, std::string_view value) const {
   return with_subject(fault_in(messages_[*tables_[table].message], value, 0));
 }
 
+// Unknown groups that are nested too deep need two bytes for each level.
+bool RowCheck::accepts_serialized(TableId table, std::size_t size) const {
+  if (table >= tables_.size() || !tables_[table].message) return true;
+  return messages_[*tables_[table].message].fields.empty() && size <= std::size_t{2} * base::wire::kGroupDepthMax;
+}
+
 std::string RowCheck::fault_in_request(std::string_view method, std::string_view request) const {
   const auto found = requests_.find(method);
   return found != requests_.end() ? with_subject(fault_in(messages_[found->second], request, 0)) : "";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/node/request/quota.h"
 #include "core/node/server/options.h"
 #include "core/node/server/peer_service.h"
 #include "core/service/leader/schema_monitor.h"
@@ -12,11 +13,18 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
+// The caches of rows and of packs each get an eighth of the memory that neither the keys nor the rest of the member can claim.
+Options with_caches(Options options) {
+  constexpr std::uint64_t kLookupCacheMax = 512U << 20U;
+  options.tuning.store_lookup_cache_bytes += std::min(node::spare_memory_bytes(options.config) / 8, kLookupCacheMax);
+  return options;
+}
+
 class ServiceApplication final : public node::Application {
  public:
   ServiceApplication(const io::World& world, std::unique_ptr<lockstep::Service> service, Options options)
       : observer_(world.observer),
-        options_(std::move(options)),
+        options_(with_caches(std::move(options))),
         schema_(std::move(service)),
         machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level,
                  options_.config.build + options_.libraries, options_.limits) {
@@ -86,6 +94,10 @@ class ServiceApplication final : public node::Application {
 node::Tuning Options::default_tuning() {
   node::Tuning tuning;
   tuning.quota_bytes_default = -1;
+  tuning.store_neighbour_rows = 128;
+  tuning.store_batch_delays_max = 8;  // a restart then applies less than a second of entries again
+  tuning.store_job_slice_us = 150;
+  tuning.recent_rows = UINT64_MAX;  // only their bytes count
   tuning.limits_key_memory = true;
   tuning.ignores_silent_founders = true;
   tuning.overload_text = "lockstep: this member is overloaded";

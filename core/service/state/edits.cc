@@ -44,6 +44,7 @@ lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& s
     if (table < schema.own_table_count()) follow_edit(schema.definition(), table, key, value);
   };
 
+  rows.expect_raw_values();
   for (const lockstep::EditRequest::Row& row : edit.kept_rows()) {
     lockstep::detail::Outcome checked = check_edited_row(stored, tables, rows, row, false);
     if (std::holds_alternative<lockstep::Error>(checked)) return checked;

@@ -1,14 +1,17 @@
-// Which superseded rows stay in the store.
+// Which superseded rows stay in the store, and which rows in the cache.
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "core/base/hash.h"
+#include "core/service/batch_limits.h"
 #include "core/service/state/row_set.h"
 #include "core/service/state/tables.h"
 #include "storage/sqlite/test_member.h"
@@ -18,12 +21,16 @@ namespace {
 
 class StoreOfTables {
  public:
-  explicit StoreOfTables(std::uint64_t recent_row_count) : recent_row_count_(recent_row_count) {
+  // A batch ends after so many rows, or deletions.
+  explicit StoreOfTables(std::uint64_t batch_rows, sqlite::BackendOptions options = {}) : member_(sim_, std::move(options)) {
+    member_.options().batch_rows = batch_rows;
     REQUIRE(member_.open());
+    member_.backend().use_packs();
     REQUIRE(reload());
   }
 
   Tables& tables() { return *tables_; }
+  void write_batches() { sim_.run_for(std::chrono::milliseconds(50)); }
 
   void commit() {
     tables_->commit([](auto&&... /*change*/) {});
@@ -44,7 +51,7 @@ class StoreOfTables {
   // As at a restart.
   bool reload() {
     const std::uint64_t next_row = tables_ ? tables_->next_row() : 1;
-    tables_.emplace(member_.backend(), std::vector<std::string>{"table", "index"}, recent_row_count_, Limits().small_row_bytes_max);
+    tables_.emplace(member_.backend(), std::vector<std::string>{"table", "index"}, member_.options(), Limits().small_row_bytes_max);
     tables_->set_next_row(next_row);
     for_each_row([&](const sqlite::RowView& row) { REQUIRE(tables_->load(row)); });
     return tables_->finish_loading();
@@ -57,16 +64,15 @@ class StoreOfTables {
     for (std::optional<sqlite::RowView> row = row_from(0); row; row = row_from(row->id + 1)) visit(*row);
   }
 
-  const std::uint64_t recent_row_count_;
   io::sim::Simulation sim_{1};
-  sqlite::testing::TestMember member_{sim_, {}};
+  sqlite::testing::TestMember member_;
   std::optional<Tables> tables_;
 };
 
 }  // namespace
 
 TEST_CASE("a key has two rows at most, and five once all members can read that") {
-  StoreOfTables store(0);
+  StoreOfTables store(1);
   for (int i = 0; i < 100; ++i) store.put(std::to_string(i));
   for (int i = 0; i < 10; ++i) store.put("hot");
   CHECK_EQ(store.row_counts()["hot"], 2);
@@ -81,8 +87,8 @@ TEST_CASE("a key has two rows at most, and five once all members can read that")
   CHECK_EQ(store.row_counts()["hot"], 2);
 }
 
-TEST_CASE("a recent or large row is deleted as soon as it is superseded") {
-  StoreOfTables store(10);
+TEST_CASE("an unwritten or large row is deleted as soon as it is superseded") {
+  StoreOfTables store(30);
   store.put("large", std::string(Limits().small_row_bytes_max, 'x'));
   for (int i = 0; i < 100; ++i) store.put(std::to_string(i));
   store.put("99");
@@ -94,7 +100,7 @@ TEST_CASE("a recent or large row is deleted as soon as it is superseded") {
 }
 
 TEST_CASE("the rows of one table allow no garbage in another") {
-  StoreOfTables store(0);
+  StoreOfTables store(1);
   store.tables().allow_several_garbage_rows();
   for (int i = 0; i < 100; ++i) store.put(std::to_string(i), "", 1);
   for (int i = 0; i < 20; ++i) store.put(i % 2 == 0 ? "a" : "b");
@@ -102,23 +108,30 @@ TEST_CASE("the rows of one table allow no garbage in another") {
 }
 
 TEST_CASE("no superseded or erased row returns, and garbage stays limited") {
-  for (std::uint64_t seed = 0; seed < 12; ++seed) {
+  for (std::uint64_t seed = 0; seed < 24; ++seed) {
     CAPTURE(seed);
-    StoreOfTables store(seed % 4);
+    sqlite::BackendOptions options;
+    options.recent_rows = seed % 5 == 0 ? 100 : seed % 5 - 1;
+    options.recent_value_bytes = 30;
+    StoreOfTables store(1 + seed % 4 * 5, options);
     std::map<std::string, std::string> model;
     for (std::uint64_t entry = 0; entry < 600; ++entry) {
       if (seed % 3 != 0) store.tables().allow_several_garbage_rows();
       const std::uint64_t draw = base::mix64(seed, entry);
       std::map<std::string, std::string> changed = model;
-      for (std::uint64_t step = 0; step <= draw % 3; ++step) {
+      for (std::uint64_t step = 0; step <= draw % 6; ++step) {
         const std::uint64_t choice = base::mix64(draw, step);
         const std::string key = std::to_string(choice / 16 % (choice % 2 == 0 ? 3 : 40));
+        const std::optional<std::string> value = changed.contains(key) ? std::optional(changed[key]) : std::nullopt;
         if (choice % 16 < 2) REQUIRE_EQ(store.tables().erase(0, key), changed.erase(key) > 0);
-        else store.tables().put(0, key, changed[key] = std::to_string(choice));
+        else if (choice % 16 < 8) REQUIRE(store.tables().get(0, key, ReadKind::lookup).value() == value);
+        else store.tables().put(0, key, changed[key] = std::to_string(choice) + std::string(choice / 1024 % 14, '+'));
+        REQUIRE_LE(store.tables().cache().row_count(), options.recent_rows);
       }
       if (draw % 7 == 0) store.tables().roll_back();
       else model = changed;
       store.commit();
+      if (entry % 9 == 0) store.write_batches();
       if (entry % 50 != 49) continue;
       REQUIRE(store.reload());
       REQUIRE_EQ(store.tables().row_count(), model.size());
@@ -128,6 +141,32 @@ TEST_CASE("no superseded or erased row returns, and garbage stays limited") {
       REQUIRE_LE(rows, model.size() * 3 / 2);
     }
   }
+}
+
+TEST_CASE("a row that is read and written again and again reaches the store once for each batch") {
+  StoreOfTables store(1000);
+  for (int i = 0; i < 500; ++i) {
+    const std::string before(store.tables().get(0, "counter").value().value_or("0"));
+    store.put("counter", std::to_string(std::stoi(before) + 1));
+  }
+  CHECK_EQ(store.row_counts()["counter"], 1);
+  REQUIRE(store.reload());
+  CHECK(store.tables().get(0, "counter").value() == "500");
+}
+
+TEST_CASE("lookups fill the cache up to its limit, and scans only up to a smaller one") {
+  sqlite::BackendOptions options;
+  options.page_cache_bytes = 80'000;
+  options.lookup_cache_bytes = 40'000;
+  StoreOfTables store(1000, options);
+  for (int i = 0; i < 2000; ++i) store.put(std::to_string(i), "value");
+  const auto bytes_after_reading = [&](ReadKind kind) {
+    for (int i = 0; i < 2000; ++i) REQUIRE(store.tables().get(0, std::to_string(i), kind).value() == "value");
+    return store.tables().cache().memory_bytes();
+  };
+  CHECK_EQ((bytes_after_reading(ReadKind::scan) - 1) / 1000, 9);
+  CHECK_EQ((bytes_after_reading(ReadKind::lookup) - 1) / 1000, 49);
+  CHECK_EQ((bytes_after_reading(ReadKind::scan) - 1) / 1000, 49);
 }
 
 TEST_CASE("a row set gives its IDs in a circle") {

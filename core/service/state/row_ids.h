@@ -1,7 +1,6 @@
 // core/service/state/row_ids.h: the IDs of the rows that the store may have for one key of a table, as the index keeps them.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -40,8 +39,14 @@ class RowIds {
   std::span<const std::uint64_t> all() const { return std::span(ids_).first(count_); }
   // Requires: it is not empty.
   std::uint64_t newest() const { return ids_[0]; }
-  bool contains(std::uint64_t id) const { return std::find(all().begin(), all().end(), id) != all().end(); }
 
+  // Requires: it is not empty, and `id` is above its other IDs.
+  RowIds with_newest(std::uint64_t id) const {
+    ASSERT(count_ == 1 || id > ids_[1]);
+    RowIds rows = *this;
+    rows.ids_[0] = id;
+    return rows;
+  }
   void add_older(std::uint64_t id) {
     ASSERT(count_ < kRowsPerKeyMax);
     ASSERT(is_empty() || id < all().back());

@@ -7,6 +7,14 @@
 
 namespace service::inline lockstep_internal {
 
+Store::Store(const io::World& world, const sqlite::BackendOptions& options, io::WorkQueue& queue, const Schema& schema,
+             const Limits& limits, const StoredSchema* declared)
+    : node::Store(world, options, queue),
+      schema_(schema),
+      declared_(declared),
+      tables_(backend(), schema.table_names(), options, limits.small_row_bytes_max),
+      key_index_(schema.definition().keys) {}
+
 bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredSchema& declared) {
   return version > 0 && version < declared.oldest_version && (stored == nullptr || stored->oldest_version < declared.oldest_version);
 }

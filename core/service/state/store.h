@@ -22,12 +22,7 @@ class Store final : public node::Store {
  public:
   // All references outlive it. Without `declared`, it accepts any stored schema.
   Store(const io::World& world, const sqlite::BackendOptions& options, io::WorkQueue& queue, const Schema& schema, const Limits& limits,
-        const StoredSchema* declared)
-      : node::Store(world, options, queue),
-        schema_(schema),
-        declared_(declared),
-        tables_(backend(), schema.table_names(), recent_row_count(options), limits.small_row_bytes_max),
-        key_index_(schema.definition().keys) {}
+        const StoredSchema* declared);
 
   Header& header() { return header_; }
   const Header& header() const { return header_; }

@@ -16,37 +16,9 @@ constexpr std::uint64_t kRowsPerGarbageRow = 2;
 
 }  // namespace
 
-std::string encode_row(const RowParts& parts) {
-  std::string row;
-  row.reserve(parts.table.size() + parts.key.size() + parts.value.size() + 6);
-  base::append_varint(row, parts.table.size());
-  base::append_varint(row.append(parts.table), parts.key.size());
-  row.append(parts.key).append(parts.value);
-  return row;
-}
-
-std::optional<RowParts> decode_row(std::string_view row) {
-  RowParts parts;
-  for (std::string_view* const part : {&parts.table, &parts.key}) {
-    const std::optional<std::uint64_t> size = base::take_varint(row);
-    if (!size || *size > row.size()) return std::nullopt;
-    *part = row.substr(0, *size);
-    row.remove_prefix(*size);
-  }
-  parts.value = row;
-  return parts;
-}
-
-bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main == 0 && row.sub == 0 && decode_row(row.value); }
-
-std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or(RowParts()).value; }
-
-// The open batch is half full on average, and half of its changes are deletions. Deleting an older row would write its page again.
-std::uint64_t recent_row_count(const sqlite::BackendOptions& options) { return (options.batch_rows + 3) / 4; }
-
-Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count,
+Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names, sqlite::BackendOptions options,
                std::size_t small_row_bytes_max)
-    : backend_(backend), recent_row_count_(recent_row_count), small_row_bytes_max_(small_row_bytes_max) {
+    : backend_(backend), options_(std::move(options)), small_row_bytes_max_(small_row_bytes_max), cache_(std::make_unique<RowCache>()) {
   for (const std::string& name : names) tables_.push_back({name});
 }
 
@@ -60,6 +32,8 @@ TableId Tables::find_or_add(std::string_view name) {
   if (table == tables_.size()) tables_.push_back({std::string(name)});
   return table;
 }
+
+// --- opening ------------------------------------------------------------------------------------------
 
 bool Tables::load(const sqlite::RowView& row) {
   const std::optional<RowParts> parts = decode_row(row.value);
@@ -76,10 +50,6 @@ bool Tables::load(const sqlite::RowView& row) {
 }
 
 bool Tables::finish_loading() {
-  std::vector<base::KeyMap::Builder> builders;
-  builders.reserve(tables_.size());
-  for (Table& table : tables_) builders.emplace_back(table.keys);
-
   bool is_valid = true;
   loaded_.drain([&](std::string_view key, std::span<const std::string_view> oldest_first) {
     is_valid = is_valid && oldest_first.size() <= kRowsPerKeyMax;
@@ -89,12 +59,13 @@ bool Tables::finish_loading() {
     for (auto one = oldest_first.rbegin(); one != oldest_first.rend(); ++one) rows.add_older(RowIds::decode(*one).newest());
     for (const std::uint64_t superseded : rows.all().subspan(1)) tables_[table].garbage.insert(superseded);
     RowIds::Bytes bytes;
-    builders[table].add(key, rows.encode(bytes));
+    tables_[table].keys.update(key, [&](std::optional<std::string_view> /*none*/) { return rows.encode(bytes); });
     ++row_count_;
   });
-  for (base::KeyMap::Builder& builder : builders) builder.finish();
   return is_valid;
 }
+
+// --- reading ------------------------------------------------------------------------------------------
 
 std::optional<std::string> Tables::seek(TableId table, std::string_view key, lockstep::detail::Seek where) const {
   using lockstep::detail::Seek;
@@ -109,21 +80,45 @@ std::optional<std::string> Tables::seek(TableId table, std::string_view key, loc
 }
 
 std::optional<std::uint64_t> Tables::newest_row(TableId table, std::string_view key) const {
+  if (const CachedRow* const cached = cache_->peek(table, key)) return cached->id;
   const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
   return encoded ? std::optional(RowIds::decode(*encoded).newest()) : std::nullopt;
 }
 
-base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::string_view key) {
-  const std::optional<std::uint64_t> newest = newest_row(table, key);
-  if (!newest) return std::nullopt;
-  const base::Result<std::string_view> value = value_in(*newest, table, key);
+base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::string_view key, ReadKind kind) {
+  if (const CachedRow* const cached = cache_->find(table, key)) return cached->value();
+  const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
+  if (!encoded) return std::nullopt;
+  const std::uint64_t newest = RowIds::decode(*encoded).newest();
+  const base::Result<std::string_view> value = value_in(newest, table, key, kind);
   if (!value) return base::fail(value.error());
+  if (may_cache(key, *value)) {
+    cache_->add(table, key, *value).id = newest;
+    evict_excess(kind);
+  }
   return *value;
 }
 
-base::Result<std::string_view> Tables::value_in(std::uint64_t id, TableId table, std::string_view key) {
-  if (id >= next_row_) return decode_row(changes_[id - next_row_].row)->value;
-  const base::Result<std::optional<std::string_view>> row = backend_.read(sqlite::Bucket::key, id);
+void Tables::evict_excess(ReadKind kind) {
+  const std::uint64_t bytes_max = cache_limit_.after(kind, cache_->memory_bytes());
+  while (cache_->memory_bytes() > bytes_max || cache_->row_count() > options_.recent_rows) {
+    CachedRow& row = cache_->next_to_evict();
+    if (row.is_ahead_of_index) set_newest_row(row.table(), row.key(), row.id);
+    cache_->erase(row);
+  }
+}
+
+void Tables::set_newest_row(TableId table, std::string_view key, std::uint64_t id) {
+  RowIds::Bytes bytes;
+  tables_[table].keys.update(key, [&](std::optional<std::string_view> encoded) {
+    ASSERT(encoded.has_value());
+    return RowIds::decode(*encoded).with_newest(id).encode(bytes);
+  });
+}
+
+base::Result<std::string_view> Tables::value_in(std::uint64_t id, TableId table, std::string_view key, ReadKind kind) {
+  if (id >= next_row_) return changes_[id - next_row_].value();
+  const base::Result<std::optional<std::string_view>> row = backend_.read_appended(id, kind);
   if (!row) return base::fail(row.error());
   const std::optional<RowParts> parts = *row ? decode_row(**row) : std::nullopt;
   if (parts && parts->key == key) return parts->value;
@@ -141,55 +136,111 @@ std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view
   return large == large_rows_.end() ? std::nullopt : std::optional(large->second);
 }
 
+// --- writing ------------------------------------------------------------------------------------------
+
+// The key or the value may be a view into the cache, so the callers use only the change's copies afterwards.
+Tables::Change& Tables::add_change(TableId table, std::string_view key, std::string_view value) {
+  const RowParts parts{name(table), key, value};
+  const std::size_t size = encoded_size(parts);
+  Change& change = changes_.emplace_back();
+  change.table = static_cast<std::uint32_t>(table);
+  change.key_size = key.size();
+  change.value_size = value.size();
+  if (size > small_row_bytes_max_) change.large_row = std::make_unique<std::string>(size, '\0');
+  const std::span<char> row = change.large_row ? std::span<char>(*change.large_row) : changed_rows_.allocate(size);
+  encode_row(parts, row);
+  change.row = {row.data(), row.size()};
+  return change;
+}
+
 // The index learns only here that garbage has been deleted.
-RowIds Tables::undeleted_rows(TableId table, std::string_view encoded) const {
+RowIds Tables::undeleted_rows(TableId table, std::string_view encoded, const CachedRow* cached) const {
   const RowIds rows = RowIds::decode(encoded);
-  if (rows.newest() >= next_row_) return rows;  // the open transaction has checked them
   RowIds undeleted;
-  for (const std::uint64_t id : rows.all()) {
-    if (id == rows.newest() || tables_[table].garbage.contains(id)) undeleted.add_older(id);
+  undeleted.add_older(cached != nullptr ? cached->id : rows.newest());
+  for (const std::uint64_t id : rows.all().subspan(1)) {
+    if (tables_[table].garbage.contains(id)) undeleted.add_older(id);
   }
   return undeleted;
 }
 
-RowIds Tables::rows_after_put(const RowIds& before) const {
+// Sets `is_kept`, and returns the key's rows after a put of the row `id`.
+RowIds Tables::choose_garbage(Change& change, std::uint64_t id) const {
   RowIds after;
-  after.add_older(next_row_ + changes_.size());
-  for (const std::uint64_t id : before.all()) {
-    const bool is_recent = id + recent_row_count_ >= next_row_;
-    const bool is_deleted_now = is_recent || large_rows_.contains(id);
-    if (!is_deleted_now && after.all().size() < rows_per_key_max_) after.add_older(id);
+  after.add_older(id);
+  for (std::size_t i = 0; i < change.before.all().size(); ++i) {
+    const std::uint64_t older = change.before.all()[i];
+    const bool is_deleted_now = is_unwritten(older) || large_rows_.contains(older);
+    change.is_kept[i] = !is_deleted_now && after.all().size() < rows_per_key_max_;
+    if (change.is_kept[i]) after.add_older(older);
   }
   return after;
 }
 
 void Tables::put(TableId table, std::string_view key, std::string_view value) {
-  // The key or the value may be a view into `changes_`.
-  Change change{table, encode_row({name(table), key, value}), {}, {}};
+  const std::uint64_t id = next_row_ + changes_.size();
+  Change& change = add_change(table, key, value);
+  change.is_put = true;
+  CachedRow* const cached = cache_->peek(table, change.key());
+  const bool stays_cached = cached != nullptr && may_cache(change.key(), change.value());
+
+  // The new row takes the place of one that the store will never see, so the key's garbage stays the same.
+  change.is_only_cached = stays_cached && is_unwritten(cached->id);
+  if (change.is_only_cached) change.before.add_older(cached->id);
+  else put_in_index(change, id, cached);
+
+  if (stays_cached) {
+    cached->id = id;
+    cached->is_ahead_of_index = change.is_only_cached;
+    cache_->set_value(*cached, change.value());
+    evict_excess(ReadKind::lookup);
+  } else if (cached != nullptr) {
+    cache_->erase(*cached);
+  }
+}
+
+void Tables::put_in_index(Change& change, std::uint64_t id, const CachedRow* cached) {
   RowIds::Bytes bytes;
-  tables_[table].keys.update(key, [&](std::optional<std::string_view> encoded) {
-    if (encoded) change.before = undeleted_rows(table, *encoded);
-    change.after = rows_after_put(change.before);
-    return change.after.encode(bytes);
+  tables_[change.table].keys.update(change.key(), [&](std::optional<std::string_view> encoded) {
+    if (encoded) change.before = undeleted_rows(change.table, *encoded, cached);
+    return choose_garbage(change, id).encode(bytes);
   });
   if (change.before.is_empty()) ++row_count_;
-  changes_.push_back(std::move(change));
+  else update_garbage(change, false);
 }
 
 bool Tables::erase(TableId table, std::string_view key) {
   const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
   if (!encoded) return false;
-  Change change{table, encode_row({name(table), key, {}}), undeleted_rows(table, *encoded), {}};
-  tables_[table].keys.erase(key);
+  Change& change = add_change(table, key, {});
+  CachedRow* const cached = cache_->peek(table, key);
+  change.before = undeleted_rows(table, *encoded, cached);
+  if (cached != nullptr) cache_->erase(*cached);
+  tables_[table].keys.erase(change.key());
   --row_count_;
-  changes_.push_back(std::move(change));
+  update_garbage(change, false);
   return true;
 }
+
+// The key's last row becomes garbage if the key still lists it. Garbage that it no longer lists is deleted with the commit.
+void Tables::update_garbage(const Change& change, bool is_undone) {
+  RowSet& garbage = tables_[change.table].garbage;
+  for (std::size_t i = 0; i < change.before.all().size(); ++i) {
+    const std::uint64_t id = change.before.all()[i];
+    const bool was_garbage = i > 0;
+    const bool is_garbage = change.is_kept[i];
+    if (was_garbage == is_garbage) continue;
+    if (is_undone ? was_garbage : is_garbage) garbage.insert(id);
+    else garbage.erase(id);
+  }
+}
+
+// --- the open transaction -----------------------------------------------------------------------------
 
 std::int64_t Tables::growth(TableId end) const {
   std::int64_t rows = 0;
   for (const Change& change : changes_) {
-    if (change.table < end) rows += !change.is_put() ? -1 : change.before.is_empty() ? 1 : 0;
+    if (change.table < end) rows += !change.is_put ? -1 : change.before.is_empty() ? 1 : 0;
   }
   return rows;
 }
@@ -197,14 +248,14 @@ std::int64_t Tables::growth(TableId end) const {
 base::Result<std::size_t> Tables::added_bytes(const std::function<bool(TableId)>& counts) {
   std::size_t added = 0;
   for (const Change& change : changes_) {
-    if (change.is_put() && counts(change.table)) added += key_of(change).size() + bulk_of(change.row).size();
+    if (change.is_put && counts(change.table)) added += change.key().size() + change.value().size();
   }
   for (const Change& change : changes_) {
     if (added == 0) break;
     if (change.before.is_empty() || !counts(change.table)) continue;
-    const base::Result<std::string_view> replaced = value_in(change.before.newest(), change.table, key_of(change));
+    const base::Result<std::string_view> replaced = value_in(change.before.newest(), change.table, change.key(), ReadKind::scan);
     if (!replaced) return base::fail(replaced.error());
-    added -= std::min(added, key_of(change).size() + replaced->size());
+    added -= std::min(added, change.key().size() + replaced->size());
   }
   return added;
 }
@@ -221,32 +272,29 @@ std::uint64_t Tables::key_memory_bytes() const {
   return bytes;
 }
 
-std::string_view Tables::key_of(const Change& change) { return decode_row(change.row)->key; }
-
 void Tables::roll_back() {
-  for (; !changes_.empty(); changes_.pop_back()) {
-    const Change& change = changes_.back();
-    base::KeyMap& keys = tables_[change.table].keys;
-    row_count_ -= keys.size();
-    RowIds::Bytes bytes;
-    if (change.before.is_empty()) keys.erase(key_of(change));
-    else keys.update(key_of(change), [&](std::optional<std::string_view> /*encoded*/) { return change.before.encode(bytes); });
-    row_count_ += keys.size();
-  }
+  for (auto change = changes_.rbegin(); change != changes_.rend(); ++change) undo(*change);
+  end_transaction();
 }
 
-// The key's last row becomes garbage, and the rows that the key no longer lists must be deleted now.
-void Tables::release_rows(const Change& change) {
-  RowSet& garbage = tables_[change.table].garbage;
-  for (const std::uint64_t id : change.before.all()) {
-    const bool was_garbage = id != change.before.newest();
-    if (change.after.contains(id)) {
-      if (!was_garbage) garbage.insert(id);
-      continue;
-    }
-    if (was_garbage) garbage.erase(id);
-    obsolete_.push_back(id);
-  }
+// The cache has lost the old value, so the row leaves it, and the index gets the old ID.
+void Tables::undo(const Change& change) {
+  const std::string_view key = change.key();
+  if (CachedRow* const cached = cache_->peek(change.table, key)) cache_->erase(*cached);
+  if (change.is_only_cached) return set_newest_row(change.table, key, change.before.newest());
+
+  base::KeyMap& keys = tables_[change.table].keys;
+  row_count_ -= keys.size();
+  RowIds::Bytes bytes;
+  if (change.before.is_empty()) keys.erase(key);
+  else keys.update(key, [&](std::optional<std::string_view> /*encoded*/) { return change.before.encode(bytes); });
+  row_count_ += keys.size();
+  update_garbage(change, true);
+}
+
+void Tables::end_transaction() {
+  changes_.clear();
+  changed_rows_.clear();
 }
 
 // A change makes at most one garbage row, so two deletions for each keep up.
@@ -259,24 +307,25 @@ void Tables::sweep(Table& table) {
 
 void Tables::commit() {
   for (Change& change : changes_) {
-    release_rows(change);
-    if (change.is_put()) {
-      ASSERT(change.after.newest() == next_row_);
+    for (std::size_t i = 0; i < change.before.all().size(); ++i) {
+      if (!change.is_kept[i]) obsolete_.push_back(change.before.all()[i]);
+    }
+    if (change.is_put) {
       note_size(next_row_, change.row.size());
-      backend_.put({sqlite::Bucket::key, next_row_, 0, 0, std::move(change.row)}, nullptr);
+      if (change.large_row) backend_.append_owned(next_row_, std::move(*change.large_row));
+      else backend_.append(next_row_, change.row);
     }
     ++next_row_;
+    if (!change.is_only_cached) sweep(tables_[change.table]);
   }
-  // Only now, because the changes list garbage that must not be deleted twice.
-  for (const Change& change : changes_) sweep(tables_[change.table]);
-  changes_.clear();
+  end_transaction();
 }
 
 void Tables::delete_obsolete_rows() {
   ASSERT(changes_.empty());
   for (const std::uint64_t row : obsolete_) {
     backend_.discard(sqlite::Bucket::key, row);
-    large_rows_.erase(row);
+    if (!large_rows_.empty()) large_rows_.erase(row);
   }
   obsolete_.clear();
 }

@@ -3,52 +3,47 @@
 // Each put appends a row to the store, and never rewrites one. The row that it supersedes becomes garbage, which later writes delete in the
 // order of the row IDs. So a page of SQLite's is read and written once for several deletions, not once for each write to a random key.
 //
-// Deleting any other row costs a whole page, which is worth it only for a large row, or for one whose page is still being written. So a key
-// may have several garbage rows. Erasing the key deletes them all, so no tombstones are needed, and of the rows with the same key the last
-// one counts. Members may delete garbage at different times, because deletions are not part of the state hash.
+// Deleting any other row costs a whole page, which is worth it only for a large row, and costs nothing for one in the store's open
+// batch. So a key may have several garbage rows. Erasing the key deletes them all, so no tombstones are needed, and of the rows with the same
+// key the last one counts. Members may delete garbage at different times, because deletions are not part of the state hash.
+//
+// Invariants, which include the open transaction:
+//   - The index has exactly the keys that exist.
+//   - A cached row has its key's value and newest ID. The index has that ID too, unless the row is ahead of the index.
+//   - The other IDs in the index are garbage, or have been deleted.
 #pragma once
 
 #include <absl/container/btree_map.h>
+#include <bitset>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/byte_arena.h"
 #include "core/base/key_map.h"
 #include "core/base/key_sorter.h"
 #include "core/base/result.h"
+#include "core/service/state/row_cache.h"
+#include "core/service/state/row_format.h"
 #include "core/service/state/row_ids.h"
 #include "core/service/state/row_set.h"
 #include "lockstep/definition.h"
 #include "storage/sqlite/backend.h"
+#include "storage/sqlite/recent_rows.h"
 
 namespace service::inline lockstep_internal {
 
-using lockstep::detail::TableId;
-
-struct RowParts {
-  std::string_view table;
-  std::string_view key;
-  std::string_view value;
-};
-
-std::string encode_row(const RowParts& parts);
-// Splits the value of a row of the bucket `key`. nullopt: it is not a table's row.
-std::optional<RowParts> decode_row(std::string_view row);
-// Whether a row of the bucket `key` has the form of a table's row.
-bool is_table_row(const sqlite::RowView& row);
-// The value in such a row, for sqlite::BackendOptions.
-std::string_view bulk_of(std::string_view row);
-// How many of the newest rows have probably not reached SQLite.
-std::uint64_t recent_row_count(const sqlite::BackendOptions& options);
+using sqlite::ReadKind;
 
 class Tables {
  public:
-  // The tables get their IDs in this order. Tables that exist only in the store get later ones. The last `recent_row_count` rows are
-  // deleted as soon as they are superseded.
-  Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count, std::size_t small_row_bytes_max);
+  // The tables get their IDs in this order. Tables that exist only in the store get later ones. `options` are the backend's. A row above
+  // `small_row_bytes_max` is deleted as soon as it is superseded.
+  Tables(sqlite::Backend& backend, const std::vector<std::string>& names, sqlite::BackendOptions options, std::size_t small_row_bytes_max);
 
   // Call it while the store opens, for each row of the bucket `key` in order. Returns false if the row is not a table's.
   bool load(const sqlite::RowView& row);
@@ -63,13 +58,14 @@ class Tables {
   TableId find_or_add(std::string_view name);
   std::uint64_t row_count() const { return row_count_; }
   std::uint64_t key_memory_bytes() const;
+  const RowCache& cache() const { return *cache_; }
 
   // Reads see the open transaction. A view is valid until the next call.
   std::size_t size(TableId table) const { return tables_[table].keys.size(); }
   bool contains(TableId table, std::string_view key) const { return tables_[table].keys.find(key).has_value(); }
   std::optional<std::string> seek(TableId table, std::string_view key, lockstep::detail::Seek where) const;
   // An error is the disk's.
-  base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key);
+  base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key, ReadKind kind = ReadKind::scan);
   // The size of the stored row if it exceeds `small_row_bytes_max`, without reading it. Requires: the open transaction has no changes.
   std::optional<std::size_t> size_if_large(TableId table, std::string_view key) const;
 
@@ -91,9 +87,8 @@ class Tables {
   template <typename Visit>
   void commit(const Visit& visit) {
     for (const Change& change : changes_) {
-      const RowParts row = *decode_row(change.row);
-      const std::optional<std::string_view> value = change.is_put() ? std::optional(row.value) : std::nullopt;
-      visit(change.table, row.key, value, base::hash64(change.row, change.is_put() ? 0 : 1));
+      const std::optional<std::string_view> value = change.is_put ? std::optional(change.value()) : std::nullopt;
+      visit(TableId{change.table}, change.key(), value, base::hash64(change.row, change.is_put ? 0 : 1));
     }
     commit();
   }
@@ -109,36 +104,53 @@ class Tables {
     RowSet garbage{};
     std::uint64_t swept_to = 0;
   };
+  // A batch has thousands of these, which should stay in the processor's cache.
   struct Change {
-    TableId table = 0;
-    std::string row;  // without a value unless it is a put
-    RowIds before;    // none of them is deleted
-    RowIds after;
+    std::string_view row;                    // without a value unless it is a put
+    std::unique_ptr<std::string> large_row;  // has its bytes, unless `changed_rows_` does
+    std::size_t key_size = 0;
+    std::size_t value_size = 0;
+    RowIds before;  // none of them is deleted
+    std::uint32_t table = 0;
+    std::bitset<kRowsPerKeyMax> is_kept;  // by position in `before`: the row stays as garbage
+    bool is_put = false;
+    bool is_only_cached = false;  // it has left the index alone, and `before` lacks the garbage
 
-    bool is_put() const { return !after.is_empty(); }
+    std::string_view key() const { return {row.data() + row.size() - value_size - key_size, key_size}; }
+    std::string_view value() const { return {row.data() + row.size() - value_size, value_size}; }
   };
 
-  static std::string_view key_of(const Change& change);
   // Returns nullopt if the key does not exist.
   std::optional<std::uint64_t> newest_row(TableId table, std::string_view key) const;
-  base::Result<std::string_view> value_in(std::uint64_t id, TableId table, std::string_view key);
-  RowIds undeleted_rows(TableId table, std::string_view encoded) const;
-  RowIds rows_after_put(const RowIds& before) const;
+  base::Result<std::string_view> value_in(std::uint64_t id, TableId table, std::string_view key, ReadKind kind);
+  bool may_cache(std::string_view key, std::string_view value) const { return key.size() + value.size() <= options_.recent_value_bytes; }
+  void evict_excess(ReadKind kind);
+  void set_newest_row(TableId table, std::string_view key, std::uint64_t id);
+  Change& add_change(TableId table, std::string_view key, std::string_view value);
+  bool is_unwritten(std::uint64_t id) const { return id >= next_row_ || backend_.is_in_open_batch(id); }
+  RowIds undeleted_rows(TableId table, std::string_view encoded, const CachedRow* cached) const;
+  RowIds choose_garbage(Change& change, std::uint64_t id) const;
+  void put_in_index(Change& change, std::uint64_t id, const CachedRow* cached);
+  void update_garbage(const Change& change, bool is_undone);
+  void undo(const Change& change);
   void commit();
-  void release_rows(const Change& change);
+  void end_transaction();
   void sweep(Table& table);
   void note_size(std::uint64_t row, std::size_t bytes);
 
   sqlite::Backend& backend_;
-  const std::uint64_t recent_row_count_;
+  const sqlite::BackendOptions options_;
   const std::size_t small_row_bytes_max_;
+  std::unique_ptr<RowCache> cache_;  // not null; the pointer lets the tables move
+  sqlite::GrowingLimit cache_limit_{options_};
   std::size_t rows_per_key_max_ = 2;
   std::vector<Table> tables_;
   base::KeySorter loaded_;  // while the store opens; each key begins with its table's ID as a varint
   std::string loaded_key_;
   std::uint64_t row_count_ = 0;  // the number of rows in all tables
   std::uint64_t next_row_ = 1;
-  std::vector<Change> changes_;                             // the one at position i has the row ID next_row_ + i
+  std::vector<Change> changes_;  // the one at position i has the row ID next_row_ + i
+  base::ByteArena changed_rows_;
   absl::btree_map<std::uint64_t, std::size_t> large_rows_;  // the sizes of the large rows in the store, by ID
   std::vector<std::uint64_t> obsolete_;                     // rows that delete_obsolete_rows() must delete
 };

@@ -4,8 +4,10 @@
 #include <tuple>
 
 #include "core/base/hash.h"
+#include "core/node/level_list.h"
 #include "core/service/testing/test_script.h"
 #include "property_tests/property.h"
+#include "storage/sqlite/page.h"
 
 namespace service::testing {
 namespace {
@@ -69,7 +71,10 @@ TEST_CASE("scans cover ranges and prefixes in both directions, and tolerate chan
 TEST_CASE("the tables equal a map after restarts and snapshots") {
   ScriptCluster cluster(3);
   cluster.keep_short_logs();
-  for (std::size_t member = 0; member < 3; ++member) cluster[member].options.tuning.store_batch_rows = 4;  // so that few rows are recent
+  for (std::size_t member = 0; member < 3; ++member) {
+    cluster[member].options.tuning.store_batch_rows = 4;  // so that few rows are superseded within their batch
+    cluster[member].options.tuning.store_neighbour_rows = 1;
+  }
   cluster.start();
   std::map<std::string, std::string> model;
   for (std::uint64_t round = 0; round < 4; ++round) {
@@ -99,9 +104,37 @@ TEST_CASE("the tables equal a map after restarts and snapshots") {
   CHECK_EQ(cluster.status(0).errors_size(), 0);
 }
 
+TEST_CASE("a store gets packs only at feature level 22, and then has rows of both kinds") {
+  ScriptCluster cluster(1);
+  const auto format_version = [&] {
+    cluster.sim.run_for(6s);
+    std::byte version{};
+    const auto file = cluster[0].machine.world().disk.open_page_file("store-1/db", io::Open::existing);
+    REQUIRE(file.value()->read(sqlite::kFormatVersionOffset + 3, {&version, 1}).has_value());
+    return static_cast<int>(version);
+  };
+  cluster[0].options.config.understood_level = node::Level::schema_history;
+  cluster.start();
+  cluster.write(0, "put a 1 put b 2 put c 3");
+  CHECK_LT(format_version(), 4);
+
+  cluster[0].crash();
+  cluster[0].options.config.understood_level = node::Level::packs;
+  cluster.start();
+  cluster.sim.run_for(6s);
+  cluster.write(0, "put b 4 put d 5 put e 6");
+  CHECK_EQ(format_version(), 4);
+  cluster.write(0, "erase a erase d");
+  cluster.sim.run_for(6s);
+  cluster[0].crash();
+  cluster.start();
+  CHECK_EQ(cluster.read(0), "b=4 c=3 e=6 ");
+}
+
 TEST_CASE("overwriting rows does not grow the store without bound") {
   ScriptCluster cluster(1);
-  cluster[0].options.tuning.store_batch_rows = 50;  // so that no superseded row is recent
+  cluster[0].options.tuning.store_batch_rows = 50;  // so that no row is superseded within its batch
+  cluster[0].options.tuning.store_neighbour_rows = 1;
   cluster.start();
   for (int i = 0; i < 600; ++i) cluster.write(0, "put " + std::to_string(i * 7 % 100) + " " + std::string(2000, 'x'));
   cluster.sim.run_for(6s);

@@ -76,7 +76,8 @@ std::optional<std::string_view> Transaction::get(TableId table, std::string_view
   budget_.pay(io::Work::operation);
   if (observer_ != nullptr && table < schema_.own_table_count()) observer_->on_read(table, key);
   if (watch_ != nullptr) watch_->set_reading(true);
-  const base::Result<std::optional<std::string_view>> value = tables_.get(table, key);
+  const base::Result<std::optional<std::string_view>> value =
+      tables_.get(table, key, sought_key_ == key ? ReadKind::scan : ReadKind::lookup);
   if (watch_ != nullptr) watch_->set_reading(false);
   if (value) return *value;
   status_ = base::fail(value.error());
@@ -97,8 +98,9 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
   if (table < schema_.own_table_count() && key.size() + value.size() > kRowBytesMax) {
     refuse(lockstep::Code::resource_exhausted, table, "cannot hold a row of more than 64 MiB");
   }
-  if (const std::string fault = row_check_ != nullptr ? row_check_->fault_in(table, value) : ""; !fault.empty()) {
-    refuse(lockstep::Code::internal, table, "cannot store a row that could not be read again: " + fault);
+  if (row_check_ != nullptr && (has_raw_values_ || !row_check_->accepts_serialized(table, value.size()))) {
+    const std::string fault = row_check_->fault_in(table, value);
+    if (!fault.empty()) refuse(lockstep::Code::internal, table, "cannot store a row that could not be read again: " + fault);
   }
   budget_.pay(io::Work::row_added);
   budget_.pay(io::Work::kilobyte, value.size() / 1024);

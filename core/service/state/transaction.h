@@ -40,6 +40,9 @@ class Transaction final : public lockstep::detail::Rows {
   // Returns the status of the functions below when they are called outside run().
   const base::Status& status() const { return status_; }
 
+  // From now on, a put may have any bytes instead of a message that this process has serialized.
+  void expect_raw_values() { has_raw_values_ = true; }
+
   // The author's tables in which the last handler has started a task.
   const std::vector<TableId>& started_tasks() const { return started_tasks_; }
 
@@ -71,6 +74,7 @@ class Transaction final : public lockstep::detail::Rows {
   Tables& tables_;
   io::Budget& budget_;
   bool may_write_ = true;
+  bool has_raw_values_ = false;
   std::vector<TableId> started_tasks_;
   base::Status status_;
   ReadSet* reads_ = nullptr;

@@ -3,6 +3,9 @@
 // Half of the seeds shrink some of the limits. A limit that the plan does not name has the daemon's value.
 #pragma once
 
+#include <algorithm>
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -11,6 +14,22 @@
 #include "sim/plan/plan.h"
 
 namespace sim::inline lockstep_internal {
+
+// A field of `Limits`, whose value is drawn from [first, last).
+template <typename Limits>
+struct LimitRange {
+  std::string_view name;
+  std::uint64_t first;
+  std::uint64_t last;
+  std::uint64_t Limits::*field;
+};
+
+// Returns null if none has the name.
+template <typename Limits, std::size_t kCount>
+const LimitRange<Limits>* find_limit(const std::array<LimitRange<Limits>, kCount>& ranges, std::string_view name) {
+  const auto found = std::ranges::find(ranges, name, &LimitRange<Limits>::name);
+  return found == ranges.end() ? nullptr : &*found;
+}
 
 // Adds to plan.sizes.
 void draw_limit_sizes(io::sim::Decisions& decisions, Plan& plan);

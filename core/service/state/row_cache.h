@@ -1,0 +1,104 @@
+// core/service/state/row_cache.h: the values of recently read rows, by table and key. A put updates its row here, so that a row which is read
+// and written again and again needs neither the index of keys nor the store.
+//
+// It evicts in the order of arrival, but a row that was found since its last turn goes to the end of the queue instead (CLOCK).
+#pragma once
+
+#include <absl/container/flat_hash_set.h>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "core/base/intrusive_list.h"
+#include "lockstep/definition.h"
+
+namespace service::inline lockstep_internal {
+
+using lockstep::detail::TableId;
+
+// Its key and its value follow it in the same allocation, which saves a miss of the processor's cache for each read.
+class CachedRow : public base::ListNode<CachedRow> {
+ public:
+  TableId table() const { return table_; }
+  // The views live until the row changes or leaves the cache.
+  std::string_view key() const { return {bytes(), key_size_}; }
+  std::string_view value() const { return {bytes() + key_size_, value_size_}; }
+
+  std::uint64_t id = 0;            // of the store's row with this value
+  bool is_ahead_of_index = false;  // the index of keys still has an earlier ID in the place of this one
+
+ private:
+  friend class RowCache;
+  char* bytes() { return reinterpret_cast<char*>(this + 1); }
+  const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
+
+  bool was_found_ = false;
+  std::uint32_t table_ = 0;
+  std::uint32_t key_size_ = 0;
+  std::uint32_t value_size_ = 0;
+};
+
+class RowCache {
+ public:
+  // Returns null if the row is not cached. peek() does not count as a use.
+  CachedRow* find(TableId table, std::string_view key);
+  CachedRow* peek(TableId table, std::string_view key) const;
+
+  // The key and the value have less than 4 GiB each. set_value() may move the row.
+  CachedRow& add(TableId table, std::string_view key, std::string_view value);
+  void set_value(CachedRow& row, std::string_view value);
+  // Requires: it is not empty.
+  CachedRow& next_to_evict();
+  void erase(CachedRow& row);
+
+  std::uint64_t row_count() const { return row_count_; }
+  // An estimate, with the hash tables and the allocator's rounding.
+  std::uint64_t memory_bytes() const { return bytes_; }
+
+ private:
+  struct Free {
+    void operator()(CachedRow* row) const;
+  };
+  using OwnedRow = std::unique_ptr<CachedRow, Free>;
+  // A slot has its hash, so that a table grows without reading the rows.
+  struct Slot {
+    std::size_t hash = 0;
+    mutable OwnedRow row;
+  };
+  struct Wanted {
+    Wanted(TableId its_table, std::string_view its_key);
+    std::size_t hash;
+    TableId table;
+    std::string_view key;
+  };
+  struct Hash {
+    using is_transparent = void;
+    std::size_t operator()(const auto& one) const { return one.hash; }
+  };
+  struct Equal {
+    using is_transparent = void;
+    bool operator()(const Slot& slot, const Slot& other) const { return slot.row == other.row; }
+    bool operator()(const Slot& slot, const Wanted& wanted) const {
+      if (slot.hash != wanted.hash) return false;
+      __builtin_prefetch(slot.row->key().data() + sizeof(CachedRow));  // a small row lies in two lines
+      return slot.row->table() == wanted.table && slot.row->key() == wanted.key;
+    }
+  };
+  // Nothing iterates over it, because its order differs between processes.
+  using Slots = absl::flat_hash_set<Slot, Hash, Equal>;
+
+  static std::size_t shard_of(const Wanted& wanted);
+  OwnedRow make_row(TableId table, std::string_view key, std::string_view value);
+
+  std::array<Slots, 256> shards_;          // one hash table of millions of rows would need too long a turn to grow
+  std::vector<std::uint64_t> row_counts_;  // by table; one that is never read needs no search here
+  base::IntrusiveList<CachedRow> queue_;   // all rows; the first is evicted next
+  std::uint64_t row_count_ = 0;
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace service
