@@ -40,7 +40,8 @@ struct Tuning {
   std::uint64_t store_vacuum_pages = 1024;
   base::Duration store_vacuum_delay = std::chrono::seconds(1);
   std::uint64_t store_page_cache_bytes = 64U << 20U;
-  std::uint64_t store_lookup_cache_bytes = 0;  // a service derives it from its memory limit
+  std::uint64_t store_scan_cache_bytes = 8U << 20U;  // twice this is the share of the page cache that a service leaves unused
+  std::uint64_t store_lookup_cache_bytes = 0;        // a service derives it from its memory limit
   std::uint64_t store_bulk_bytes_min = 512;
   std::uint64_t store_pack_bytes = 950;
   std::uint64_t store_volume_bytes = 8U << 20U;

@@ -75,6 +75,7 @@ constexpr std::array kStoreLimits = {
     StoreLimit{"store_batch_delays_max", 1, 4, &node::Tuning::store_batch_delays_max},
     StoreLimit{"store_job_slice_us", 1, 50, &node::Tuning::store_job_slice_us},
     StoreLimit{"store_pack_bytes", 40, 400, &node::Tuning::store_pack_bytes},
+    StoreLimit{"store_scan_cache_bytes", 128, 2048, &node::Tuning::store_scan_cache_bytes},  // a few rows or packs
     StoreLimit{"store_lookup_cache_bytes", 1, 4096, &node::Tuning::store_lookup_cache_bytes},
 };
 
@@ -114,8 +115,6 @@ void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::D
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
   for (const ServiceLimit& limit : kServiceLimits) draw_limit(decisions, limit.name, limit.first, limit.last, plan);
   for (const StoreLimit& limit : kStoreLimits) draw_limit(decisions, limit.name, limit.first, limit.last, plan);
-  // Each cache gets an eighth of this, which is then only a few rows or packs.
-  draw_limit(decisions, "store_page_cache_bytes", 1 << 10, 16 << 10, plan);
   if (decisions.happens("plan-short-sessions", {}, 400'000)) {
     // A client waits a second or more for a response. So a retry rarely finds its session expired, unless sessions are shorter than that.
     const std::uint64_t timeout_max = decisions.happens("plan-sessions-end-before-retries", {}, 500'000) ? 800 : kSessionTimeoutMax;

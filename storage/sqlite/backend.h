@@ -134,8 +134,9 @@ struct BackendOptions {
   std::uint64_t page_cache_bytes = 64U << 20U;  // of the reading connection; a quarter is for rows that were read lately (recent_rows.h),
   std::uint64_t recent_rows = 1U << 14U;        // which are so many at most
   std::uint64_t recent_value_bytes = 16U << 10U;  // a longer value is not kept among them: it costs more to copy than it saves
-  // An application that appends rows caches them by key, with the three limits above. That cache, and the one of packs (recent_packs.h), each
-  // have an eighth of the page cache, and grow by this much more for rows that are looked up.
+  // An application that appends rows caches them by key instead, with the two limits above. That cache, and the one of packs
+  // (recent_packs.h), each have the first of these sizes, and grow by the second for rows that are looked up.
+  std::uint64_t scan_cache_bytes = 8U << 20U;
   std::uint64_t lookup_cache_bytes = 0;
   std::uint64_t cold_row_threads = 4;           // that fetch rows which are not in memory (cold_rows.h); not 0
   std::uint64_t freed_changes = 10'000;         // of a batch that is written: more are freed over several turns

@@ -17,11 +17,11 @@ namespace sqlite::inline lockstep_internal {
 // This cache's share of the page cache size. SQLite gets the rest.
 inline std::uint64_t recent_bytes_max(const BackendOptions& options) { return options.page_cache_bytes / 4; }
 
-// The size limit of a cache of appended rows, or of their packs. It begins at half of that share, and only lookups raise it.
+// The size limit of a cache of appended rows, or of their packs. Only lookups raise it.
 class GrowingLimit {
  public:
   explicit GrowingLimit(const BackendOptions& options)
-      : limit_(recent_bytes_max(options) / 2), limit_max_(limit_ + options.lookup_cache_bytes) {}
+      : limit_(options.scan_cache_bytes), limit_max_(limit_ + options.lookup_cache_bytes) {}
 
   // Returns the limit, now that a read of this kind has brought the cache to `bytes`.
   std::uint64_t after(ReadKind kind, std::uint64_t bytes) {

@@ -57,6 +57,7 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.room_delay = tuning.store_space_delay;
   options.cold_row_threads = tuning.cold_row_threads;
   options.page_cache_bytes = tuning.store_page_cache_bytes;
+  options.scan_cache_bytes = tuning.store_scan_cache_bytes;
   options.lookup_cache_bytes = tuning.store_lookup_cache_bytes;
   options.bulk_bytes_min = tuning.store_bulk_bytes_min;
   options.pack_bytes = tuning.store_pack_bytes;

@@ -191,6 +191,29 @@ TEST_CASE_FIXTURE(RetiringCluster, "an edit erases a task between its steps") {
   CHECK_EQ(rows_of("loops"), 0);
 }
 
+// A handler's own puts of such a type are not checked, because protobuf has serialized them.
+TEST_CASE("an edit cannot store malformed bytes in a table whose messages have only numbers") {
+  struct Numbers : Features {
+    Numbers() : Features(1) {}
+    lockstep::Table<int, lockstep::BlockedEntryRequest> numbers{this, "numbers"};
+  };
+  FeaturesCluster cluster(1, [] { return std::make_unique<Numbers>(); });
+  cluster[0].options.has_edits = true;
+  cluster.start();
+  lockstep::EditRequest edit;
+  edit.set_schema_hash(declared_schema(Schema(cluster[0].make_service())).hash());
+  lockstep::EditRequest::Row& edited = *edit.add_rows();
+  edited.set_table("numbers");
+  edited.set_key(lockstep::detail::encode(1));
+
+  edited.set_value("\x08\xff");
+  const auto refused = cluster.call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", edit);
+  REQUIRE_FALSE(static_cast<bool>(refused));
+  CHECK_NE(refused.error().message.find("is malformed"), std::string::npos);
+  edited.set_value("\x08\x7f");
+  CHECK(static_cast<bool>(cluster.call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", edit)));
+}
+
 TEST_CASE("a member refuses an edit without rows, or with too many rows or bytes") {
   FeaturesCluster cluster(1);
   cluster[0].options.has_edits = true;

@@ -156,7 +156,7 @@ TEST_CASE("a row that is read and written again and again reaches the store once
 
 TEST_CASE("lookups fill the cache up to its limit, and scans only up to a smaller one") {
   sqlite::BackendOptions options;
-  options.page_cache_bytes = 80'000;
+  options.scan_cache_bytes = 10'000;
   options.lookup_cache_bytes = 40'000;
   StoreOfTables store(1000, options);
   for (int i = 0; i < 2000; ++i) store.put(std::to_string(i), "value");
