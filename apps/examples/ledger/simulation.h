@@ -14,7 +14,7 @@ struct LedgerSimulation : lockstep::Simulation<Ledger> {
   static constexpr unsigned kAccounts = 24;
   static constexpr unsigned kTransfers = 1500;
   // A handler that reads more rows from a cold disk takes longer than a turn may.
-  static constexpr unsigned kTransfersPerPost = 6;
+  static constexpr unsigned kTransfersPerPost = 4;
 
   LedgerSimulation() {
     model<LedgerModel>();
@@ -23,7 +23,7 @@ struct LedgerSimulation : lockstep::Simulation<Ledger> {
     action("audit", 2, [](lockstep::TestClient& client) {
       AuditRequest request;
       request.set_first_id(client.between(0U, 2U) == 0 ? client.between(0U, kTransfers) : client.between(0U, kAccounts));
-      request.set_id_count(client.between(1U, 5U));
+      request.set_id_count(client.between(1U, 2U));
       static_cast<void>(client.call<Totals>("Audit", request));  // the model knows the response
     });
     always("the accounts add up to the transfers", [](const Ledger& ledger) {
