@@ -76,7 +76,7 @@ SWITCHED = {
                                       '    return static_cast<void>(sealed_bytes_ += sealed_.back()->written_bytes());\n'
                                       '  }\n  const auto found = rows(bucket).find(id);\n  if (found != '),
     # A read misses the rows of the batch that is being written.
-    'ledger-sealed-rows-not-read': ('storage/sqlite/tail.cc', 'if ((*batch)->appended.covers(id))', 'if (!BUG && (*batch)->appended.covers(id))'),
+    'ledger-sealed-rows-not-read': ('storage/sqlite/tail.cc', 'return batch != sealed_.end() ?', 'return !BUG && batch != sealed_.end() ?'),
     # A batch is committed without its last pack.
     'ledger-last-pack-is-lost': (KEY_TABLE, 'base::Status inserted = insert_pack();\n  if (inserted) inserted',
                                  'if (BUG) packed_.clear();\n  base::Status inserted = insert_pack();\n  if (inserted) inserted'),

@@ -26,15 +26,17 @@ class ByteArena {
     return {copy.data(), copy.size()};
   }
 
-  // One block of the usual size stays for the next use.
+  // The last block stays for the next use, unless it was made for one long string.
   void clear() {
-    const bool keeps_block = !blocks_.empty() && blocks_.front().size == kBlockBytes;
-    blocks_.resize(keeps_block ? 1 : 0);
-    free_ = keeps_block ? std::span(blocks_.front().bytes.get(), kBlockBytes) : std::span<char>();
+    const bool keeps_block = !blocks_.empty() && blocks_.back().size <= kBlockBytesMax;
+    blocks_.erase(blocks_.begin(), blocks_.end() - (keeps_block ? 1 : 0));
+    free_ = keeps_block ? std::span(blocks_.back().bytes.get(), blocks_.back().size) : std::span<char>();
   }
 
  private:
-  static constexpr std::size_t kBlockBytes = 64U << 10U;
+  // Blocks double in size, so that an arena with few bytes needs little memory.
+  static constexpr std::size_t kBlockBytesMin = 256;
+  static constexpr std::size_t kBlockBytesMax = 64U << 10U;
 
   struct Block {
     std::unique_ptr<char[]> bytes;  // NOLINT(modernize-avoid-c-arrays): a vector would fill it with zeros
@@ -42,7 +44,8 @@ class ByteArena {
   };
 
   void add_block(std::size_t size_min) {
-    const std::size_t size = std::max(kBlockBytes, size_min);
+    const std::size_t usual_size = blocks_.empty() ? kBlockBytesMin : std::min(2 * blocks_.back().size, kBlockBytesMax);
+    const std::size_t size = std::max(usual_size, size_min);
     blocks_.push_back({std::make_unique_for_overwrite<char[]>(size), size});  // NOLINT(modernize-avoid-c-arrays)
     free_ = {blocks_.back().bytes.get(), size};
   }

@@ -16,9 +16,8 @@ void AppendedRows::add_owned(std::uint64_t id, std::string value) {
 void AppendedRows::add_view(std::uint64_t id, std::string_view value) {
   ASSERT(!value.empty());
   if (values_.empty()) first_id_ = id;
-  const std::uint64_t next_id = first_id_ + values_.size();
-  ASSERT(id >= next_id);
-  if (id > next_id) values_.resize(id - first_id_);
+  ASSERT(id >= end_id());
+  if (id > end_id()) values_.resize(id - first_id_);
   values_.push_back(value);
   ++count_;
   value_bytes_ += value.size();

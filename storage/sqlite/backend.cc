@@ -89,6 +89,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   }
   void use_volumes() { uses_volumes_ = true; }
   void use_packs() { uses_packs_ = true; }
+  std::shared_ptr<void> retire() { return std::make_shared<RecentPacks>(std::exchange(packs_, {})); }
   void withhold_batches(bool withholds) {
     withholds_batches_ = withholds;
     if (!withholds) pump();
@@ -143,7 +144,9 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
 
   void pump();
   bool is_hurried() const { return tail_->taken_batch() < hurried_batch_; }
+  bool is_log_waiting() const { return durable_.applied < wanted_durable_; }
   Pace job_pace() const;
+  void time_job(io::Timed what, base::Duration elapsed, base::Duration rested);
   void write_batch();
   bool needs_space() const { return !shrinking_.is_empty() || refuses_data_ || is_tight(); }
   bool begin_cleaning();
@@ -315,7 +318,7 @@ void Backend::Impl::on_retry_timer() {
 
 void Backend::Impl::close(io::Completion& done) {
   ASSERT(closed_ == nullptr);
-  // Tools read the files of a stopped member, which should lack no more than the last delay's entries.
+  // Tools read the files of a stopped member. Unless the store is busy, those then lack only the last delay's entries.
   if (batch_timer_.is_armed() && dropped_count_ > 0) {
     hurry();
     flush_is_due_ = true;
@@ -469,7 +472,9 @@ void Backend::Impl::pump() {
   if (may_scrub()) return scrub();
   if (begin_cleaning()) return;
   if (tail_->has_sealed() && !withholds_batches_) {
-    if (must_checkpoint_first() || std::exchange(must_begin_wal_anew_, false)) checkpoint();
+    // Under load another batch is always waiting, and the log would fill up. On a full disk, a batch may be what frees space.
+    const bool frees_log = is_log_waiting() && stored_ > durable_.applied && !told_no_space_;
+    if (frees_log || must_checkpoint_first() || std::exchange(must_begin_wal_anew_, false)) checkpoint();
     else write_batch();
   } else if (checkpoint_is_due_ && (!waits_for_sources_ || (sync_is_due_ && stored_ > durable_.applied))) {
     checkpoint();
@@ -480,9 +485,16 @@ void Backend::Impl::pump() {
 // The more batches wait, the less it rests.
 Pace Backend::Impl::job_pace() const {
   constexpr std::array<std::int64_t, 4> kRestByWaitingBatches = {6, 6, 3, 1};
+  constexpr std::int64_t kBatchDelaysOfRest = 4;
   const std::size_t waiting = tail_->sealed_count();
-  if (is_hurried() || needs_space() || waiting >= kRestByWaitingBatches.size()) return {};
-  return {options_.job_slice, kRestByWaitingBatches[waiting]};
+  const bool is_behind = waiting >= kRestByWaitingBatches.size() || wal_bytes() > options_.wal_bytes_max;
+  if (is_behind || is_hurried() || is_log_waiting() || needs_space()) return {};
+  return {options_.job_slice, kRestByWaitingBatches[waiting], kBatchDelaysOfRest * options_.batch_delay};
+}
+
+// Operators take these times for those of the disk.
+void Backend::Impl::time_job(io::Timed what, base::Duration elapsed, base::Duration rested) {
+  world_.observer.measures().add(what, std::max(elapsed - rested, base::Duration()));
 }
 
 void Backend::Impl::write_batch() {
@@ -498,7 +510,7 @@ void Backend::Impl::write_batch() {
 
 void Backend::Impl::on_batch_written() {
   ASSERT(stage_ == Stage::writing);
-  world_.observer.measures().add(io::Timed::store_commit, world_.clock.now() - batch_began_);
+  time_job(io::Timed::store_commit, world_.clock.now() - batch_began_, batch_job_.rested());
   measure(batch_job_.space());
   // The rows leave the tail now, so the reader must not go on in a transaction begun before they came.
   if (batch_job_.status()) reader_->end_transaction();
@@ -517,7 +529,7 @@ void Backend::Impl::forget_batch() {
     ask_for_end_of_turn();
     stored_ = retired_.back()->applied.index;
     // A checkpoint may have ended since want_durable(), without the entries that were still in memory.
-    if (durable_.applied < wanted_durable_) {
+    if (is_log_waiting()) {
       checkpoint_is_due_ = true;
       sync_is_due_ = true;
     }
@@ -611,7 +623,7 @@ void Backend::Impl::checkpoint() {
 void Backend::Impl::on_checkpointed() {
   ASSERT(stage_ == Stage::checkpointing);
   const base::Result<bool> covered = checkpoint_job_.covered();
-  world_.observer.measures().add(io::Timed::store_checkpoint, world_.clock.now() - checkpoint_began_);
+  time_job(io::Timed::store_checkpoint, world_.clock.now() - checkpoint_began_, checkpoint_job_.rested());
   count_shrunk_pages();
   sizes_ = writer_->sizes();
   measure(checkpoint_job_.space());
@@ -884,6 +896,8 @@ void Backend::open(const base::StoreMark& mark, base::LogIndex first_kept, RowVi
 }
 
 void Backend::close(io::Completion& done) { impl_->close(done); }
+
+std::shared_ptr<void> Backend::retire() { return impl_->retire(); }
 
 void Backend::use_volumes() { impl_->use_volumes(); }
 void Backend::use_packs() { impl_->use_packs(); }

@@ -130,6 +130,7 @@ void BatchJob::run() {
   call.set_pace(pace_);
   status_ = writer_->limit_wal(wal_bytes_max_);
   if (status_) status_ = trimmed_if_full(*store_, writer_->write(*batch_));
+  rested_ = call.rested();
   space_ = writer_->space(*store_);
 }
 
@@ -155,7 +156,12 @@ void CheckpointJob::prepare(Store& store, Writer& writer, std::uint64_t vacuum_p
 }
 
 void CheckpointJob::run() {
-  checkpoint();
+  {
+    Call call(*store_, "store/checkpoint", writer_->meta().applied.index.value());
+    call.set_pace(pace_);
+    checkpoint();
+    rested_ = call.rested();
+  }
   space_ = writer_->space(*store_);
   if (!covered_ || !*covered_ || !space_ || space_->wal_bytes <= wal_bytes_max_) return;
   const Call call(*store_, "store/give-back", writer_->meta().applied.index.value());
@@ -171,8 +177,6 @@ bool CheckpointJob::has_room_to_grow() const {
 }
 
 void CheckpointJob::checkpoint() {
-  Call call(*store_, "store/checkpoint", writer_->meta().applied.index.value());
-  call.set_pace(pace_);
   // A vacuum goes through `-wal`. A full disk may have room there only for a smaller one, or for none and yet for the checkpoint.
   for (std::uint64_t pages = vacuum_pages_; pages > 0; pages /= 4) {
     const Call attempt(*store_, "store/vacuum", writer_->meta().applied.index.value());  // the error of one must not outlive it

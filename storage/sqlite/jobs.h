@@ -81,6 +81,7 @@ class BatchJob final : public io::Job {
   void visit_results(io::ResultVisitor& visitor) override;
   const base::Status& status() const { return status_; }
   const std::optional<Space>& space() const { return space_; }  // behind it
+  base::Duration rested() const { return rested_; }
 
  private:
   JobListener& listener_;
@@ -89,6 +90,7 @@ class BatchJob final : public io::Job {
   const Batch* batch_ = nullptr;
   std::uint64_t wal_bytes_max_ = 0;
   Pace pace_;
+  base::Duration rested_{};
   base::Status status_;
   std::optional<Space> space_;
 };
@@ -128,6 +130,7 @@ class CheckpointJob final : public io::Job {
   // The database file found no room to grow.
   const std::optional<base::Error>& shortage() const { return shortage_; }
   const std::optional<Space>& space() const { return space_; }  // behind it
+  base::Duration rested() const { return rested_; }
 
  private:
   void checkpoint();
@@ -139,6 +142,7 @@ class CheckpointJob final : public io::Job {
   std::uint64_t vacuum_pages_ = 0;
   std::uint64_t wal_bytes_max_ = 0;
   Pace pace_;
+  base::Duration rested_{};
   base::Result<bool> covered_ = false;
   std::optional<base::Error> shortage_;
   std::optional<Space> space_;

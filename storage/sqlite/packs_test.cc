@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/base/hash.h"
+#include "io/measure_list.h"
 #include "storage/sqlite/pack_format.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/recent_packs.h"
@@ -197,6 +198,43 @@ TEST_CASE("closing writes a batch that has waited for more than one delay") {
   store.member().close();
   store.reopen();
   CHECK_EQ(store.member().applied(), 30);
+}
+
+TEST_CASE("the log can be truncated while a snapshot is read, although a batch is always waiting") {
+  using std::chrono::milliseconds;
+  AppendingMember store(appending_options());
+  store.append(10);
+  REQUIRE(store.member().run_until_durable());
+  const auto snapshot = store.backend().take_snapshot();
+  REQUIRE(snapshot.has_value());
+  store.member().node().disk_faults().write = {milliseconds(5), milliseconds(5)};
+  for (int i = 0; i < 300; ++i) {
+    store.append(1);
+    store.backend().want_durable();  // as a replica does whose log is nearly full
+    store.run_for(milliseconds(2));
+  }
+  CHECK_GT(store.member().mark().applied.value(), 100);
+}
+
+TEST_CASE("a job rests for at most four batch delays, which do not count as the time of its commit") {
+  using std::chrono::microseconds;
+  struct Times {
+    base::Duration elapsed, measured;
+  };
+  const auto write_one_batch = [](base::Duration job_slice) {
+    BackendOptions options = appending_options();
+    options.job_slice = job_slice;
+    options.batch_delay = microseconds(2000);
+    AppendingMember store(options);
+    store.append(30'000);  // without a limit, the rests would take over 20 ms
+    base::Duration elapsed{};
+    for (; store.backend().stored_batch() == 0; elapsed += microseconds(100)) store.run_for(microseconds(100));
+    return Times{elapsed, store.member().node().world().observer.measures().of(io::Timed::store_commit).sum()};
+  };
+  const Times unpaced = write_one_batch({});
+  const Times paced = write_one_batch(microseconds(50));
+  CHECK(std::chrono::abs(paced.elapsed - unpaced.elapsed - microseconds(8000)) < microseconds(600));
+  CHECK(std::chrono::abs(paced.measured - unpaced.measured) < microseconds(600));
 }
 
 TEST_CASE("a malformed pack is reported as damage") {

@@ -1,5 +1,6 @@
 #include "storage/sqlite/tail.h"
 
+#include <algorithm>
 #include <iterator>
 #include <limits>
 #include <utility>
@@ -147,13 +148,11 @@ const Change* Tail::find_at_or_after(Bucket bucket, std::uint64_t from) const {
   return found == rows(bucket).end() ? nullptr : found->second.change;
 }
 
-// Recent rows are read most often.
+// Thousands of batches may wait for disk space.
 std::optional<std::string_view> Tail::find_appended(std::uint64_t id) const {
   if (open_->appended.covers(id)) return open_->appended.find(id);
-  for (auto batch = sealed_.rbegin(); batch != sealed_.rend(); ++batch) {
-    if ((*batch)->appended.covers(id)) return (*batch)->appended.find(id);
-  }
-  return std::nullopt;
+  const auto batch = std::ranges::partition_point(sealed_, [id](const std::unique_ptr<Batch>& one) { return one->appended_end <= id; });
+  return batch != sealed_.end() ? (*batch)->appended.find(id) : std::nullopt;
 }
 
 std::optional<RowView> Tail::find_appended_at_or_after(std::uint64_t from) const {
@@ -169,6 +168,7 @@ void Tail::seal() {
   ASSERT(!entry_is_open_);
   ASSERT(!open_is_empty());
   const base::EntryId applied = open_->applied;
+  open_->appended_end = std::max(open_->appended.end_id(), sealed_.empty() ? 0 : sealed_.back()->appended_end);
   sealed_bytes_ += open_->written_bytes();
   sealed_memory_bytes_ += open_->memory_bytes();
   sealed_.push_back(std::move(open_));

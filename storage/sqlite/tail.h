@@ -39,6 +39,7 @@ struct Batch {
   std::uint64_t bytes = 0;     // of `changes`
   std::uint64_t neighbour_count = 0;  // the discards that lie beside an earlier one
   AppendedRows appended;
+  std::uint64_t appended_end = 0;  // once it is sealed: above the appended IDs of this batch and the earlier ones in the tail
   base::Hash128 rows_delta;  // what putting and erasing does to the sum of all rows; discards and appended rows not included
   base::EntryId applied;     // the last entry whose changes are in
   base::Hash128 state;       // after it

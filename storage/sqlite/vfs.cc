@@ -285,9 +285,12 @@ void Call::wait() {
 }
 
 void Call::pay(base::Duration work) {
-  if (pace_.slice == base::Duration() || pace_.rest_per_work == 0) return;
+  if (pace_.slice == base::Duration() || rested_ >= pace_.rest_max) return;
   work_ += work;
-  if (work_ >= pace_.slice) store_.disk().rest(pace_.rest_per_work * std::exchange(work_, {}));
+  if (work_ < pace_.slice) return;
+  const base::Duration rest = pace_.rest_per_work * std::exchange(work_, {});
+  store_.disk().rest(rest);
+  rested_ += rest;
 }
 
 void Call::order_invocation() {

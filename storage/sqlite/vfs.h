@@ -20,6 +20,7 @@ namespace sqlite::inline lockstep_internal {
 struct Pace {
   base::Duration slice{};
   std::int64_t rest_per_work = 0;
+  base::Duration rest_max{};  // in all, because the loop cannot make a running job hurry
 };
 
 // What this thread does with SQLite at the moment. Everything that may reach the disk happens within one:
@@ -45,6 +46,7 @@ class Call {
   void set_pace(const Pace& pace) { pace_ = pace; }
   // Work has fixed prices, as in the loop's budget, so that a job rests at the same places in every world.
   void pay(base::Duration work);
+  base::Duration rested() const { return rested_; }
 
   // For the VFS.
   static Call* current();
@@ -74,6 +76,7 @@ class Call {
   std::uint64_t fetched_ = 0;
   Pace pace_;
   base::Duration work_{};  // since the last rest
+  base::Duration rested_{};
   Call* const outer_;
 };
 

@@ -209,7 +209,7 @@ TEST_CASE("an edit cannot store malformed bytes in a table whose messages have o
   edited.set_value("\x08\xff");
   const auto refused = cluster.call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", edit);
   REQUIRE_FALSE(static_cast<bool>(refused));
-  CHECK_NE(refused.error().message.find("is malformed"), std::string::npos);
+  CHECK_NE(refused.error().message.find("does not have the types"), std::string::npos);
   edited.set_value("\x08\x7f");
   CHECK(static_cast<bool>(cluster.call<lockstep::EditResponse>(0, "/lockstep.Edits/Apply", edit)));
 }

@@ -76,11 +76,11 @@ class RowCache {
     std::string_view key;
   };
   struct Hash {
-    using is_transparent = void;
+    using is_transparent = void;  // NOLINT(readability-identifier-naming): Abseil's name
     std::size_t operator()(const auto& one) const { return one.hash; }
   };
   struct Equal {
-    using is_transparent = void;
+    using is_transparent = void;  // NOLINT(readability-identifier-naming): Abseil's name
     bool operator()(const Slot& slot, const Slot& other) const { return slot.row == other.row; }
     bool operator()(const Slot& slot, const Wanted& wanted) const {
       if (slot.hash != wanted.hash) return false;

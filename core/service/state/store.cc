@@ -1,5 +1,6 @@
 #include "core/service/state/store.h"
 
+#include <tuple>
 #include <utility>
 
 #include "core/service/evolution/comparison.h"
@@ -14,6 +15,11 @@ Store::Store(const io::World& world, const sqlite::BackendOptions& options, io::
       declared_(declared),
       tables_(backend(), schema.table_names(), options, limits.small_row_bytes_max),
       key_index_(schema.definition().keys) {}
+
+std::shared_ptr<void> Store::retire() {
+  using Retired = std::tuple<Tables, KeyIndex, std::shared_ptr<void>>;
+  return std::make_shared<Retired>(std::move(tables_), std::move(key_index_), backend().retire());
+}
 
 bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredSchema& declared) {
   return version > 0 && version < declared.oldest_version && (stored == nullptr || stored->oldest_version < declared.oldest_version);

@@ -39,9 +39,7 @@ class Store final : public node::Store {
   // Call it at the end of each entry that changed either.
   void write_header();
 
-  std::shared_ptr<void> retire() override {
-    return std::make_shared<std::pair<Tables, KeyIndex>>(std::move(tables_), std::move(key_index_));
-  }
+  std::shared_ptr<void> retire() override;
 
  private:
   void on_row(const sqlite::RowView& row) override;
