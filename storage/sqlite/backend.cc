@@ -485,11 +485,12 @@ void Backend::Impl::pump() {
 // The more batches wait, the less it rests.
 Pace Backend::Impl::job_pace() const {
   constexpr std::array<std::int64_t, 4> kRestByWaitingBatches = {6, 6, 3, 1};
-  constexpr std::int64_t kBatchDelaysOfRest = 4;
   const std::size_t waiting = tail_->sealed_count();
   const bool is_behind = waiting >= kRestByWaitingBatches.size() || wal_bytes() > options_.wal_bytes_max;
-  if (is_behind || is_hurried() || is_log_waiting() || needs_space()) return {};
-  return {options_.job_slice, kRestByWaitingBatches[waiting], kBatchDelaysOfRest * options_.batch_delay};
+  if (is_behind || is_hurried() || needs_space()) return {};
+  // A log that waits has three eighths of its limit left.
+  const std::int64_t delays_of_rest = is_log_waiting() ? 1 : 4;
+  return {options_.job_slice, kRestByWaitingBatches[waiting], delays_of_rest * options_.batch_delay};
 }
 
 // Operators take these times for those of the disk.
