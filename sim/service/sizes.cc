@@ -74,7 +74,7 @@ constexpr std::array kStoreLimits = {
     StoreLimit{"store_neighbour_rows", 1, 5, &node::Tuning::store_neighbour_rows},
     StoreLimit{"store_batch_delays_max", 1, 4, &node::Tuning::store_batch_delays_max},
     StoreLimit{"store_job_slice_us", 1, 50, &node::Tuning::store_job_slice_us},
-    StoreLimit{"store_pack_bytes", 40, 400, &node::Tuning::store_pack_bytes},
+    StoreLimit{"store_pack_bytes", 120, 1200, &node::Tuning::store_pack_bytes},
     StoreLimit{"store_scan_cache_bytes", 128, 2048, &node::Tuning::store_scan_cache_bytes},  // a few rows or packs
     StoreLimit{"store_lookup_cache_bytes", 1, 4096, &node::Tuning::store_lookup_cache_bytes},
 };

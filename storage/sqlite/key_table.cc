@@ -95,7 +95,9 @@ base::Status KeyTable::put(const RowView& row, bool may_use_volume) {
 }
 
 base::Status KeyTable::pack(const RowView& row, bool may_use_volume) {
-  const bool is_small = row.value.size() < std::min(options_.pack_bytes / 2, options_.bulk_bytes_min);
+  // Each deletion writes its pack again. With fewer rows, that costs more than the pack has saved.
+  constexpr std::uint64_t kRowsPerPackMin = 6;
+  const bool is_small = row.value.size() < std::min(options_.pack_bytes / kRowsPerPackMin, options_.bulk_bytes_min);
   if (!is_small || packed_bytes_ + row.value.size() > options_.pack_bytes) {
     if (base::Status inserted = insert_pack(); !inserted) return inserted;
   }

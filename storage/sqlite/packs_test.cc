@@ -107,7 +107,7 @@ TEST_CASE("appended rows read as a map does, in memory, alone, in packs and in v
     BackendOptions options = appending_options();
     options.batch_rows = 1 + seed % 4 * 10;
     options.neighbour_rows = 1 + seed % 3;
-    options.pack_bytes = 40 + seed * 80;
+    options.pack_bytes = 120 + seed * 240;
     options.scan_cache_bytes = seed % 2 == 0 ? 2U << 10U : 128U << 10U;
     options.job_slice = std::chrono::microseconds(seed % 3 * 20);
     AppendingMember store(options, seed);
