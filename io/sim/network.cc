@@ -64,8 +64,9 @@ Listener::Listener(Life& life, Fabric& fabric, Address address, ListenHandler& h
 
 Listener::~Listener() {
   life_.host.cancel(accept_);
+  // After Node::die() the turn goes on, and the fabric has the port until the crash that follows.
+  if (fabric_.listener(life_.host, address_.port) == this) fabric_.remove_listener(life_.host, address_.port);
   if (life_.is_dead) return;
-  fabric_.remove_listener(life_.host, address_.port);
   for (const std::shared_ptr<Connection>& waiting : backlog_) waiting->crash(1, life_.host.instant(), true);
 }
 

@@ -157,6 +157,24 @@ TEST_CASE("a request through a cut link is repeated, and times out at last") {
   CHECK_EQ(late.closed->detail, "connection timed out");
 }
 
+TEST_CASE("a port refuses connections if its process has died, and has closed it in the rest of that turn") {
+  struct Death final : io::Timer {
+    void on_timer() override {
+      static_cast<void>(pair.server_node.die());
+      pair.server.listener.reset();
+    }
+    Pair pair;
+  } death;
+  io::Clock& clock = death.pair.server_node.world().clock;
+  clock.arm(death, clock.now() + 1ms);
+  death.pair.sim.run_for(2ms);
+
+  TestPeer dialer;
+  dialer.stream = death.pair.client_node.world().network.connect({"m1", 1}, dialer);
+  CHECK(death.pair.sim.run_until([&] { return dialer.closed.has_value(); }, 1s));
+  CHECK_FALSE(dialer.is_connected);
+}
+
 TEST_CASE("where dialing works one way only, the other way is refused or silent, and connections carry both") {
   for (const Dialing dialing : {Dialing::refused, Dialing::silent}) {
     Pair pair;
