@@ -124,11 +124,11 @@ def measure_restarts(options: argparse.Namespace) -> None:
 
 def count_instructions(options: argparse.Namespace) -> None:
     """Counts on all threads of a single member, without the kernel."""
-    slowdown = 20  # The member's clock slows down with it, so that its batches are as large as usual.
+    slowdown = 20  # as in slow_clock.cc
 
     def count(side: Program, batch: int, counts: Path) -> float:
         valgrind = ('valgrind', '-q', '--tool=callgrind', '--instr-atstart=no', '--fair-sched=yes', f'--callgrind-out-file={counts}')
-        clock = ('env', f'LD_PRELOAD={options.faketime}', f'FAKETIME=+0 x{1 / slowdown}')
+        clock = ('env', f'LD_PRELOAD={options.slow_clock.absolute()}')
         with fresh_books(options, Program(side.name, side.path, wrapper=clock + valgrind), 1) as books:
             def control(flag: str) -> None:
                 time.sleep(0.3 * slowdown)  # The store writes its last batch.
@@ -173,7 +173,7 @@ def main() -> None:
     restart.add_argument('--transfers', type=positive, default=2_000_000, help='transfers before the kill')
     counts = add_command('instructions', count_instructions, "count one member's instructions with callgrind")
     counts.add_argument('--transfers', type=positive, default=200_000, help='transfers in batches; a fifth of them are sent singly')
-    counts.add_argument('--faketime', default='/usr/$LIB/faketime/libfaketimeMT.so.1', help="libfaketime, which slows the member's clock")
+    counts.add_argument('slow_clock', metavar='SLOW_CLOCK', type=Path, help='libslow_clock.so, which the build makes of slow_clock.cc')
     counts.add_argument('--profiles', type=Path, help="keep callgrind's files in this directory")
     for command in peers, latency, counts:
         command.add_argument('--containers', type=Path, metavar='CONTAINER_LEDGERD', help='also run the ledger without tables')
