@@ -124,7 +124,7 @@ def measure_restarts(options: argparse.Namespace) -> None:
 
 def count_instructions(options: argparse.Namespace) -> None:
     """Counts on all threads of a single member, without the kernel."""
-    slowdown = 20  # as in slow_clock.cc
+    slowdown = 20  # as in property_tests/bench/slow_clock.cc
 
     def count(side: Program, batch: int, counts: Path) -> float:
         valgrind = ('valgrind', '-q', '--tool=callgrind', '--instr-atstart=no', '--fair-sched=yes', f'--callgrind-out-file={counts}')
@@ -173,7 +173,7 @@ def main() -> None:
     restart.add_argument('--transfers', type=positive, default=2_000_000, help='transfers before the kill')
     counts = add_command('instructions', count_instructions, "count one member's instructions with callgrind")
     counts.add_argument('--transfers', type=positive, default=200_000, help='transfers in batches; a fifth of them are sent singly')
-    counts.add_argument('slow_clock', metavar='SLOW_CLOCK', type=Path, help='libslow_clock.so, which the build makes of slow_clock.cc')
+    counts.add_argument('slow_clock', metavar='SLOW_CLOCK', type=Path, help='build/property_tests/libslow_clock.so')
     counts.add_argument('--profiles', type=Path, help="keep callgrind's files in this directory")
     for command in peers, latency, counts:
         command.add_argument('--containers', type=Path, metavar='CONTAINER_LEDGERD', help='also run the ledger without tables')

@@ -1,4 +1,4 @@
-// apps/examples/bench/slow_clock.cc: a preloaded library that slows the monotonic clocks down about as much as callgrind slows a member.
+// property_tests/bench/slow_clock.cc: a preloaded library that slows the monotonic clocks down about as much as callgrind slows a member.
 //
 // Otherwise the store's timer would end its batches after far fewer rows than usual. libfaketime hangs in a program with jemalloc.
 #include <sys/syscall.h>
@@ -9,7 +9,7 @@
 
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
 extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
-  constexpr std::int64_t kSlowdown = 20;  // as in ledger.py
+  constexpr std::int64_t kSlowdown = 20;  // as in apps/examples/bench/ledger.py
   constexpr std::int64_t kSecond = 1'000'000'000;
   const auto result = static_cast<int>(::syscall(SYS_clock_gettime, clock, time));
   if (result != 0 || (clock != CLOCK_MONOTONIC && clock != CLOCK_MONOTONIC_COARSE)) return result;
