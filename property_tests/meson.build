@@ -141,7 +141,7 @@ test('admin_service', python, suite: 'process', timeout: 300, args: admin_test +
 test('admin_tokens', needs, suite: 'process', timeout: 300, args: with_ordersd + admin_test + [ordersd_exe, 'Rights.test_bearer_tokens'])
 test('admin_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_7 + admin_test + [etcd_3_7])
 # For apps/examples/bench/ledger.py.
-shared_library('slow_clock', 'bench/slow_clock.cc', override_options: ['b_sanitize=none'])
+shared_library('slow_clock', 'bench/slow_clock.cc')
 bench_users_test = [files('interop/bench_users_test.py'), lockstep_exe]
 test('bench_users', python, suite: 'process', timeout: 300, args: bench_users_test + [lockstepd_exe])
 test('bench_users_etcd', needs, suite: 'long', timeout: 300,
