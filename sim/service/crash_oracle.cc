@@ -78,10 +78,11 @@ void CrashOracle::on_handler_returned(const std::string& member, base::LogIndex 
 }
 
 // Each member may crash once before it learns that the handler is disabled. Other faults may lose a few of the records.
-void CrashOracle::on_crash_outside_log(std::string_view handler) {
-  if (++crashes_outside_log_[std::string(handler)] <= machine_count_) return;
-  if (crashes_outside_log_[std::string(handler)] <= 3 * machine_count_ + 4 && findings_.exempt(Exemption::repeated_crashes_outside_log))
-    return;
+// A process ignores the record of another build, which may have had a bug that it lacks.
+void CrashOracle::on_crash_outside_log(std::string_view handler, std::uint64_t build) {
+  const std::uint32_t count = ++crashes_outside_log_[std::string(handler)][build];
+  if (count <= machine_count_) return;
+  if (count <= 3 * machine_count_ + 4 && findings_.exempt(Exemption::repeated_crashes_outside_log)) return;
   findings_.safety(kName, "a handler keeps killing members, and is not disabled (" + std::string(handler) + ")");
 }
 

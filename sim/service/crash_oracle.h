@@ -57,7 +57,7 @@ class CrashOracle {
   // The member's process has this build. Call it only if the membership never changes.
   void on_build(const std::string& member, std::uint64_t build) { builds_[member] = build; }
   void on_enable_requested(const std::string& handler) { enabled_.insert(handler); }
-  void on_crash_outside_log(std::string_view handler);
+  void on_crash_outside_log(std::string_view handler, std::uint64_t build);
 
   void on_death_without_record(std::uint32_t member, const ::service::CrashRecord& place);
   // The handler has returned, but its write is not stored. So it returns again after each such death, which does not clear them.
@@ -90,12 +90,12 @@ class CrashOracle {
   base::LogIndex term_began_;
   std::map<std::pair<base::LogIndex, std::uint64_t>, base::LogIndex> confirmed_errors_;  // with the index of the confirmation
   std::map<std::string, std::pair<base::LogIndex, base::LogIndex>> absences_;  // the commit index before and after each member's last one
-  std::map<std::string, std::uint32_t, std::less<>> crashes_outside_log_;      // by handler, since it was last enabled
-  std::map<std::string, std::uint64_t> builds_;                                // of each member's last process
-  std::map<std::string, std::set<std::uint64_t>> first_crash_builds_;          // by handler
-  std::set<std::string> enabled_;                                              // the handlers that may have been enabled before
-  std::map<std::pair<std::uint32_t, Place>, int> deaths_;                      // without a record, by member
-  std::map<std::pair<std::uint32_t, Place>, int> open_deaths_;                 // those since the place has last returned there
+  std::map<std::string, std::map<std::uint64_t, std::uint32_t>> crashes_outside_log_;  // by handler and build, since its last enabling
+  std::map<std::string, std::uint64_t> builds_;                                        // of each member's last process
+  std::map<std::string, std::set<std::uint64_t>> first_crash_builds_;                  // by handler
+  std::set<std::string> enabled_;                                                      // the handlers that may have been enabled before
+  std::map<std::pair<std::uint32_t, Place>, int> deaths_;                              // without a record, by member
+  std::map<std::pair<std::uint32_t, Place>, int> open_deaths_;                         // those since the place has last returned there
   std::map<std::uint32_t, std::pair<std::uint64_t, int>>
       series_;                                                  // the handler of a member's last deaths outside the log, and their number
   std::set<std::pair<std::uint32_t, Place>> storing_;           // the places with a death after their return

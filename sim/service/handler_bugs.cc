@@ -122,7 +122,7 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
   } else if (write_crash_record(disk, *handler.record)) {  // the disk has its own faults
     note.memory = {};
     crashes_.on_deaths_settled(member);
-    if (!handler.record->is_of_entry()) crashes_.on_crash_outside_log(handler.name);
+    if (!handler.record->is_of_entry()) crashes_.on_crash_outside_log(handler.name, handler.record->build);
   } else {
     crashes_.on_death_without_record(member, *handler.record);
   }
