@@ -19,12 +19,15 @@ namespace {
 
 constinit AllocatorMessages allocator_messages;
 
+void add_allocator_message(void* /*opaque*/, const char* text) { allocator_messages.add(text); }
+
 }  // namespace
 
-// jemalloc calls this instead of writing to stderr.
+// jemalloc calls this instead of writing to stderr. A shared jemalloc uses this definition, even before main() begins. A static one
+// replaces it with its own, so the daemon also assigns the variable.
 extern "C" {
 extern void (*malloc_message)(void*, const char*);
-void (*malloc_message)(void*, const char*) = [](void* /*opaque*/, const char* text) { allocator_messages.add(text); };
+[[gnu::weak]] void (*malloc_message)(void*, const char*) = add_allocator_message;
 }
 
 namespace {
@@ -74,6 +77,7 @@ Daemon::Daemon(const Settings& settings, const Host& host, const io::real::DataD
                  renews_, handover.renewals}),
       server_(recorder_.surroundings().world, member.make_application(recorder_.surroundings().world, recorder_.surroundings().config),
               *this, recorder_.surroundings().names, recorder_.surroundings().finder) {
+  if (malloc_message == nullptr) malloc_message = add_allocator_message;
   handover_.sockets.is_collecting = false;
   world_.network().use_kept_sockets(handover_.sockets);
   if (options_.shares_ports) world_.network().share_ports();

@@ -1,12 +1,9 @@
 #include "core/base/hash.h"
 
+#define XXH_INLINE_ALL
 #include <xxhash.h>
-#if defined(__x86_64__)
-#include <immintrin.h>
-#endif
-#if defined(__x86_64__) && __has_include(<xxh_x86dispatch.h>)
-#include <xxh_x86dispatch.h>  // in its place: the widest vectors that the machine has. The numbers are the same.
-#endif
+
+#include "core/base/wide_xxh3.h"
 
 namespace base::inline lockstep_internal {
 
@@ -17,18 +14,16 @@ std::string padded(std::uint64_t value) {
   return out;
 }
 
-// Debian's build of xxHash returns with the upper halves of the AVX registers in use. Each later change between SSE and AVX instructions
-// then stalls the processor, for longer than it takes to hash a small row.
+// Returns the widest vectors that the processor has, or null if the portable code is as fast.
+const WideXxh3* wide_xxh3_for([[maybe_unused]] std::size_t size) {
 #if defined(__x86_64__)
-__attribute__((target("avx"))) void zero_upper_halves() { _mm256_zeroupper(); }
-
-void end_vector_use(std::size_t hashed_bytes) {
   constexpr std::size_t kScalarBytesMax = 240;  // XXH3 uses vectors only above this
-  if (hashed_bytes > kScalarBytesMax && __builtin_cpu_supports("avx") != 0) zero_upper_halves();
-}
-#else
-void end_vector_use(std::size_t /*hashed_bytes*/) {}
+  if (size <= kScalarBytesMax) return nullptr;
+  if (__builtin_cpu_supports("avx512f") != 0) return &kXxh3Avx512;
+  if (__builtin_cpu_supports("avx2") != 0) return &kXxh3Avx2;
 #endif
+  return nullptr;
+}
 }  // namespace
 
 void Hash128::add(const Hash128& other) {
@@ -45,14 +40,16 @@ void Hash128::remove(const Hash128& other) {
 std::string to_text(const Hash128& hash) { return padded(hash.high) + padded(hash.low); }
 
 std::uint64_t hash64(std::string_view bytes, std::uint64_t seed) {
-  const std::uint64_t hash = XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
-  end_vector_use(bytes.size());
-  return hash;
+  if (const WideXxh3* wide = wide_xxh3_for(bytes.size())) return wide->hash64(bytes.data(), bytes.size(), seed);
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 
 Hash128 hash128(std::string_view bytes, std::uint64_t seed) {
+  if (const WideXxh3* wide = wide_xxh3_for(bytes.size())) {
+    const WideXxh3::Halves hash = wide->hash128(bytes.data(), bytes.size(), seed);
+    return {hash.high, hash.low};
+  }
   const XXH128_hash_t hash = XXH3_128bits_withSeed(bytes.data(), bytes.size(), seed);
-  end_vector_use(bytes.size());
   return {hash.high64, hash.low64};
 }
 
