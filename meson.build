@@ -27,6 +27,9 @@ add_project_arguments(cpp.get_supported_arguments(
   language: 'cpp')
 if get_option('dassert')
   add_project_arguments('-DLOCKSTEP_DASSERT', '-D_GLIBCXX_ASSERTIONS', language: 'cpp')
+elif meson.version().version_compare('>=1.4')
+  # These versions of Meson define it in every build without NDEBUG.
+  add_project_arguments('-U_GLIBCXX_ASSERTIONS', language: 'cpp')
 endif
 if get_option('fuzzers')
   if cpp.get_id() != 'clang' or not get_option('b_sanitize').contains('address')
@@ -34,6 +37,11 @@ if get_option('fuzzers')
   endif
   # libFuzzer follows what runs; its main() is linked into the fuzzers alone.
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
+endif
+# ./test makes warnings errors, but only with the compilers whose warnings we have seen.
+tested_compilers = {'gcc': ['12', '14'], 'clang': ['14', '18']}
+if get_option('tested_werror') and cpp.version().split('.')[0] in tested_compilers.get(cpp.get_id(), [])
+  add_project_arguments('-Werror', language: 'cpp')
 endif
 # GCC 12 reports false positives in optimised standard-library code.
 if cpp.get_id() == 'gcc'
@@ -48,7 +56,7 @@ light_optimization = get_option('optimization') in ['2', '3'] ? ['optimization=1
 
 # In another project (docs/operating/install.md) only those libraries are built that its programs link. `unity` is of the whole build there, so each
 # library asks for it; and warnings of a compiler that nobody tried here are no errors.
-is_subproject = meson.is_subproject()
+is_subproject = meson.is_subproject() or get_option('for_cmake')
 library_options = is_subproject ? ['unity=on', 'unity_size=80', 'werror=false'] : []
 library_settings = {
   'include_directories': root_inc,
@@ -68,7 +76,7 @@ endif
 keeps_lines = get_option('test_lines') or get_option('debug') or get_option('b_sanitize') != 'none'
 without_lines = keeps_lines ? declare_dependency() : declare_dependency(compile_args: '-g0', link_args: '-Wl,--strip-debug')
 
-xxhash_dep = dependency('libxxhash')
+xxhash_dep = dependency('libxxhash', include_type: 'system').partial_dependency(compile_args: true)  # only its header
 sqlite_dep = dependency('sqlite3', include_type: 'system')
 nghttp2_dep = dependency('libnghttp2', include_type: 'system')
 crypto_dep = dependency('libcrypto', include_type: 'system')
@@ -94,7 +102,7 @@ else
   # test is optimised. Where a debugger stops for a failed assertion is all that DOCTEST_CONFIG_SUPER_FAST_ASSERTS changes.
   test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep, without_lines],
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
-  python = find_program('/usr/bin/python3', 'python3')  # Debian's own sees the modules that the tests need
+  python = find_program(get_option('python'), 'python3')
   simulate = find_program('property_tests/simulate.sh')
   needs = find_program('property_tests/needs.sh')
 endif
@@ -121,10 +129,14 @@ subdir('sim/node')
 subdir('sim/service')
 subdir('sim/etcd')
 subdir('apps')
-if is_subproject
+if meson.is_subproject()
   # Under these names the installed package has them too (apps/packages/meson.build).
   if yaml_dep.found()
-    meson.override_dependency('lockstep-service', public_service_dep)
+    meson.override_dependency('lockstep-service', declare_dependency(dependencies: [public_service_dep, allocator_dep]))
+    meson.override_dependency('lockstep-service-no-allocator', public_service_dep)
+    if not allocator_dep.found()
+      warning('Without jemalloc a service needs about a third more CPU time. Install libjemalloc-dev to use it.')
+    endif
   else
     message('The dependencies lockstep-service and lockstep-simulation are not available. Install libyaml-dev to use them.')
   endif
@@ -136,7 +148,7 @@ if is_subproject
   meson.override_dependency('lockstep', declare_dependency(dependencies: [plain_server_dep, io_real_dep]))
   meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [plain_server_dep, runs_dep]))
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
-else
+elif not is_subproject
   subdir('property_tests')
   subdir('docs/site')
 endif

@@ -18,8 +18,8 @@ serve_lib = static_library('lockstep_serve', 'jwt_authenticator.cc', 'serve.cc',
   kwargs: judge_settings, dependencies: serve_deps)
 serve_dep = declare_dependency(link_with: serve_lib, include_directories: root_inc, dependencies: serve_deps)
 
-# Sanitizers bring an allocator of their own, and another project chooses its own.
-allocator_dep = get_option('b_sanitize') == 'none' and not is_subproject ? dependency('jemalloc') : []
+# Sanitizers bring an allocator of their own.
+allocator_dep = get_option('b_sanitize') == 'none' ? dependency('jemalloc', required: not is_subproject) : declare_dependency()
 daemon_dep = declare_dependency(dependencies: [serve_dep, allocator_dep])
 
 # Tests that use etcd's flags are in apps/lockstepd.

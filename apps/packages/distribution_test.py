@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the files of the tarball and the image, the maintainer scripts and lockstep_add_proto(), without building any package.
+"""Checks the files of the image, the maintainer scripts and lockstep_add_proto(), without building any package.
 
 usage: distribution_test.py LOCKSTEPD LOCKSTEP
 """
@@ -17,7 +17,6 @@ sys.path[:0] = [str(HERE), str(HERE.parents[1] / 'property_tests/interop')]
 from fresh_root import FreshRoot  # noqa: E402
 from licences import COMPILED_IN, package_of  # noqa: E402
 from make_image import make_root  # noqa: E402
-from make_packages import add_programs  # noqa: E402
 from mounts import enter_namespace  # noqa: E402
 
 PROGRAMS = [Path(program).resolve() for program in sys.argv[1:3]]
@@ -49,16 +48,6 @@ class BundledLibrariesTest(unittest.TestCase):
             self.assertGreater((share / 'doc' / package / 'copyright').stat().st_size, 0)
         for name in ('Apache-2.0', 'GPL-3'):  # the copyright files of OpenSSL and libstdc++ only refer to these
             self.assertGreater((share / 'common-licenses' / name).stat().st_size, 0)
-
-    def test_the_tarball_has_all_libraries_but_glibcs_and_their_licences(self) -> None:
-        add_programs(PROGRAMS, self.folder)
-        bundled = {path.name for path in (self.folder / 'lib').glob('*.so*')}
-        needed = {name for program in PROGRAMS for name in self.libraries_of(program)}
-        self.assertIn('libresolv.so.2', needed - bundled)
-        self.assertEqual({package_of(name) for name in needed - bundled}, {'libc6'})
-        self.check_licences(self.folder / 'share', {package_of(name) for name in bundled})
-        for program in PROGRAMS:
-            subprocess.run([self.folder / 'bin' / program.name, '--version'], stdout=subprocess.DEVNULL, check=True)
 
     def test_the_image_has_the_licences_of_its_files(self) -> None:
         for program in PROGRAMS:
@@ -109,7 +98,8 @@ class AddProtoTest(unittest.TestCase):
             cmake_minimum_required(VERSION 3.21)
             project(shop CXX)
             find_package(PkgConfig)
-            pkg_check_modules(LockstepProtobuf REQUIRED IMPORTED_TARGET protobuf)
+            pkg_check_modules(Protobuf REQUIRED IMPORTED_TARGET protobuf)
+            add_library(Lockstep::protobuf ALIAS PkgConfig::Protobuf)
             include("{HERE}/cmake/LockstepProto.cmake")
             lockstep_add_proto(shop ROOT shop shop/shop.proto)
             lockstep_add_proto(order ROOT orders orders/order.proto)

@@ -6,14 +6,26 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The programs and the static library contain code from the headers of these packages.
-COMPILED_IN = ('libabsl-dev', 'libcxxopts-dev', 'libexpected-dev', 'nlohmann-json3-dev')
+COMPILED_IN = ('libabsl-dev', 'libcxxopts-dev', 'libexpected-dev', 'libxxhash-dev', 'nlohmann-json3-dev')
 COMMON_LICENCES = Path('/usr/share/common-licenses')
+
+
+def owner_of(pattern: str) -> str:
+    """Returns the Debian package that has a file whose path matches the pattern."""
+    found = subprocess.run(['dpkg-query', '--search', pattern], stdout=subprocess.PIPE, text=True, check=True).stdout
+    return next(line for line in found.splitlines() if '-cross:' not in line).partition(':')[0]
 
 
 def package_of(library: str) -> str:
     """Returns the Debian package that has the shared library with this file name."""
-    found = subprocess.run(['dpkg-query', '--search', f'*-linux-gnu/{library}'], stdout=subprocess.PIPE, text=True, check=True).stdout
-    return next(line for line in found.splitlines() if '-cross:' not in line).partition(':')[0]
+    return owner_of(f'*-linux-gnu/{library}')
+
+
+def source_of(package: str) -> tuple[str, str]:
+    """Returns the name and the version of an installed package's source package."""
+    query = ['dpkg-query', '--show', '--showformat=${source:Package} ${source:Version}\n', package]
+    name, version = subprocess.check_output(query, text=True).split()[:2]
+    return name, version
 
 
 def copy_licences(packages: Iterable[str], share: Path) -> None:

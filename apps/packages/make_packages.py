@@ -5,19 +5,20 @@ usage: make_packages.py BUILD VERSION
 """
 import json
 import os
-import re
 import shutil
 import subprocess
 import sys
-import tarfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from commit import commit
-from licences import COMPILED_IN, copy_licences, package_of
+from debian_depends import abi_of_headers, libraries_of_services, shared_libraries
+from licences import COMPILED_IN, copy_licences
+from tarball import make_tarball
 
 HERE = Path(__file__).parent
 MAINTAINER = 'The Lockstep authors <lockstep@localhost>'
+PROGRAMS = ('lockstepd', 'lockstep')
 
 
 @dataclass
@@ -45,8 +46,8 @@ PACKAGES = (
             'Saves, verifies and restores backups, benchmarks any etcd server, and runs whole clusters in a deterministic simulator.'),
     Package('liblockstep-dev', 'libdevel', ('usr/include/*', 'usr/lib/*-linux-gnu*/*'), 'framework for replicated state machines',
             'Headers and a static library that provide Raft, a WAL, snapshots, transport and a simulator for your own state machine.',
-            ['libabsl-dev', 'libcrypt-dev', 'libexpected-dev', 'libnghttp2-dev', 'libprotobuf-dev', 'librapidcheck-dev', 'libsqlite3-dev',
-             'libssl-dev', 'libxxhash-dev', 'libyaml-dev', 'pkg-config', 'protobuf-compiler', 'zlib1g-dev'],
+            ['libcrypt-dev', 'libjemalloc-dev', 'libnghttp2-dev', 'libsqlite3-dev', 'libssl-dev', 'libxxhash-dev', 'libyaml-dev',
+             'pkg-config', 'protobuf-compiler', 'zlib1g-dev'],
             'lockstep, g++, cmake | meson, make, doctest-dev'),
 )
 
@@ -73,18 +74,17 @@ def install(build: Path, into: Path) -> None:
         path.write_text(text.replace('/usr/local/etc', '/etc').replace('/usr/local', '/usr'), encoding='utf-8')
 
 
-def shared_libraries(folder: Path, programs: list[Path]) -> list[str]:
-    """Returns the packages that provide the programs' shared libraries, according to dpkg-shlibdeps."""
-    if not programs:
-        return []
-    (folder / 'debian').mkdir()
-    (folder / 'debian/control').write_text('Source: lockstep\n\nPackage: lockstep\nArchitecture: any\n', encoding='utf-8')
-    said = run('dpkg-shlibdeps', '-O', *programs, cwd=folder)
-    shutil.rmtree(folder / 'debian')
-    return said.strip().removeprefix('shlibs:Depends=').split(', ')
+def dependencies(package: Package, build: Path) -> list[str]:
+    # The ordinary programs link the same libraries as a user's service does.
+    ordinary = [build / 'apps' / name / name for name in PROGRAMS]
+    if package.name == 'liblockstep-dev':
+        return shared_libraries(ordinary) + abi_of_headers() + package.depends
+    if package.name == 'lockstep':
+        return libraries_of_services(ordinary) + package.depends
+    return shared_libraries([build / 'apps/packages/debian' / package.name]) + package.depends
 
 
-def make_package(package: Package, tree: Path, version: str, into: Path) -> Path:
+def make_package(package: Package, build: Path, tree: Path, version: str, into: Path) -> Path:
     root = into / package.name
     for pattern in package.paths:
         found = sorted(tree.glob(pattern))
@@ -102,7 +102,6 @@ def make_package(package: Package, tree: Path, version: str, into: Path) -> Path
     documents.mkdir(parents=True)
     shutil.copy2(HERE.parent.parent / 'LICENSE', documents / 'copyright')
     copy_licences(COMPILED_IN, documents / 'third-party')
-    depends = shared_libraries(into, sorted(root.glob('usr/bin/*'))) + package.depends
     control = root / 'DEBIAN'
     control.mkdir()
     size = sum(path.stat().st_size for path in root.rglob('*') if path.is_file()) // 1024
@@ -114,7 +113,7 @@ def make_package(package: Package, tree: Path, version: str, into: Path) -> Path
         'Priority': 'optional',
         'Maintainer': MAINTAINER,
         'Installed-Size': str(size),
-        'Depends': ', '.join(depends),
+        'Depends': ', '.join(dependencies(package, build)),
         'Recommends': package.recommends,
         'Description': f'{package.summary}\n {package.description}\n .\n Built from commit {commit()}.',
     }
@@ -127,48 +126,19 @@ def make_package(package: Package, tree: Path, version: str, into: Path) -> Path
     return Path(run('dpkg-deb', '--root-owner-group', '--build', root, into).split("'")[-2])
 
 
-def add_programs(programs: list[Path], root: Path) -> None:
-    """Adds the programs to the tarball's `root`, with their libraries and the licences of those. A wrapper script sets the library path."""
-    (root / 'lib/programs').mkdir(parents=True)
-    (root / 'bin').mkdir()
-    libraries: set[Path] = set()
-    for program in programs:
-        shutil.copy2(program, root / 'lib/programs' / program.name)
-        shutil.copy2(HERE / 'start.sh', root / 'bin' / program.name)
-        (root / 'bin' / program.name).chmod(0o755)
-        libraries.update(Path(path) for path in re.findall(r'=> (/\S+)', run('ldd', program)))
-    packages = set(COMPILED_IN)
-    for library in libraries:
-        # The parts of glibc use each other's private symbols, so all of them must come from the machine that runs the programs.
-        if (package := package_of(library.name)) != 'libc6':
-            shutil.copy2(library, root / 'lib' / library.name)
-            packages.add(package)
-    copy_licences(packages, root / 'share')
-
-
-def make_tarball(tree: Path, version: str, into: Path) -> Path:
-    name = f'lockstep-{version}-{os.uname().machine}'
-    root = into / name
-    add_programs([tree / 'usr/bin/lockstepd', tree / 'usr/bin/lockstep'], root)
-    shutil.copytree(tree / 'usr/share/man', root / 'share/man')
-    shutil.copy2(tree / 'etc/lockstep/lockstepd.yml', root / 'lockstepd.yml')
-    shutil.copy2(HERE.parent.parent / 'LICENSE', root / 'LICENSE')
-    (root / 'VERSION').write_text(f'{version} (commit {commit()})\n', encoding='utf-8')
-    with tarfile.open(into / (name + '.tar.gz'), 'w:gz') as archive:
-        archive.add(root, name)
-    return into / (name + '.tar.gz')
-
-
 def main() -> None:
-    build, version = Path(sys.argv[1]), sys.argv[2]
+    build, version = Path(sys.argv[1]).resolve(), sys.argv[2]
     into = build / 'packages'
     shutil.rmtree(into, ignore_errors=True)
     work = into / 'work'
     work.mkdir(parents=True)
     os.umask(0o022)
     install(build, work / 'tree')
-    made = [make_package(package, work / 'tree', version, work) for package in PACKAGES]
-    made.append(make_tarball(work / 'tree', version, work))
+    for name in PROGRAMS:
+        run('strip', '-o', work / 'tree/usr/bin' / name, build / 'apps/packages/debian' / name)
+
+    made = [make_package(package, build, work / 'tree', version, work) for package in PACKAGES]
+    made.append(make_tarball([build / 'apps/packages/static' / name for name in PROGRAMS], work / 'tree', version, work))
     for path in made:
         print(path.rename(into / path.name))
     shutil.rmtree(work)

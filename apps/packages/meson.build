@@ -36,22 +36,10 @@ install_data('lockstep.sysusers', rename: 'lockstep.conf', install_dir: get_opti
 install_data('lockstepd.yml', install_dir: get_option('sysconfdir') / 'lockstep')
 
 # --- the framework ------------------------------------------------------------------------------------
-# One archive with the objects of all these libraries; symbols_test.py finds a missing one. Meson could bundle them itself, but version 1.0
-# miscounts the objects of a unity library whose number of files is a multiple of the unity size.
-framework_lib = custom_target('framework', output: 'liblockstep.a', install: true, install_dir: get_option('libdir'),
-  command: [python, files('merge_archives.py'), find_program('ar'), '@OUTPUT@', '@INPUT@'],
-  input: [
-    base_lib, api_lib, io_lib, io_real_lib, wal_lib, sqlite_backend_lib, raft_lib, replica_lib, rpc_lib, peer_lib, node_lib,
-    public_lib, sessions_lib, service_lib, service_client_lib, service_messages_lib,
-    cli_lib, flight_files_lib, settings_lib, release_lib, shell_lib, serve_lib, endpoint_lib, client_lib, archive_lib, commands_lib,
-    # The linker takes a template's instance from the first object that has it. So what a service's daemon does not need comes last.
-    plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib,
-    reference_lib, unit_run_lib,
-    io_sim_lib, sim_lib, sim_node_lib, sim_service_lib, sim_etcd_lib, runs_lib, incident_lib, simulation_lib, property_lib,
-  ])
+subdir('framework')
+framework_lib = custom_target('framework', output: 'liblockstep.a', input: framework_libs, command: merge_archives,
+  install: true, install_dir: get_option('libdir'))
 test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe])
-framework_requires = ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree',
-  'absl_flat_hash_map', 'absl_symbolize']
 
 # The public headers have an include directory of their own, so that a service does not see core/, io/ and sim/.
 public_subdir = 'lockstep/public'
@@ -61,16 +49,20 @@ foreach header : run_command(python, files('framework_headers.py'), meson.projec
 endforeach
 install_headers('../../lockstep/sessions.proto', subdir: public_subdir / 'lockstep')
 
-# In a subproject these names select libraries (see the top-level meson.build). Once installed, they differ only in their include directories.
+# In a subproject these names select libraries (see the top-level meson.build). Once installed, they differ only in their include directories,
+# and in the allocator.
+allocator_requires = get_option('b_sanitize') == 'none' ? ['jemalloc'] : []
 foreach name, what : {
   'lockstep-service': 'the daemon and the client of replicated services',
+  'lockstep-service-no-allocator': 'lockstep-service without jemalloc',
   'lockstep-simulation': 'the simulator and the property tests of replicated services',
   'lockstep': 'a framework for replicated state machines, and its simulator',
   'lockstep-sim': 'the simulator of replicated state machines',
   'lockstep-etcd': 'simulated clusters of etcd, and workloads on them',
 }
-  is_low_level = name not in ['lockstep-service', 'lockstep-simulation']
-  import('pkgconfig').generate(name: name, description: what, version: version_text, requires: framework_requires,
+  is_low_level = name not in ['lockstep-service', 'lockstep-service-no-allocator', 'lockstep-simulation']
+  import('pkgconfig').generate(name: name, description: what, version: version_text,
+    requires: (name == 'lockstep-service' ? allocator_requires : []) + framework_requires,
     subdirs: [public_subdir] + (is_low_level ? ['lockstep'] : []),
     libraries: ['-L${libdir}', '-llockstep', '-lrapidcheck', '-lresolv', '-pthread'])
 endforeach
@@ -81,26 +73,33 @@ foreach name : ['LockstepConfig.cmake', 'LockstepConfigVersion.cmake']
     configuration: {
       'version': version_text,
       'requires': ' '.join(framework_requires),
+      'allocator': ' '.join(allocator_requires),
       'libdir': get_option('prefix') / get_option('libdir'),
       'includedir': get_option('prefix') / get_option('includedir'),
       'public_subdir': public_subdir,
     })
 endforeach
-install_data('cmake/LockstepProto.cmake', install_dir: cmake_dir)
+install_data('cmake/LockstepProto.cmake', 'cmake/LockstepTargets.cmake', install_dir: cmake_dir)
 
 test('public_headers', python, args: [files('public_headers_test.py'), cpp.cmd_array()], suite: 'tree')
 
 # --- packages -----------------------------------------------------------------------------------------
+relink = [python, files('relink.py')]
+subdir('static')
+subdir('debian')
 installed_targets = [lockstepd_exe, lockstep_exe, framework_lib, generated_help]
+packaged_targets = installed_targets + static_programs + debian_programs
 # Tests discard their packages, and strong compression would take longer than the rest of making them.
 quick_packages = {'DPKG_DEB_COMPRESSOR_LEVEL': '0'}
 packages = run_target('packages',
   command: [python, files('make_packages.py'), meson.project_build_root(), version_text],
-  depends: installed_targets)
-test('packages', python, suite: 'promise', timeout: 1200, priority: 1, depends: installed_targets, env: quick_packages,
+  depends: packaged_targets)
+test('packages', python, suite: 'promise', timeout: 1200, priority: 1, depends: packaged_targets, env: quick_packages,
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
 test('commit', python, suite: 'tree', args: files('commit_test.py'))
 test('distribution', python, suite: 'promise', timeout: 300, args: [files('distribution_test.py'), lockstepd_exe, lockstep_exe])
+test('static', python, suite: 'promise', timeout: 300, args: [files('static/static_test.py'), static_programs])
+test('cmake_source', python, suite: 'promise', timeout: 300, args: files('cmake/source_build_test.py'))
 
 # A user's project on the installed framework, with this build's compiler.
 test('own_project', python, suite: 'promise', timeout: 600, depends: installed_targets,
@@ -112,8 +111,15 @@ image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.
 run_target('image-root', command: [python, files('make_image.py'), 'root', image_arguments], depends: [lockstepd_exe, lockstep_exe])
 run_target('image', command: [python, files('make_image.py'), 'archive', image_arguments], depends: [lockstepd_exe, lockstep_exe])
 test('image', python, suite: 'long', timeout: 600, depends: [lockstepd_exe, lockstep_exe], args: [files('image_test.py'), image_arguments])
-test('new_image', python, suite: 'long', timeout: 1800, is_parallel: false, depends: installed_targets,
+test('new_image', python, suite: 'long', timeout: 1800, is_parallel: false, depends: packaged_targets,
   args: [files('new_image_test.py'), meson.project_build_root(), version_text])
 
-# Builds a fresh clone, and a third-party project that uses it as a subproject.
-test('source', python, suite: 'long', timeout: 2400, is_parallel: false, args: [files('source_test.py'), meson.project_source_root(), lockstep_exe])
+# Builds a fresh clone, and third-party projects that build it from source.
+test('source', python, suite: 'long', timeout: 7200, is_parallel: false, args: [files('source_test.py'), meson.project_source_root(), lockstep_exe])
+
+# ./run and ./test on other systems, each in a root file system of its own.
+foreach name, case : {'debian_12': 'Debian12', 'debian_13': 'Debian13', 'without_root': 'WithoutRoot'}
+  test(name, python, suite: 'long', timeout: 7200, is_parallel: false, args: [files('systems_test.py'), case])
+endforeach
+test('packages_on_debian_13', python, suite: 'long', timeout: 600, is_parallel: false, depends: packaged_targets, env: quick_packages,
+  args: [files('other_release_test.py'), meson.project_build_root(), version_text])

@@ -15,9 +15,9 @@ from member import ServerProcess, free_port  # noqa: E402
 TIMEOUT_SECONDS = 60
 
 
-def code_block(language: str) -> str:
+def code_block(language: str, containing: str = '') -> str:
     page = (ROOT / 'docs/operating/install.md').read_text(encoding='utf-8')
-    [block] = re.findall(rf'```{language}\n(.*?)```', page, re.DOTALL)
+    [block] = [block for block in re.findall(rf'```{language}\n(.*?)```', page, re.DOTALL) if containing in block]
     return str(block)
 
 
@@ -56,6 +56,8 @@ def check_new_project(test: unittest.TestCase, project: Path, command: Callable[
     test.assertIn(' lockstep::serve(', symbols)
     test.assertIn(' io::real::', symbols)
     test.assertEqual(re.findall(r'^\w+ \w ((?:io::sim|sim|etcd|rc)::.*)', symbols, re.MULTILINE), [])
+
+    test.assertIn('libjemalloc', output('readelf', '--dynamic', 'build/hit_countd'))
 
     clients, peers = ([f'http://127.0.0.1:{free_port()}' for _ in range(3)] for _ in range(2))
     cluster = ','.join(f'm{i}={url}' for i, url in enumerate(peers))

@@ -136,6 +136,23 @@ class PackagesTest(unittest.TestCase):
         for name in ('lockstepd', 'lockstep', 'liblockstep-dev'):
             self.assertIn(f'Built from commit {commit}.', subprocess.check_output(['dpkg-deb', '--field', package(name)], text=True))
 
+    def test_the_tools_package_brings_the_libraries_of_a_service(self) -> None:
+        depends = subprocess.check_output(['dpkg-deb', '--field', package('lockstep'), 'Depends'], text=True)
+        self.assertIn('libjemalloc2', depends)
+        self.assertRegex(depends, r'libabsl\d+ [^,]*\| base-files')
+
+    def test_the_framework_refuses_other_versions_of_its_libraries(self) -> None:
+        self.install(package('liblockstep-dev'))
+        status = self.root.path / 'var/lib/dpkg/status'
+        installed = status.read_text(encoding='utf-8')
+        for name in ('libabsl-dev', 'libprotobuf-dev', 'librapidcheck-dev'):
+            version = rf'(?s)(Package: {name}\n.*?\nVersion: \S+)(-\S+)'
+            status.write_text(re.sub(version, r'\1\2+deb99u1', installed, count=1), encoding='utf-8')
+            self.install(package('liblockstep-dev'))
+            status.write_text(re.sub(version, r'\1.1-1', installed, count=1), encoding='utf-8')
+            with self.assertRaisesRegex(RuntimeError, f'depends on {name} \\(<<'):
+                self.install(package('liblockstep-dev'))
+
     def test_the_tool_has_a_unit_for_the_archiver(self) -> None:
         self.install(package('lockstep'))
         self.root.run('systemd-analyze', 'verify', '/usr/lib/systemd/system/lockstep-archive.service')
@@ -145,8 +162,7 @@ class PackagesTest(unittest.TestCase):
             archive.extractall(self.root.path / 'run/tarball')
         [folder] = (self.root.path / 'run/tarball').iterdir()
         self.assertIn('etcd Version', self.root.run(f'/run/tarball/{folder.name}/bin/lockstepd', '--version'))
-        self.assertEqual(list(folder.glob('lib/libresolv*')), [])
-        self.assertTrue((folder / 'share/doc/zlib1g/copyright').exists())
+        self.assertEqual(sorted(path.name for path in folder.iterdir()), ['LICENSE', 'NOTICE', 'VERSION', 'bin', 'lockstepd.yml', 'share'])
         for name in ('lockstepd', 'lockstep', 'liblockstep-dev'):
             files = subprocess.check_output(['dpkg-deb', '--contents', package(name)], text=True)
             self.assertIn(f'/usr/share/doc/{name}/third-party/doc/nlohmann-json3-dev/copyright', files)
@@ -174,7 +190,7 @@ class PackagesTest(unittest.TestCase):
         self.install(package('liblockstep-dev'), package('lockstep'))
         self.root.run('env', '-C', '/run', 'lockstep', 'new', 'hit-count')
         project = self.root.path / 'run/hit-count'
-        listed = code_block('cmake').replace('tally', 'hit_count').splitlines()
+        listed = code_block('cmake', 'find_package(Lockstep REQUIRED)').replace('tally', 'hit_count').splitlines()
         self.assertLessEqual(set(listed), set((project / 'CMakeLists.txt').read_text(encoding='utf-8').splitlines()))
         self.assertNotIn('warning', self.build_with_cmake('/run/hit-count'))
         self.assertIn('0 tests failed out of 4', self.root.run('ctest', '--test-dir', '/run/hit-count/build'))

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Builds from source in empty directories: a fresh clone serves requests, and another project uses the framework as a Meson subproject.
+"""Builds from source in empty directories: a fresh clone serves requests, and other projects build the framework with Meson and CMake.
 
-usage: source_test.py SOURCE_ROOT LOCKSTEP
+usage: source_test.py SOURCE_ROOT LOCKSTEP [TEST...]
 """
 import json
 import os
@@ -18,7 +18,7 @@ import grpc
 
 from own_project import check_new_project, code_block, copy_seats
 
-ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:])
+ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:3])
 sys.path.insert(0, str(ROOT / 'property_tests/interop'))
 import member  # noqa: E402
 
@@ -27,6 +27,7 @@ member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 3600
 TIMEOUT_SECONDS = 60
 COMPILATIONS_MAX = 20  # the libraries of lockstepd are not among them
 SETUP = ('meson', 'setup', 'build', '--wrap-mode=forcefallback')  # Meson would prefer an installed package
+CMAKE_CACHE_OPTIONS = ['-DCMAKE_CXX_COMPILER_LAUNCHER=ccache'] if shutil.which('ccache') else []
 
 
 def run(*command: str | Path, cwd: Path) -> str:
@@ -86,6 +87,15 @@ class SourceTest(unittest.TestCase):
         self.assertNotRegex(run('ninja', '-C', 'build', cwd=project), '(core|sim)/etcd')
         check_new_project(self, project, lambda *words: list(words))
 
+    def test_a_new_project_fetches_the_framework_with_cmake(self) -> None:
+        run(LOCKSTEP, 'new', 'hit-count', '--lockstep-url', self.url, cwd=self.folder)
+        project = self.folder / 'hit-count'
+        run('cmake', '-B', 'build', '-DCMAKE_DISABLE_FIND_PACKAGE_Lockstep=ON', *CMAKE_CACHE_OPTIONS, cwd=project)
+        self.assertNotRegex(run('cmake', '--build', 'build', '-j2', cwd=project), '(core|sim)/etcd')
+        self.assertIn('0 tests failed out of 4', run('ctest', '--test-dir', 'build', cwd=project))
+        check_new_project(self, project, lambda *words: list(words))
+        self.assertNotRegex(run('cmake', '--build', 'build', cwd=project), 'Compiling|Linking')
+
     def take_a_seat(self, program: Path) -> None:
         port = member.free_port()
         command = [str(program), '1', f'127.0.0.1:{port}', f'1=127.0.0.1:{member.free_port()}', str(self.folder / 'data')]
@@ -96,4 +106,4 @@ class SourceTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -55,7 +55,7 @@ class SymbolsTest(unittest.TestCase):
     def test_no_library_is_missing(self) -> None:
         undefined = symbols('--undefined-only') - symbols('--defined-only')
         self.assertEqual(sorted(symbol for symbol in undefined if owner(symbol) in RESERVED | GENERATED), [],
-                         'add their library to framework_lib in apps/packages/meson.build')
+                         'add their library to framework_parts in apps/packages/framework/meson.build')
 
     def test_no_new_project_is_named_like_a_namespace_of_the_library(self) -> None:
         with tempfile.TemporaryDirectory() as folder:

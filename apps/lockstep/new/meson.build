@@ -22,5 +22,6 @@ foreach template, path : {
 }
   templates += '{"' + path + '", R"template(' + import('fs').read('template' / template + '.in') + ')template"},\n'
 endforeach
+system_names = run_command(python, files('system_names.py'), find_program('nm'), cpp.cmd_array(), check: true).stdout().strip()
 new_sources = files('new_command.cc', 'project_name.cc') + [
-  configure_file(input: 'templates.cc.in', output: 'templates.cc', configuration: {'templates': templates})]
+  configure_file(input: 'templates.cc.in', output: 'templates.cc', configuration: {'templates': templates, 'system_names': system_names})]

@@ -31,12 +31,35 @@ base::Result<std::string> repository_url(const runs::Flags& flags) {
   if (!flags.is_given("lockstep-url")) return std::string();
   const std::string url = flags.text("lockstep-url");
   if (std::none_of(url.begin(), url.end(), [](unsigned char c) { return c < ' '; })) {
-    // Meson runs git in another directory, so a relative path would not work.
+    // CMake and Meson run git in another directory, so a relative path would not work.
     std::error_code error;
     if (std::filesystem::is_directory(url, error)) return "file://" + std::filesystem::canonical(url, error).string();
     if (url.find(':') != std::string::npos) return url;
   }
   return runs::usage_error("--lockstep-url takes a git URL, or the directory of a clone");
+}
+
+std::string cmake_string(std::string_view text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\' || c == '$') out += '\\';
+    out += c;
+  }
+  return out + '"';
+}
+
+// Returns the lines of CMake that define Lockstep's targets.
+std::string find_lockstep(const std::string& url) {
+  if (url.empty()) return "find_package(Lockstep REQUIRED)";
+  constexpr std::string_view kLines =
+      R"(# Without the package, CMake builds Lockstep from source. Replace `main` with a release's tag to keep the version.
+find_package(Lockstep QUIET)
+if(NOT Lockstep_FOUND)
+  include(FetchContent)
+  FetchContent_Declare(lockstep GIT_REPOSITORY @url@ GIT_TAG main GIT_SHALLOW TRUE)
+  FetchContent_MakeAvailable(lockstep)
+endif())";
+  return with_placeholder_filled(kLines, "@url@", cmake_string(url));
 }
 
 base::Status create_project_directory(const std::filesystem::path& path) {
@@ -74,10 +97,11 @@ base::Result<int> run_new(const runs::Flags& flags) {
     std::string text = with_placeholder_filled(file.text, "@name@", *name);
     text = with_placeholder_filled(text, "@label@", kubernetes_name(*name));
     text = with_placeholder_filled(text, "@url@", *url);
+    text = with_placeholder_filled(text, "@find_lockstep@", find_lockstep(*url));
     const base::Status created = create_project_file(directory / with_placeholder_filled(file.path, "@name@", *name), text);
     if (!created) return base::fail(created.error());
   }
-  const char* const build = url->empty() ? "cmake -B build && cmake --build build -j2" : "meson setup build && meson compile -C build";
+  const char* const build = "cmake -B build && cmake --build build -j2";
   std::printf("Created %s. To build and simulate it:\n\n  cd %s\n  %s\n  build/%s_sim sim --seeds 1..20\n\n", directory.c_str(),
               directory.c_str(), build, name->c_str());
   std::puts("README.md there shows how to run three members, and how to deploy them.");
@@ -97,7 +121,7 @@ runs::Command new_command() {
           "campaign. The directory must be missing or empty.\n"
           "NAME consists of lower-case letters, digits, `-` and `_`. With `_` for `-`, it also names the C++ namespace, the protobuf "
           "package and the programs.",
-      .flags = {{"lockstep-url", "URL", "Lockstep's git repository, which Meson builds if liblockstep-dev is not installed"}},
+      .flags = {{"lockstep-url", "URL", "Lockstep's git repository, which CMake or Meson builds if liblockstep-dev is not installed"}},
       .example = "new tally",
       .exit_codes = "0 the project was created; 2 invalid command line, or the project could not be written.",
       .run = run_new};

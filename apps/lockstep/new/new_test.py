@@ -35,7 +35,10 @@ class NewTest(unittest.TestCase):
         self.assertIn('build/hit_count2_sim sim', self.new('hit-count2', '--lockstep-url', url).stdout)
         texts = [path.read_text(encoding='utf-8').replace('@name@', 'hit_count2').replace('@url@', url) for path in TEMPLATES.iterdir()]
         files = self.files()
-        self.assertCountEqual(files.values(), [text.replace('@label@', 'hit-count2') for text in texts])
+        cmake = files.pop('hit-count2/CMakeLists.txt')
+        self.assertIn(f'FetchContent_Declare(lockstep GIT_REPOSITORY "{url}" ', cmake)
+        self.assertNotIn('@', cmake.replace(url, ''))
+        self.assertCountEqual(files.values(), [text.replace('@label@', 'hit-count2') for text in texts if '@find_lockstep@' not in text])
         self.assertLessEqual({'hit-count2/.gitignore', 'hit-count2/hit_count2.proto', 'hit-count2/subprojects/lockstep.wrap'}, set(files))
 
     def test_the_name_becomes_a_valid_kubernetes_name(self) -> None:
@@ -47,13 +50,17 @@ class NewTest(unittest.TestCase):
     def test_an_empty_directory_is_used_and_a_wrap_needs_a_url(self) -> None:
         (self.folder / 'tally').mkdir()
         self.assertEqual(self.new('tally').returncode, 0)
-        self.assertIn('tally/CMakeLists.txt', self.files())
+        self.assertIn('\nfind_package(Lockstep REQUIRED)\n', self.files()['tally/CMakeLists.txt'])
         self.assertFalse((self.folder / 'tally/subprojects').exists())
 
     def test_a_directory_becomes_an_absolute_url(self) -> None:
         (self.folder / 'clone').mkdir()
         self.assertEqual(self.new('tally', '--lockstep-url=clone').returncode, 0)
         self.assertIn(f'\nurl = file://{self.folder}/clone\n', self.files()['tally/subprojects/lockstep.wrap'])
+
+    def test_cmake_does_not_interpret_the_url(self) -> None:
+        self.assertEqual(self.new('tally', '--lockstep-url=file:///a "${b}"').returncode, 0)
+        self.assertIn(r'GIT_REPOSITORY "file:///a \"\${b}\"" GIT_TAG', self.files()['tally/CMakeLists.txt'])
 
     def test_nothing_is_overwritten(self) -> None:
         (self.folder / 'tally').mkdir()

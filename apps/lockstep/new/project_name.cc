@@ -1,9 +1,9 @@
 #include "apps/lockstep/new/project_name.h"
 
-#include <dlfcn.h>
-
 #include <algorithm>
 #include <cstddef>
+
+#include "apps/lockstep/new/templates.h"
 
 namespace lockstep {
 
@@ -27,7 +27,7 @@ constexpr std::string_view kLibraryNamespaces =
 
 constexpr std::string_view kDependencyNamespaces = " absl cxxopts doctest google nlohmann posix rc std tl ";
 
-// Likely names that dlsym() does not find, mostly macros and types.
+// Likely names that are no symbols of the C library, mostly macros and types.
 constexpr std::string_view kOtherGlobalNames =
     " alloca atexit crypt errno fd_set linux main obstack timespec timeval timex tm uint ulong unix ushort va_list ";
 
@@ -45,7 +45,7 @@ std::string_view problem_of_identifier(const std::string& identifier) {
   if (has_word(kCppKeywords, identifier)) return "it is a C++ keyword";
   if (has_word(kLibraryNamespaces, identifier)) return "Lockstep has a namespace of that name";
   if (has_word(kDependencyNamespaces, identifier)) return "a library that Lockstep uses has a namespace of that name";
-  if (has_word(kOtherGlobalNames, identifier) || identifier.ends_with("_t") || ::dlsym(RTLD_DEFAULT, identifier.c_str()) != nullptr) {
+  if (has_word(kOtherGlobalNames, identifier) || identifier.ends_with("_t") || has_word(system_library_names(), identifier)) {
     return "the compiler or a system library uses that name, so it cannot be a namespace";
   }
   return {};

@@ -6,12 +6,15 @@
 
 namespace lockstep {
 
-// `@name@`, `@label@` (the name in Kubernetes) and `@url@` are placeholders.
+// `@name@`, `@label@` (the name in Kubernetes), `@url@` and `@find_lockstep@` (lines of CMake) are placeholders.
 struct ProjectTemplate {
   std::string_view path;  // relative to the project's directory
   std::string_view text;
 };
 
 std::span<const ProjectTemplate> project_templates();
+
+// The names that the C library defines, from system_names.py. A space precedes and follows each.
+std::string_view system_library_names();
 
 }  // namespace lockstep

@@ -8,7 +8,12 @@ function(lockstep_add_proto target)
   if(TARGET "${target}" OR NOT arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "lockstep_add_proto() takes the name of a new library and .proto files. Link your programs to that library.")
   endif()
-  find_program(LOCKSTEP_PROTOC protoc REQUIRED)
+  # A build from source has chosen the protoc that belongs to its protobuf. It may be a target.
+  get_property(protoc GLOBAL PROPERTY LOCKSTEP_PROTOC)
+  if(NOT protoc)
+    find_program(LOCKSTEP_PROTOC protoc REQUIRED)
+    set(protoc "${LOCKSTEP_PROTOC}")
+  endif()
   get_filename_component(root "${arg_ROOT}" ABSOLUTE)
   set(out "${CMAKE_CURRENT_BINARY_DIR}/${target}.lockstep_proto")
 
@@ -28,8 +33,8 @@ function(lockstep_add_proto target)
     string(REGEX REPLACE "\\.proto$" ".pb" stem "${name}")
     add_custom_command(
       OUTPUT "${out}/${stem}.cc" "${out}/${stem}.h"
-      COMMAND "${LOCKSTEP_PROTOC}" "${argument_files}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
-      DEPENDS "${file}" "${LOCKSTEP_PROTOC}"
+      COMMAND "${protoc}" "${argument_files}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
+      DEPENDS "${file}" "${protoc}"
       DEPFILE "${out}/${stem}.d"
       COMMAND_EXPAND_LISTS
       VERBATIM)
@@ -40,5 +45,5 @@ function(lockstep_add_proto target)
   target_compile_options(${target} PRIVATE -w)
   target_include_directories(${target} SYSTEM PUBLIC "${out}")
   # A member finds its service by name, so no code may refer to the file that declares it. From an archive the linker would drop that file.
-  target_link_libraries(${target} PUBLIC PkgConfig::LockstepProtobuf INTERFACE $<TARGET_OBJECTS:${target}>)
+  target_link_libraries(${target} PUBLIC Lockstep::protobuf INTERFACE $<TARGET_OBJECTS:${target}>)
 endfunction()

@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""Links a program again, with static libraries in place of shared ones. It runs in the build directory.
+
+usage: relink.py all|abseil OUTPUT PROGRAM [OBJECT...]
+
+It changes the command that linked PROGRAM, so OUTPUT has the same code. OUTPUT.archives lists the system's archives that the linker read.
+"""
+import os
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+# The static forms of these need more libraries than their shared forms name.
+MODULES_WITH_PRIVATE_LIBRARIES = ('libssl', 'libcrypto', 'protobuf', 'sqlite3')
+# gold cannot make a static position-independent program, and such a program may have no search path.
+OPTIONS_OF_DYNAMIC_PROGRAMS = ('-pie', '-fuse-ld=gold', '-Wl,-rpath')
+
+
+def link_command(program: str) -> list[str]:
+    return shlex.split(subprocess.check_output(['ninja', '-t', 'commands', '-s', program], text=True))
+
+
+def archive_for(shared: Path) -> str:
+    for name in (f'{shared.stem}_pic.a', f'{shared.stem}.a'):
+        if shared.with_name(name).is_file():
+            return str(shared.with_name(name))
+    sys.exit(f'{shared} has no static form. Build the packages on Debian, whose development packages have both forms.')
+
+
+def with_archives(words: list[str], prefix: str) -> list[str]:
+    """Replaces the shared libraries whose file names begin with `prefix`."""
+    return [archive_for(Path(word)) if word.endswith('.so') and Path(word).name.startswith(prefix) else word for word in words]
+
+
+def static_command(words: list[str]) -> list[str]:
+    kept = [word for word in with_archives(words, 'lib') if not word.startswith(OPTIONS_OF_DYNAMIC_PROGRAMS)]
+    query = [os.environ.get('PKG_CONFIG', 'pkg-config'), '--static', '--libs', *MODULES_WITH_PRIVATE_LIBRARIES]
+    return [*kept, '-static-pie', *shlex.split(subprocess.check_output(query, text=True))]
+
+
+def main(what: str, output: str, program: str, *objects: str) -> int:
+    words = link_command(program)
+    at = words.index('-o')
+    words[at:at + 2] = ['-o', output, *objects]
+    words = static_command(words) if what == 'all' else with_archives(words, 'libabsl_')
+    done = subprocess.run([*words, '-Wl,--trace'], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        # After a success the linker only warns of glibc's modules, which static/static_start.cc keeps out.
+        print(done.stderr, file=sys.stderr)
+        return done.returncode
+    read = {line.partition('(')[0] for line in done.stdout.splitlines()}  # some linkers print ARCHIVE(MEMBER)
+    archives = sorted({os.path.realpath(path) for path in read if path.startswith('/') and path.endswith('.a')})
+    Path(output + '.archives').write_text(''.join(f'{path}\n' for path in archives), encoding='utf-8')
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main(*sys.argv[1:]))
