@@ -12,7 +12,8 @@ class Authority:
         self.revoked: list[str] = []
         os.makedirs(directory, exist_ok=True)
         self._run('req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', self.path('key'),
-                  '-out', self.path('crt'), '-subj', f'/CN={name}', '-days', '30')
+                  '-out', self.path('crt'), '-subj', f'/CN={name}', '-days', '30',
+                  '-addext', 'keyUsage=critical,digitalSignature,keyCertSign,cRLSign')  # Python 3.13 refuses a CA without it
 
     def path(self, ending: str) -> str:
         return os.path.join(self.directory, f'{self.name}.{ending}')

@@ -96,11 +96,12 @@ say('released', lock.release(), waiting.acquire(timeout=5), lock.is_acquired())
 '''
 
     def test_leases_and_locks_outlive_a_leader(self):
+        __import__('etcd3')  # without it, the test counts as skipped
         with tempfile.TemporaryDirectory() as folder, Cluster(PROGRAM, folder, 3) as cluster:
             wait_for(cluster)
             leader = leader_of(cluster)
             ports = [str(cluster.client_ports[name]) for name in cluster.names if name != leader]
-            with Lines('/usr/bin/python3', '-c', self.PROGRAM, os.path.dirname(os.path.abspath(__file__)), *ports) as client, \
+            with Lines(sys.executable, '-c', self.PROGRAM, os.path.dirname(os.path.abspath(__file__)), *ports) as client, \
                  start_watch(cluster.endpoints, '--prefix', 'leased/', '--rev', '1') as told:
                 self.assertEqual(client.take(1), ['holds True'])
                 cluster.kill(leader)  # at once: the lease is a short one

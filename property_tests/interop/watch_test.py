@@ -90,12 +90,13 @@ for _ in range(int(sys.argv[2])):
 '''
 
     def test_a_watcher_outlives_a_leader(self):
+        __import__('etcd3')  # without it, the test counts as skipped
         with tempfile.TemporaryDirectory() as folder, Cluster(PROGRAM, folder, 3) as cluster:
             wait_for(cluster)
             leader = leader_of(cluster)
             follower = next(name for name in cluster.names if name != leader)
             port = cluster.client_ports[follower]
-            with Lines('/usr/bin/python3', '-c', self.PROGRAM, str(port), '4') as watch, \
+            with Lines(sys.executable, '-c', self.PROGRAM, str(port), '4') as watch, \
                  start_watch(cluster.endpoints, '--prefix', 'p/') as other:
                 self.assertEqual(watch.take(1), ['ready'])
                 wait_for_watchers(2, *map(cluster.client_url, cluster.names))

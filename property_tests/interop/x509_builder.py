@@ -3,6 +3,7 @@ import base64
 import dataclasses
 import functools
 import ipaddress
+import subprocess
 import time
 from typing import Any
 
@@ -97,6 +98,8 @@ def policies(*oids: str) -> Extension:
 def private_key(key: str) -> Any:
     """One per name, such as `p256` or `rsa2048 root`: the first word is the type."""
     kind = key.split()[0]
+    if kind == 'rsa512':  # current releases of `cryptography` read so short a key, but do not generate one
+        return serialization.load_pem_private_key(subprocess.check_output(['openssl', 'genrsa', '512'], stderr=subprocess.DEVNULL), None)
     if kind.startswith('rsa'):
         return rsa.generate_private_key(65537, int(kind[3:]))
     if kind == 'dsa':

@@ -9,7 +9,7 @@ all that runs, with the flags of a build directory. --clang compiles each file o
 Exit codes: 0 for nothing to say, 1 for findings, 77 (meson's for a skipped test) if some of the checks cannot run here.
 """
 import argparse
-import importlib.util
+import importlib.metadata
 import os
 import re
 import shutil
@@ -21,6 +21,8 @@ from new_files import NEWEST_RELEASE, SINCE, NoHistory, changed_files, new_files
 
 SKIPPED = 77
 LINE_LENGTH = 140
+# Those of Debian 12. Other versions have other rules, which must not fail a correct tree.
+LINTER_VERSIONS = {'flake8': '5.0', 'mypy': '1.0'}
 RELEASED_COPY = re.compile(r'property_tests/released/[0-9a-f]{7,40}/')  # these never change
 TEXTS = ('.build', '.cc', '.css', '.h', '.html', '.js', '.json', '.md', '.mjs', '.proto', '.py', '.sh', '.txt')
 
@@ -66,8 +68,9 @@ def check_format(root: str, paths: list[str]) -> list[str]:
 
 
 def python_module(name: str) -> list[str]:
-    if importlib.util.find_spec(name) is None:
-        raise Missing(f'{name} for {sys.executable}')
+    wanted = LINTER_VERSIONS[name]
+    if not any(found.version.startswith(wanted + '.') for found in importlib.metadata.distributions(name=name)):
+        raise Missing(f'{name} {wanted} for {sys.executable}')
     return [sys.executable, '-m', name]
 
 

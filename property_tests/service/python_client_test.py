@@ -3,7 +3,7 @@
 
 usage: python_client_test.py FEATURESD ORDERSD [TEST...]
 """
-import importlib.util
+import importlib
 import math
 import re
 import shutil
@@ -12,6 +12,7 @@ import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from importlib.machinery import PathFinder
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -186,7 +187,7 @@ class PythonClientTest(unittest.TestCase):
         with Client('features.Rows', [endpoint], timeout=TIMEOUT) as client:
             self.check_fails(StatusCode.NOT_FOUND, '^no such row$', client.call, 'Get', Row(key='a'), Row)
 
-    @unittest.skipUnless(importlib.util.find_spec('grpc_tools'), 'needs grpcio-tools')
+    @unittest.skipUnless(PathFinder.find_spec('grpc_tools'), 'needs grpcio-tools')
     def test_a_generated_stub(self) -> None:
         run(sys.executable, '-m', 'grpc_tools.protoc', f'-I{ROOT}/core/service', f'--grpc_python_out={self.folder}', 'features.proto')
         sys.path.insert(0, str(self.folder))

@@ -43,7 +43,7 @@ def put_until_refused(port: int, value_bytes: int) -> None:
             'try:\n'
             f'    for number in range(10 ** 9): client.put(str(number), os.urandom({value_bytes}))\n'
             'except Exception as error: print(repr(error))\n')
-    subprocess.run(['/usr/bin/python3', '-c', code], capture_output=True, env=environment(), check=True)
+    subprocess.run([sys.executable, '-c', code], capture_output=True, env=environment(), check=True)
 
 
 class UpgradeTest(unittest.TestCase):
@@ -117,7 +117,7 @@ class UpgradeTest(unittest.TestCase):
                 "token = login[login.rindex(b'\\x12') + 2:].decode()\n"
                 "answer = ask('/etcdserverpb.Maintenance/Downgrade', b'\\x08\\x01\\x12\\x033.6', metadata=[('token', token)])\n"
                 'print(answer[-3:].decode())\n')
-        said = subprocess.run(['/usr/bin/python3', '-c', code], capture_output=True, text=True, env=environment(), check=False)
+        said = subprocess.run([sys.executable, '-c', code], capture_output=True, text=True, env=environment(), check=False)
         self.assertEqual(said.stdout.strip(), '3.7', said.stderr)
 
     def test_a_disk_that_it_has_filled(self) -> None:
@@ -172,7 +172,7 @@ class UpgradeTest(unittest.TestCase):
                 f"client = etcd3.client(port={cluster.client_ports[name]}, timeout=5)\n"
                 'try: print(len(client.create_alarm()), "activated")\n'
                 'except Exception as error: print(repr(error))\n')
-        return subprocess.run(['/usr/bin/python3', '-c', code], capture_output=True, text=True, env=environment(), check=True).stdout
+        return subprocess.run([sys.executable, '-c', code], capture_output=True, text=True, env=environment(), check=True).stdout
 
     def numbers(self, cluster: Cluster, name: str) -> set[int]:
         """The writer's keys, as this member has them."""
