@@ -7,7 +7,7 @@ ARG BASE=debian:12
 FROM $BASE AS build
 COPY . /source
 WORKDIR /source
-RUN bash -ec 'root=$PWD; . .ci/prepare.sh; require_packages "${packages_build[@]}" ca-certificates; configure build g++' && \
+RUN bash -ec 'root=$PWD; . .ci/prepare.sh; require_packages $(debian_packages build) ca-certificates; configure build ""' && \
     ninja -C build image-root && mv build/image-root /image-root
 
 FROM scratch

@@ -25,7 +25,7 @@ class Test:
 class Build:
     """A folder in the root of the tree. Several stages share one, and each builds only what it lacks."""
     folder: str
-    compiler: str
+    compiler: str  # empty for $CXX, or else GCC
     options: tuple[str, ...] = ()  # the options for `meson setup`
     launcher: tuple[str, ...] = ()  # precedes every command, to provide another toolchain
     environment: tuple[str, ...] = ()  # NAME=VALUE, for the tests
@@ -37,14 +37,15 @@ class Build:
 
     def configure_command(self) -> list[str]:
         return [*self.launcher, 'bash', '-euo', 'pipefail', '-c', CONFIGURE, 'configure', str(ROOT), self.folder, self.compiler,
-                '-Dwerror=true', *self.options]
+                '-Dtested_werror=true', *self.options]
 
     def ninja_command(self, arguments: Iterable[str]) -> list[str]:
         return [*self.launcher, 'ninja', '-j', JOBS, '-C', str(self.directory), *arguments]
 
     def test_command(self, arguments: Sequence[str]) -> list[str]:
-        return [*self.launcher, 'env', *self.environment, 'meson', 'test', '-C', str(self.directory), '--no-rebuild',
-                '-t', str(self.timeout_factor), *arguments]
+        python_path = os.pathsep.join(filter(None, (str(ROOT / '.ci/absent'), os.environ.get('PYTHONPATH'))))
+        return [*self.launcher, 'env', f'PYTHONPATH={python_path}', *self.environment,
+                'meson', 'test', '-C', str(self.directory), '--no-rebuild', '-t', str(self.timeout_factor), *arguments]
 
     def introspect(self, what: str) -> Any:
         """Requires: the directory is configured."""

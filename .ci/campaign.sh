@@ -20,8 +20,8 @@ simulators=(apps/lockstep/lockstep property_tests/service/features_sim property_
             property_tests/service/reminders_sim apps/examples/profiles/people_sim apps/examples/ledger/ledger_sim)
 shares=(40 8 9 5 5 7 7 8 6 5)
 
-require_packages "${packages_build[@]}" libcurl4-openssl-dev
-configure build g++
+set_up build
+configure build ''
 quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build "${simulators[@]}"
 status=0
 for i in "${!simulators[@]}"; do

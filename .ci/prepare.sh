@@ -1,70 +1,17 @@
-# .ci/prepare.sh: sourced by ./run and ./test. What both need before anything can be built: Debian's
+# .ci/prepare.sh: sourced by ./run and ./test. What both need before anything can be built:
 # packages, a build directory, and a way to do long work quietly that shows what went wrong.
 #
 # The caller has set `root` to the top of the tree, and `set -euo pipefail`.
 
-# What the server and its tests are built from. Debian 12's names.
-packages_build=(g++ meson ninja-build pkg-config ccache dpkg-dev
-  protobuf-compiler libprotobuf-dev libsqlite3-dev libnghttp2-dev libssl-dev libcrypt-dev nlohmann-json3-dev
-  libjemalloc-dev libcxxopts-dev libyaml-dev libexpected-dev libabsl-dev libxxhash-dev zlib1g-dev librapidcheck-dev doctest-dev)
-# Real clients that the tests drive against a real server.
-packages_test=(etcd-client python3-etcd3 nghttp2-client curl)
-# What only the tests of `./test --full` need, including the linters (property_tests/lint).
-packages_full=(python3-cryptography libcurl4-openssl-dev openssl iproute2 groff-base
-  clang-format-14 python3-flake8 python3-mypy python3-pip python3-venv python3-grpc-tools)
-# The second compiler and its linter.
-packages_clang=(clang clang-tidy-14)
-# The sanitizers' runtimes. The test of the packages verifies the service's unit, and builds a project with CMake. HAProxy, which is
-# only unpacked, needs the last two.
-# One example has tests in GoogleTest, and one test runs gdb.
-packages_all=(libgtest-dev gdb libclang-rt-14-dev systemd cmake liblua5.3-0 libopentracing-c-wrapper0)
-# A browser for the pages of `lockstep report` and of servers, a proxy, and an application of etcd. The release a10446b, which an upgrade
-# test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it. That of a new project's image makes its own base.
-# The power cuts make three file systems, and the kubelet runs in an emulated machine.
-packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun debootstrap
-  e2fsprogs xfsprogs btrfs-progs qemu-system-x86 python3-yaml)
-
-# require_packages NAME...: installs those that dpkg does not know as installed; usually none.
-require_packages() {
-  local missing=() name state
-  if ! command -v dpkg-query >/dev/null; then
-    echo "This is not a Debian system, so nothing is installed for you. Needed are the equivalents of: $*"
-    return 0
-  fi
-  for name in "$@"; do
-    state=$(dpkg-query -W -f='${db:Status-Status}' "$name" 2>/dev/null || true)
-    [ "$state" = installed ] || missing+=("$name")
-  done
-  [ ${#missing[@]} -gt 0 ] || return 0
-
-  local as_root=()
-  if [ "$(id -u)" -ne 0 ]; then
-    if ! command -v sudo >/dev/null; then
-      echo "Some packages are missing, and there is neither root nor sudo to install them. As root, please run:"
-      echo "  apt-get update && apt-get install --no-install-recommends ${missing[*]}"
-      return 1
-    fi
-    as_root=(sudo)
-  fi
-  echo "installing: ${missing[*]}"
-  quietly "$root/build/packages.log" install_packages || return
-  # A configured directory has not found the new libraries. Without this file, `configure` looks for them again.
-  rm -f "$root"/build*/options.txt
-}
-# These two use `as_root` and `missing` of require_packages.
-install_packages() {
-  # The lists of a fresh machine are empty or old; only then is an update worth its time.
-  apt_install || { "${as_root[@]}" apt-get update && apt_install; }
-}
-apt_install() {
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "${missing[@]}"
-}
+. "$(dirname "${BASH_SOURCE[0]}")/packages.sh"
 
 # unpack FOLDER PACKAGE PROGRAM: a package of Debian's release below build/. Unpacked, not installed: it would start a service of its own, on the
 # ports of ./run if it is etcd. Without it the tests that need it cannot run, and this says so.
 unpack() {
   local into=$root/build/$1 package=$2 program=$3
   [ ! -x "$into/$program" ] || return 0
+  # Its program would need the libraries that only apt installs.
+  [[ ${LOCKSTEP_PACKAGES:-apt} == apt && ! -f $root/build/uses-conda ]] && command -v apt-get >/dev/null || return 0
   mkdir -p "$into"
   if ! (cd "$into" && apt-get download "$package" && dpkg -x "$package"_*.deb .) 2>&1 | tee "$into/log" | show_progress; then
     tail -n 5 "$into/log"
@@ -118,14 +65,22 @@ use_conda_tools() {
 }
 
 # configure DIRECTORY COMPILER [MESON OPTION...]: creates a build directory, or gives an existing one these options. An empty COMPILER
-# stands for $CXX.
+# stands for $CXX; without that, for the compiler that the directory already has, or GCC.
 configure() {
-  local directory=$root/$1 compiler=$2
+  local directory=$root/$1 compiler=${2:-${CXX-}} before
   shift 2
   mkdir -p "$directory"
+  before=$(cat "$directory/compiler.txt" 2>/dev/null || true)
+  if [ -f "$directory/build.ninja" ] && [ -n "$compiler" ] && [ "$compiler" != "$before" ]; then
+    echo "${directory#"$root"/}/ changes its compiler to $compiler, so everything is built again"
+    rm "$directory/build.ninja"
+  fi
   if [ ! -f "$directory/build.ninja" ]; then
-    [ -z "$compiler" ] || compiler=$(compiler_command "$compiler")
-    quietly "$directory/setup.log" env CXX="${compiler:-$CXX}" meson setup "$directory" "$root" "$@"
+    compiler=${compiler:-$(default_compiler)}
+    rm -rf "$directory/meson-private" "$directory/options.txt"
+    quietly "$directory/setup.log" env CXX="$(compiler_command "$compiler")" \
+      meson setup "$directory" "$root" ${LOCKSTEP_PYTHON:+"-Dpython=$LOCKSTEP_PYTHON"} "$@"
+    echo "$compiler" >"$directory/compiler.txt"
   elif [ $# -gt 0 ] && [ "$*" != "$(cat "$directory/options.txt" 2>/dev/null)" ]; then
     quietly "$directory/setup.log" meson setup --reconfigure "$directory" "$root" "$@"
   fi
@@ -136,8 +91,8 @@ configure() {
 compiler_command() {
   local words=("$1") allocator=(env LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always)
   # GCC collects no garbage until its heap has twice this many KiB.
-  [ "$1" != g++ ] || words+=(--param=ggc-min-heapsize=655360)
-  ! command -v ccache >/dev/null || words=(ccache "${words[@]}")
+  [[ $($1 --version) != *'Free Software Foundation'* ]] || words+=(--param=ggc-min-heapsize=655360)
+  [[ $1 == *ccache* ]] || ! command -v ccache >/dev/null || words=(ccache "${words[@]}")
   # jemalloc with huge pages, unless the loader or jemalloc reports a problem.
   [ -n "$("${allocator[@]}" env true 2>&1)" ] || words=("${allocator[@]}" "${words[@]}")
   echo "${words[*]}"
@@ -146,7 +101,7 @@ compiler_command() {
 # Prints how many compilers may run at once: one for each core, and for each 2.5 GiB of the machine's or the container's memory.
 default_jobs() {
   local kib limit jobs
-  kib=$(awk '/^MemTotal:/ { print $2 }' /proc/meminfo)
+  kib=$(sed -n 's/^MemTotal: *\([0-9]*\).*/\1/p' /proc/meminfo)
   limit=$(cat /sys/fs/cgroup/memory.max 2>/dev/null || true)
   if [[ $limit =~ ^[0-9]+$ ]] && ((limit / 1024 < kib)); then
     kib=$((limit / 1024))

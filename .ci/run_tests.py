@@ -1,4 +1,4 @@
-"""What ./test does once Debian's packages are there. ./test has checked the mode, and its --help describes the arguments.
+"""What ./test does once the packages are there. ./test has checked the mode, and its --help describes the arguments.
 
 usage: run_tests.py SECONDS [MODE [ARGUMENT...]]
 

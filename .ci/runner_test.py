@@ -19,7 +19,7 @@ class Running(SampleProjectTest):
     def setUp(self) -> None:
         super().setUp()
         # The directory has its options already, so the runner does not configure it for the real tree.
-        self.write('build/options.txt', '-Dwerror=true\n')
+        self.write('build/options.txt', '-Dtested_werror=true\n')
         self.build = replace(self.build, folder=os.path.relpath(self.build.directory, ROOT))
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))
 

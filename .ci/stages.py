@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from builds import ROOT, Build, Test
 
-GCC = Build('build', 'g++')
+GCC = Build('build', '')
 CLANG = Build('build-clang', 'clang++')
 # Only a build file by file finds a missing include (docs/decisions/0007-unity-builds.md). Its programs never run, so it does not optimise.
 FILE_BY_FILE = Build('build-file-by-file', 'clang++', ('-Dunity=off', '-Doptimization=0'))

@@ -83,7 +83,7 @@ class Tally:
             if reason in refused:
                 self.report_failure(f'--- {program} lacks a dependency, which this run requires: {reason}')
             else:
-                print(f'    {times} skipped in {program}: {reason}')
+                print(f'    {min(times, cases)} skipped in {program}: {reason}')
         # A program that exits with 77 is one case, but may give several reasons.
         failed = min(cases, sum(reasons[reason] for reason in refused))
         self.failed += failed

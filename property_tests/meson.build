@@ -8,7 +8,7 @@
 #
 # ./test runs a few tests that it names. `compilers` and `fuzz` run only in builds with other compilers.
 
-foreach name : ['build_size', 'changes', 'process', 'runner', 'tally']
+foreach name : ['absent', 'build_size', 'changes', 'packages', 'process', 'runner', 'tally']
   test('ci_' + name, python, args: files('../.ci' / name + '_test.py'), suite: 'tree', timeout: 60)
 endforeach
 test('ci_stages', python, args: [files('../.ci/stages_test.py'), meson.project_build_root()], suite: 'tree')

@@ -11,13 +11,13 @@ case "$*" in
   '' | --test) ;;
   *) echo 'usage: apps/packages/arm64.sh [--test]' >&2; exit 2 ;;
 esac
-require_packages "${packages_build[@]}" g++-aarch64-linux-gnu qemu-user mmdebstrap
+require_packages $(debian_packages build) g++-aarch64-linux-gnu qemu-user mmdebstrap
 
 build=$root/build-arm64
 sysroot=$build/sysroot
 if [ ! -f "$build/cross.ini" ]; then
   libraries=libc6-dev,libstdc++6
-  for name in "${packages_build[@]}"; do
+  for name in $(debian_packages build); do
     if [[ $name == *-dev && $name != dpkg-dev ]]; then libraries+=,$name; fi
   done
   rm -rf "$sysroot"
@@ -49,6 +49,6 @@ quietly "$build/build.log" ninja -j "$BUILD_JOBS" -C "$build" "${programs[@]}"
 printf 'build-arm64/%s\n' "${programs[@]}"
 [ "$*" = --test ] || exit 0
 
-configure build g++
+configure build ''
 quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build "${programs[@]}"
 exec python3 apps/packages/arm64_test.py "$root/build" "$build"

@@ -1,0 +1,268 @@
+# .ci/packages.sh: provides the packages of packages.txt, from the system, from apt or from conda-forge. prepare.sh sources it.
+
+# set_up GROUP...: provides these groups of packages.txt, or says what is missing and fails.
+#
+# LOCKSTEP_PACKAGES chooses the source: `apt`, `conda`, or `none`, which installs nothing. Without it, the first of these applies:
+#
+#   conda   if build/ already uses it
+#   apt     if it offers the requirements that the system lacks, and this user may install them
+#   none    if the system lacks no requirement
+#   conda
+set_up() {
+  local source=${LOCKSTEP_PACKAGES-} missing
+  case $source in
+    '') [ ! -f "$root/build/uses-conda" ] || source=conda ;;
+    apt | conda | none) ;;
+    *) echo "LOCKSTEP_PACKAGES is '$source'. Set it to apt, conda or none, or unset it."; return 1 ;;
+  esac
+  if [ "${source:-apt}" = apt ] && command -v dpkg-query >/dev/null; then
+    install_offered_packages "$@" || return
+  fi
+  if [ "$source" != conda ]; then
+    missing=$(missing_requirements "$@")
+    if [ -z "$missing" ]; then
+      note_conda_use no
+      return 0
+    fi
+    if [ -n "$source" ] || [ -z "$(conda_installer)" ]; then
+      explain_missing_requirements "$missing" "$source"
+      return 1
+    fi
+  fi
+
+  create_conda_environment "$root/build-conda" || return
+  activate_conda_environment "$root/build-conda"
+  export CXX=${CXX:-$root/build-conda/bin/g++} LOCKSTEP_PYTHON=$root/build-conda/bin/python3
+  export CCACHE_DIR=$root/build-conda-cache/ccache CCACHE_TEMPDIR=$root/build-conda-cache/ccache/tmp
+  note_conda_use yes
+}
+
+# note_conda_use yes|no: after a change, `configure` starts afresh, because Meson remembers the programs and libraries that it has found.
+note_conda_use() {
+  local note=$root/build/uses-conda before=no
+  [ ! -f "$note" ] || before=yes
+  [ "$1" != $before ] || return 0
+  mkdir -p "$root/build"
+  rm -f "$note" "$root/build/build.ninja"
+  [ "$1" = no ] || touch "$note"
+}
+
+# package_rows GROUP...: prints the rows of these groups, without the column of the group.
+package_rows() {
+  local group rest
+  while read -r group rest; do
+    [[ -z $group || " $* " != *" $group "* ]] || echo "$rest"
+  done <"$root/.ci/packages.txt"
+}
+
+# debian_packages GROUP...: prints their names in Debian.
+debian_packages() {
+  local debian
+  package_rows "$@" | while read -r debian _; do echo "${debian%>=*}"; done
+}
+
+# --- what the system has ------------------------------------------------------------------------------
+
+# Prints the compiler that `configure` uses by default.
+default_compiler() {
+  if [ -n "${CXX-}" ]; then
+    echo "$CXX"
+  elif command -v g++ >/dev/null; then
+    echo g++
+  else
+    echo c++
+  fi
+}
+
+# Prints the Python that runs the tests. Debian's own sees the modules that apt installs.
+test_python() {
+  echo "${LOCKSTEP_PYTHON:-$(command -v /usr/bin/python3 || echo python3)}"
+}
+
+# is_version_at_least VERSION OLDEST
+is_version_at_least() {
+  [ -n "$1" ] && printf '%s\n' "$2" "$1" | sort --version-sort --check=silent
+}
+
+# has_requirement REQUIREMENT: of the last column of packages.txt.
+has_requirement() {
+  local name=${1#*:}
+  case $1 in
+    compiler)
+      printf '#include <span>\n#if __GNUC__ < 12 && __clang_major__ < 14\n#error\n#endif\n' | $(default_compiler) -std=c++20 -E -xc++ - ;;
+    'python>='*) is_version_at_least "$("$(test_python)" --version | cut -d' ' -f2)" "${1#*>=}" ;;
+    program:*'>='*) is_version_at_least "$("${name%>=*}" --version)" "${name#*>=}" ;;
+    program:*) command -v "$name" ;;
+    module:*) "${PKG_CONFIG:-pkg-config}" --exists "$name" ;;
+    header:*) printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$name" | $(default_compiler) ${CPPFLAGS-} ${CXXFLAGS-} -E -xc++ - ;;
+  esac >/dev/null 2>&1
+}
+
+# missing_requirements GROUP...: prints `REQUIREMENT DEBIAN-PACKAGE` for each that the system lacks.
+missing_requirements() {
+  local debian requirement
+  package_rows "$@" | while read -r debian _ requirement; do
+    [ "$requirement" = - ] || has_requirement "$requirement" || echo "$requirement $debian"
+  done
+}
+
+# explain_missing_requirements LINES SOURCE: the lines are those of missing_requirements.
+explain_missing_requirements() {
+  local requirement debian names=()
+  echo "This machine lacks what the build needs:"
+  while read -r requirement debian; do
+    names+=("${debian%>=*}")
+    case $requirement in
+      compiler) requirement="GCC>=12 or Clang>=14${CXX:+, as \$CXX, which is '$CXX'}" ;;
+      module:*) requirement="the pkg-config module ${requirement#*:}" ;;
+      *:*) requirement="the ${requirement/:/ }" ;;
+    esac
+    echo "  $requirement"
+  done <<<"$1"
+  echo "Install these. On Debian 12 or later, run as root:"
+  echo "  apt-get update && apt-get install --no-install-recommends ${names[*]}"
+  if [ -n "$2" ]; then
+    echo "Or unset LOCKSTEP_PACKAGES, which is '$2'."
+  else
+    echo "Or put micromamba, mamba or conda in PATH, and run this command again. It then gets everything from conda-forge, without root."
+    echo "micromamba is a single file: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
+  fi
+}
+
+# --- apt ----------------------------------------------------------------------------------------------
+
+# uninstalled_packages NAME...: prints those that dpkg does not know as installed; usually none.
+uninstalled_packages() {
+  local name
+  for name in "$@"; do
+    # A package may have a line for each architecture.
+    [[ $(dpkg-query -W -f=' ${db:Status-Status}' "$name" 2>/dev/null) == *' installed'* ]] || echo "$name"
+  done
+}
+
+# Sets the caller's `as_root` to the words that precede a command of root. Fails if this user cannot become root.
+become_root() {
+  as_root=()
+  [ "$(id -u)" -ne 0 ] || return 0
+  command -v sudo >/dev/null || return 1
+  as_root=(sudo)
+  ! sudo -n true 2>/dev/null || return 0
+  echo "sudo is needed to install packages with apt. LOCKSTEP_PACKAGES=conda or LOCKSTEP_PACKAGES=none avoids that."
+  sudo true
+}
+
+# apt_offers NAME[>=VERSION]
+apt_offers() {
+  local version
+  version=$(LC_ALL=C apt-cache policy "${1%>=*}" 2>/dev/null | sed -n '/^  Candidate: [0-9]/ { s/^  Candidate: \([0-9]*:\)\?//p; q }')
+  [ -n "$version" ] && { [[ $1 != *'>='* ]] || is_version_at_least "$version" "${1#*>=}"; }
+}
+
+# install_offered_packages GROUP...: installs those that apt offers. It installs none if this user may not, or if the system would still
+# lack a requirement. Fails only if apt fails.
+install_offered_packages() {
+  local uninstalled debian requirement as_root wanted=() refused=$root/build/not-offered.txt
+  uninstalled=$(uninstalled_packages $(debian_packages "$@"))
+  # An earlier run has asked apt for these.
+  [ ! -f "$refused" ] || uninstalled=$(grep -vxFf "$refused" <<<"$uninstalled" || true)
+  [ -n "$uninstalled" ] && become_root || return 0
+
+  # The lists of a fresh machine are empty or old. If some source cannot be reached, the others may still be enough.
+  quietly "$root/build/packages.log" "${as_root[@]}" apt-get update || true
+  local not_offered=()
+  while read -r debian _ requirement; do
+    if grep -qxF -- "${debian%>=*}" <<<"$uninstalled" && apt_offers "$debian"; then
+      wanted+=("${debian%>=*}")
+    elif [ "$requirement" = - ]; then
+      ! grep -qxF -- "$debian" <<<"$uninstalled" || not_offered+=("$debian")
+    elif ! has_requirement "$requirement" && ! apt_offers "$debian"; then
+      echo "apt does not offer $debian"
+      return 0
+    fi
+  done < <(package_rows "$@")
+
+  [ ${#wanted[@]} -eq 0 ] || apt_install "${wanted[@]}" || return
+  if [ ${#not_offered[@]} -gt 0 ]; then
+    echo "apt does not offer these, so the tests that need them count as skipped: ${not_offered[*]}"
+    printf '%s\n' "${not_offered[@]}" >>"$refused"
+  fi
+}
+
+# require_packages NAME...: for the scripts that need Debian. Installs these packages, or fails.
+require_packages() {
+  local missing as_root
+  if ! command -v dpkg-query >/dev/null; then
+    echo "This is not a Debian system, so nothing is installed for you. Needed are the equivalents of: $*"
+    return 0
+  fi
+  missing=($(uninstalled_packages "$@"))
+  [ ${#missing[@]} -gt 0 ] || return 0
+  if ! become_root; then
+    echo "Some packages are missing, and this user cannot install them. As root, please run:"
+    echo "  apt-get update && apt-get install --no-install-recommends ${missing[*]}"
+    return 1
+  fi
+  quietly "$root/build/packages.log" "${as_root[@]}" apt-get update || true
+  apt_install "${missing[@]}"
+}
+
+# apt_install NAME...: uses the caller's `as_root`.
+apt_install() {
+  echo "installing: $*"
+  quietly "$root/build/packages.log" "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@" || return
+  # A configured directory has not found the new libraries. Without this file, `configure` looks for them again.
+  rm -f "$root"/build*/options.txt
+}
+
+# --- conda-forge --------------------------------------------------------------------------------------
+
+# Prints the program that can create an environment, or nothing.
+conda_installer() {
+  type -P micromamba || type -P mamba || type -P conda || echo "${MAMBA_EXE:-${CONDA_EXE-}}"
+}
+
+# create_conda_environment PREFIX [PACKAGE...]: installs these and all packages of packages.txt, unless PREFIX has them. One environment
+# serves all modes, because a later installation could replace a library that build/ has been compiled with.
+create_conda_environment() {
+  local prefix=$1 packages=("${@:2}") names platform installer
+  case $(uname -sm) in
+    'Linux x86_64') platform=linux-64 ;;
+    'Linux aarch64') platform=linux-aarch64 ;;
+    *) echo "conda-forge's environment is defined only for Linux on x86-64 and arm64."; return 1 ;;
+  esac
+  while read -r _ names _; do
+    names=${names//@platform@/$platform}
+    [ "$names" = - ] || packages+=(${names//,/ })
+  done < <(package_rows build test full all)
+
+  # The list is written last, so an interrupted installation is resumed.
+  local list=$prefix/lockstep-packages.txt action=create
+  if [ -f "$list" ] && ! printf '%s\n' "${packages[@]}" | grep -qvxFf "$list"; then
+    return 0
+  fi
+  installer=$(conda_installer)
+  if [ -z "$installer" ]; then
+    echo "Put micromamba, mamba or conda in PATH, which installs the compiler and the libraries from conda-forge."
+    return 1
+  fi
+  [ ! -f "$prefix/conda-meta/history" ] || action=install
+  echo "downloading about 350 MB from conda-forge into ${prefix#"$root"/}/, which will hold 2 GB: ${packages[*]}"
+  # The installer's caches stay beside the environment, and it registers nothing in the home directory.
+  quietly "$prefix-cache/install.log" env MAMBA_ROOT_PREFIX="$prefix-cache" CONDA_PKGS_DIRS="$prefix-cache/pkgs" \
+    XDG_CACHE_HOME="$prefix-cache" CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false \
+    "$installer" $action --yes --prefix "$prefix" --override-channels --channel conda-forge "${packages[@]}" || return
+  printf '%s\n' "${packages[@]}" >"$list"
+}
+
+# activate_conda_environment PREFIX: makes builds use its programs and libraries. The caller chooses the compiler.
+activate_conda_environment() {
+  local prefix=$1
+  export PATH=$prefix/bin:$PATH
+  # pkg-config.bin is the program without conda's wrapper, which would add the system's modules. The caller's PKG_CONFIG_PATH still applies.
+  export PKG_CONFIG=$prefix/bin/pkg-config.bin PKG_CONFIG_LIBDIR=$prefix/lib/pkgconfig:$prefix/share/pkgconfig
+  export CMAKE_PREFIX_PATH=$prefix${CMAKE_PREFIX_PATH:+:$CMAKE_PREFIX_PATH}
+  # The compilers read these two themselves, so they also apply to a script that calls $CXX without flags.
+  export CPLUS_INCLUDE_PATH=$prefix/include LIBRARY_PATH=$prefix/lib
+  # An rpath rather than LD_LIBRARY_PATH, which would make the system's programs load these libraries too.
+  export LDFLAGS="-L$prefix/lib -Wl,-rpath,$prefix/lib -Wl,-rpath-link,$prefix/lib${LDFLAGS:+ $LDFLAGS}"
+}
