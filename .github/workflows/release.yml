@@ -1,4 +1,4 @@
-# Builds the packages, the tarball and the image for both architectures. It publishes nothing; the files are the run's artifacts.
+# Builds the packages, the tarball and the image for both architectures. For a tag, it attaches them to a draft release.
 name: release
 
 on:
@@ -33,3 +33,19 @@ jobs:
         with:
           name: lockstep-${{ runner.arch }}
           path: build/release
+
+  attach:
+    if: github.ref_type == 'tag'
+    needs: build
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          path: build/releases
+      - run: .ci/attach.sh "$TAG" build/releases/*
+        env:
+          TAG: ${{ github.ref_name }}
+          GH_TOKEN: ${{ github.token }}

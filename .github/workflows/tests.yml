@@ -1,4 +1,4 @@
-# The stages of `./test --all`, in parallel jobs.
+# The stages of `./test --all` on Debian 12, in parallel jobs, and `./test --full` on Debian 13.
 name: tests
 
 on:
@@ -46,3 +46,26 @@ jobs:
             build*/*.log
             build*/meson-logs/*.txt
             build*/**/*.trace.json
+
+  debian-13:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: buildpack-deps:trixie-scm  # Debian 13 with git
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: ./.github/actions/setup
+        with:
+          cache: debian-13
+      - run: ./test --full
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs of Debian 13
+          path: |
+            build/*.log
+            build/meson-logs/*.txt
+            build/**/*.trace.json
