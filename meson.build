@@ -43,9 +43,12 @@ tested_compilers = {'gcc': ['12', '14'], 'clang': ['14', '18']}
 if get_option('tested_werror') and cpp.version().split('.')[0] in tested_compilers.get(cpp.get_id(), [])
   add_project_arguments('-Werror', language: 'cpp')
 endif
-# GCC 12 reports false positives in optimised standard-library code.
+# GCC reports false positives in optimised standard-library code.
 if cpp.get_id() == 'gcc'
   add_project_arguments('-Wno-restrict', '-Wno-maybe-uninitialized', language: 'cpp')
+  if cpp.version().version_compare('>=13')
+    add_project_arguments('-Wno-stringop-overflow', language: 'cpp')
+  endif
 endif
 
 root_inc = include_directories('.')
