@@ -47,7 +47,7 @@ endif
 if cpp.get_id() == 'gcc'
   add_project_arguments('-Wno-restrict', '-Wno-maybe-uninitialized', language: 'cpp')
   if cpp.version().version_compare('>=13')
-    add_project_arguments('-Wno-stringop-overflow', language: 'cpp')
+    add_project_arguments('-Wno-stringop-overflow', '-Wno-error=dangling-pointer', language: 'cpp')
   endif
 endif
 

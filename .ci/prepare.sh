@@ -113,7 +113,7 @@ default_jobs() {
 export BUILD_JOBS=${BUILD_JOBS:-$(default_jobs)}
 
 # Two checkouts of the same source share what was compiled. So do ./run and ./test, though only ./test makes warnings errors.
-export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS='-Werror --param=ggc-*'
+export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS='-Werror -Wno-error=* --param=ggc-*'
 # In the C locale Python would set LC_CTYPE for the builds of ./test, and ccache takes another locale for another compilation.
 export PYTHONCOERCECLOCALE=0
 
