@@ -123,6 +123,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'sparse/seed-8796749115039-shutdown-outlasts-the-faults',
     'cluster/seed-150182-calls-lost-at-a-goaway',
     'cluster/seed-15876625385392-backup-of-a-stale-page',
+    'cluster/seed-11993593859173-forwarded-proposal-beyond-the-uncommitted-limit',
     'sparse/seed-12088436797383-publication-lost-with-the-leader',
     'single/seed-14866712135500-last-request-on-a-half-open-connection',
     'cluster/suspended-leader-renews-for-a-lock',

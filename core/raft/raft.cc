@@ -126,7 +126,7 @@ void Raft::on_message(base::MemberId from, const Message& message, Output& outpu
                               [&](const Heartbeat& m) { on_heartbeat(from, m, output); },
                               [&](const HeartbeatReply& m) { on_heartbeat_reply(from, m, output); },
                               [&](const ForwardedProposal& m) {
-                                if (role_ == Role::leader) take(m.items, output);
+                                if (role_ == Role::leader && !take(m.items, output)) output.proposal_refused = true;
                               },
                               [&](const ForwardedRead& m) { on_forwarded_read(from, m.token, output); },
                               [&](const ReadReply& m) { on_read_reply(m, output); },

@@ -344,8 +344,12 @@ void Replica::receive(base::MemberId from, raft::Message message) {
   const bool is_of_quorum = append != nullptr && append->committed > append->previous.index;
   const base::LogIndex committed = raft_->committed();
   is_asked_to_lead_ = std::holds_alternative<raft::TimeoutNow>(message);
-  step(raft::Received{from, std::move(message)});
+  const raft::Input input = raft::Received{from, std::move(message)};
+  step(input);
   is_asked_to_lead_ = false;
+  // The leader has too many uncommitted bytes. The sender never repeats a proposal, so it waits like the leader's own.
+  const auto* const forwarded = std::get_if<raft::ForwardedProposal>(&std::get<raft::Received>(input).message);
+  if (forwarded != nullptr && output_.proposal_refused) proposals_.add(*forwarded);
   if (output_.message_ignored) {
     report_invalid(world_, from, "ignored a raft message that contradicts this member's log or leader; has its sender lost data?");
   }

@@ -91,7 +91,8 @@ void Replica::look_after_recipients() {
 // Forwarded proposals wait in the same queue as local ones.
 bool Replica::slow_down(const raft::Message& message) {
   const auto* const proposal = std::get_if<raft::ForwardedProposal>(&message);
-  if (proposal == nullptr || !pace_.rate() || raft_->role() != raft::Role::leader || proposal->term != raft_->term()) return false;
+  const bool is_queueing = pace_.rate() || is_refused_;
+  if (proposal == nullptr || !is_queueing || raft_->role() != raft::Role::leader || proposal->term != raft_->term()) return false;
   for (const raft::ProposalItem& item : proposal->items) {
     if (item.kind != base::EntryKind::command || item.data == nullptr) return false;
   }
