@@ -50,6 +50,7 @@ std::optional<Thread> try_start_thread(std::string_view name, std::function<void
   sigfillset(&all);
   sigdelset(&all, SIGPROF);  // which the profiler sends to each thread (cpu_profiler.h)
   for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS}) sigdelset(&all, fault);  // blocked, they end the process past any handler
+  sigdelset(&all, SIGABRT);  // likewise, because abort() does not unblock it for its handler since glibc 2.41
   ASSERT(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
   pthread_t handle{};
   const int failed = pthread_create(&handle, nullptr, run, owned.get());
