@@ -55,7 +55,7 @@ subdir('worlds')
 # where the program is missing. ./test --full unpacks Debian's etcd 3.4; --nightly also builds etcd 3.7, and unpacks Prometheus.
 etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', 'etcd', required: false)
 has_etcd_3_4 = etcd.found() and run_command(etcd, '--version', check: false).stdout().startswith('etcd Version: 3.4.')
-etcd_3_4 = has_etcd_3_4 ? etcd.full_path() : meson.project_source_root() / 'build/etcd/usr/bin/etcd'
+etcd_3_4 = has_etcd_3_4 ? etcd.full_path() : 'etcd-3.4'  # no such file; Debian 13 has 3.5
 etcd_3_7_tools = meson.project_source_root() / 'build/etcd-3.7'
 etcd_3_7 = etcd_3_7_tools / 'etcd'
 prometheus = meson.project_source_root() / 'build/prometheus/usr/bin/prometheus'

@@ -3,6 +3,7 @@
 
 usage: member_changes_test.py PROGRAM
 """
+import json
 import os
 import re
 import shutil
@@ -11,6 +12,7 @@ import sys
 import tempfile
 import time
 import unittest
+import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from etcdctl import etcdctl, etcdctl_error  # noqa: E402
@@ -81,7 +83,9 @@ class MembershipTest(unittest.TestCase):
         # The second voter, before it runs.
         b = self.member('b', 'a')
         self.add('a', 'b')
-        self.assertEqual({name: row[1] for name, row in self.listed('a').items()}, {'a': True, self.peer_url('b'): False})
+        # There is no quorum, which the `member list` of etcdctl 3.5 needs.
+        with urllib.request.urlopen(self.members['a'].client_url + '/v3/cluster/member/list', b'{}', timeout=60) as response:
+            self.assertCountEqual([one.get('name') or one['peerURLs'][0] for one in json.load(response)['members']], ['a', self.peer_url('b')])
         self.assertEqual(self.refused('a', 'member', 'add', 'x', '--peer-urls=http://127.0.0.1:1'), not_enough)
         self.start(b)
         self.assertEqual(self.etcdctl('b', 'get', 'k', '--print-value-only'), 'v\n')

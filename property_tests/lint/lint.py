@@ -91,6 +91,16 @@ def check_types(root: str, paths: list[str]) -> list[str]:
     return findings
 
 
+def missing_linters() -> list[str]:
+    missing = []
+    for check in (check_format, check_python, check_types):
+        try:
+            check(os.curdir, [])
+        except Missing as what:
+            missing.append(str(what))
+    return missing
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description='Checks the files that came after a commit.')
     parser.add_argument('--fix', action='store_true', help='format C++ files in place')
@@ -126,7 +136,7 @@ def main() -> int:
         elif cpp:
             findings = compile_check(root, os.path.realpath(build), cpp)
     else:
-        if options.fix:
+        if options.fix and shutil.which('clang-format-14'):  # otherwise check_format() reports it
             clang_format(root, cpp, '-i')
         findings = check_texts(root, [path for path in paths if path.endswith(TEXTS)])
         for check, of in ((check_format, cpp), (check_python, python), (check_types, python)):

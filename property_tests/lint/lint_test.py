@@ -7,6 +7,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lint import SKIPPED, missing_linters  # noqa: E402
 from new_files import NoHistory, changed_files, new_files  # noqa: E402
 
 PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'lint.py')
@@ -157,4 +158,7 @@ class Findings(InRepository):
 
 
 if __name__ == '__main__':
+    if missing := missing_linters():
+        print(f'SKIP: {", ".join(missing)} is not installed')
+        sys.exit(SKIPPED)
     unittest.main()
