@@ -246,7 +246,7 @@ create_conda_environment() {
     return 1
   fi
   [ ! -f "$prefix/conda-meta/history" ] || action=install
-  echo "downloading about 300 MB from conda-forge into ${prefix#"$root"/}/, which will hold 2 GB: ${packages[*]}"
+  echo "downloading about 300 MB from conda-forge into ${prefix#"$root"/}/, which will hold 1.5 GB: ${packages[*]}"
   # The installer's caches stay beside the environment, and it registers nothing in the home directory.
   quietly "$prefix-cache/install.log" env MAMBA_ROOT_PREFIX="$prefix-cache" CONDA_PKGS_DIRS="$prefix-cache/pkgs" \
     XDG_CACHE_HOME="$prefix-cache" CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false \

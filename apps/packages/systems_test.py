@@ -25,7 +25,7 @@ HOME = '/srv/user'
 CACHES = ROOT / 'build/systems'
 BUILD_SECONDS_MAX = 3600
 TIMEOUT_SECONDS = 60
-NETWORK_VARIABLES = ('_PROXY', 'SSL_CERT_FILE', '_CA_BUNDLE')  # the only ones that the scripts inherit
+INHERITED_VARIABLES = ('_PROXY', 'SSL_CERT_FILE', '_CA_BUNDLE', 'LANG')  # the ends of their names
 
 
 def copy_checkout(target: Path) -> None:
@@ -47,7 +47,7 @@ class SystemTest(unittest.TestCase):
         copy_checkout(self.root.path / CHECKOUT[1:])
 
     def command(self, *words: str) -> list[str]:
-        variables = [f'{name}={value}' for name, value in os.environ.items() if name.upper().endswith(NETWORK_VARIABLES)]
+        variables = [f'{name}={value}' for name, value in os.environ.items() if name.upper().endswith(INHERITED_VARIABLES)]
         variables += [f'HOME={HOME}', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin']
         return self.root.command('/usr/bin/env', '-i', '-C', CHECKOUT, *variables, *words, user=self.user)
 
