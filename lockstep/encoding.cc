@@ -52,7 +52,7 @@ void append_flat_message(std::string& out, const google::protobuf::Message& mess
   const std::size_t size = message.ByteSizeLong();
   out.resize(begin + size);
   if (size > std::numeric_limits<int>::max()) return;  // as in append_message()
-  message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(out.data() + begin));
+  static_cast<void>(message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(out.data() + begin)));
 }
 
 // protobuf offers its process-wide switch only to friends, and nothing else reaches a handler's call of PackFrom(). An explicit
