@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Any, NoReturn
 
 PROGRAMS = {'curl', 'etcdctl', 'git', 'groff', 'h2load', 'ip', 'nghttp', 'openssl', 'ss'}
-MODULES = {'cryptography', 'etcd3', 'google', 'grpc', 'grpc_tools'}
+MODULES = {'cryptography', 'etcd3', 'google', 'grpc'}  # not grpc_tools, which grpc tries to import and does not need
 SKIPPED = 77
 
 
