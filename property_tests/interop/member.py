@@ -1,4 +1,5 @@
 """Real servers as child processes of a test, on free loopback ports, and the loop that waits for them."""
+import ctypes
 import io
 import json
 import os
@@ -90,6 +91,12 @@ def environment(**more):
     return kept
 
 
+def memory_file() -> int:
+    """Returns a descriptor. conda-forge's Python has no os.memfd_create()."""
+    close_on_exec = 1
+    return int(ctypes.CDLL(None).memfd_create(b'stderr', close_on_exec))
+
+
 class ServerProcess(subprocess.Popen[bytes]):
     """A running server. The tests start all their servers with this class. The end of a `with` block kills the process.
 
@@ -99,7 +106,7 @@ class ServerProcess(subprocess.Popen[bytes]):
 
     def __init__(self, command: Sequence[str | Path], log: str | Path | None = None, *, cwd: str | Path | None = None,
                  variables: dict[str, str] | None = None) -> None:
-        self._log = os.open(log, os.O_RDWR | os.O_APPEND | os.O_CREAT, 0o666) if log else os.memfd_create('stderr')
+        self._log = os.open(log, os.O_RDWR | os.O_APPEND | os.O_CREAT, 0o666) if log else memory_file()
         weakref.finalize(self, os.close, self._log)  # the output stays readable after the process has exited
         self._log_start = os.fstat(self._log).st_size
         super().__init__(command, stdin=subprocess.DEVNULL, stdout=self._log if log else None, stderr=self._log, cwd=cwd,
