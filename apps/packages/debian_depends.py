@@ -38,5 +38,6 @@ def abi_of_headers() -> list[str]:
     relations = []
     for package in HEADERS_WITH_ABI:
         upstream = installed_version(package).rpartition('-')[0]
-        relations += [f'{package} (>= {upstream})', f'{package} (<< {upstream}+)']
+        # An upstream version may contain a hyphen, so both bounds need a revision.
+        relations += [f'{package} (>= {upstream}-0~)', f'{package} (<< {upstream}+-0)']
     return relations

@@ -36,7 +36,8 @@ def unpack_package(folder: Path) -> Path:
     """Builds liblockstep-dev and unpacks it in `folder`. Returns its prefix."""
     make_packages.install(Path(BUILD), folder / 'tree')
     [package] = [package for package in make_packages.PACKAGES if package.name == 'liblockstep-dev']
-    subprocess.run(['dpkg-deb', '-x', make_packages.make_package(package, folder / 'tree', VERSION, folder), folder], check=True)
+    made = make_packages.make_package(package, Path(BUILD), folder / 'tree', VERSION, folder)
+    subprocess.run(['dpkg-deb', '-x', made, folder], check=True)
     prefix = folder / 'usr'
     for module in prefix.rglob('*.pc'):
         module.write_text(module.read_text(encoding='utf-8').replace('prefix=/usr', f'prefix={prefix}'), encoding='utf-8')
