@@ -80,6 +80,7 @@ class Kill(unittest.TestCase):
         self.assertEqual(len(set(revisions)), len(revisions), 'two puts share a revision')
 
     def test_no_acknowledged_write_is_lost(self):
+        __import__('etcd3')  # without it, the test counts as skipped
         chance = random.Random(SEED)
         print(f'{ROUNDS} rounds, seed {SEED}', file=sys.stderr)
         folder = tempfile.mkdtemp()
