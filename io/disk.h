@@ -44,6 +44,8 @@ class LogFile {
   // Requires: `data` is not empty and outlives the completion; `offset` is in bytes.
   virtual void write(std::uint64_t offset, std::span<const std::byte> data, Completion& done) = 0;
   virtual void sync(Completion& done) = 0;
+  // From now on, a write that would wait for space fails with `no_space`.
+  virtual void give_up_waiting() {}
 
   // How long the last write and the last sync that have completed took the disk, for measures alone. Nothing: only who asks for them sees that.
   struct Times {

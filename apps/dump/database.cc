@@ -19,18 +19,6 @@ namespace {
 constexpr const char* kDatabaseSettings =
     "PRAGMA page_size=16384; PRAGMA cache_size=-16384; PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA temp_store=FILE; BEGIN";
 
-// SQLite seeds its generator from the default VFS, which is the store's and has no randomness of its own. The names of temporary files would
-// then be the same in every process.
-void seed_temporary_names() {
-  sqlite::initialise_library();
-  sqlite3_vfs* const of_stores = sqlite3_vfs_find(nullptr);
-  sqlite3_vfs_register(&paced_vfs(), 1);
-  char byte = 0;
-  sqlite3_randomness(0, nullptr);
-  sqlite3_randomness(1, &byte);
-  sqlite3_vfs_register(of_stores, 1);
-}
-
 }  // namespace
 
 base::Error temporary_file_error(std::string_view reason) {
@@ -39,7 +27,9 @@ base::Error temporary_file_error(std::string_view reason) {
 }
 
 base::Result<Database> Database::create(const std::string& path) {
-  seed_temporary_names();
+  // A store may have seeded SQLite's generator, which also names the temporary files.
+  sqlite::initialise_library();
+  sqlite3_randomness(0, nullptr);
   Database database(path);
   // SQLite would take a relative name that begins with `file:` for a URI.
   const std::string name = path.empty() || path.starts_with('/') ? path : "./" + path;

@@ -31,6 +31,12 @@ std::uint64_t raise_descriptor_limit() {
   return limit.rlim_cur;
 }
 
+std::uint64_t soft_descriptor_limit() {
+  rlimit limit{};
+  ASSERT(::getrlimit(RLIMIT_NOFILE, &limit) == 0);
+  return limit.rlim_cur;
+}
+
 ConnectionLimiter::ConnectionLimiter(std::uint64_t descriptor_limit)
     : own_(std::max<std::uint64_t>(reserve_of(descriptor_limit) / kOwnShare, 1)),
       shared_(descriptor_limit - reserve_of(descriptor_limit) - volume_reserve_of(descriptor_limit)) {}

@@ -13,6 +13,8 @@ namespace io::real::inline lockstep_internal {
 
 // Raises the soft limit on file descriptors to the hard limit, and returns the resulting limit.
 std::uint64_t raise_descriptor_limit();
+// Returns the soft limit as it is.
+std::uint64_t soft_descriptor_limit();
 
 class ConnectionLimiter;
 

@@ -54,6 +54,8 @@ base::Status DataDirectory::lock(int operation) const {
   return base::fail(refused(errno, path_, "cannot be locked"));
 }
 
+void DataDirectory::unlock() const { ::flock(lock_.get(), LOCK_UN); }
+
 base::Result<DataDirectory> DataDirectory::open_read_only(const std::string& path) {
   base::Result<DataDirectory> opened = open_unlocked(path);
   if (!opened) return opened;

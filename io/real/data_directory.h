@@ -34,6 +34,9 @@ class DataDirectory {
   // For tools that need a world and no files: every disk call on it fails.
   static DataDirectory none() { return DataDirectory(); }
 
+  // Releases the lock, even if another process has inherited it.
+  void unlock() const;
+
   int descriptor() const { return directory_.get(); }
   const std::string& path() const { return path_; }
 

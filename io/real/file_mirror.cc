@@ -2,14 +2,12 @@
 
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <pthread.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <csignal>
 #include <ctime>
 #include <string>
 #include <utility>
@@ -79,14 +77,7 @@ base::Result<std::span<std::byte>> FileMirror::add(int directory, const char* pa
 void FileMirror::start() {
   ASSERT(!thread_.joinable());
   for (Block& block : blocks_) write_changes(block);
-
-  // The new thread inherits this mask, so it takes none of the process's signals.
-  sigset_t all;
-  sigset_t before;
-  ::sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);
-  thread_ = std::thread([this] { run(); });
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  thread_ = start_thread("notes", [this] { run(); });
 }
 
 FileMirror::WordRange FileMirror::WordRange::with(WordRange other) const {

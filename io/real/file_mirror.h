@@ -15,12 +15,12 @@
 #include <cstdint>
 #include <list>
 #include <span>
-#include <thread>
 #include <vector>
 
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/real/descriptor.h"
+#include "io/real/thread.h"
 
 namespace io::real::inline lockstep_internal {
 
@@ -83,7 +83,7 @@ class FileMirror {
   std::atomic<std::uint64_t> requested_count_ = 0;  // the calls of write_within()
   std::atomic<std::uint64_t> served_count_ = 0;     // invariant: served_count_ <= requested_count_
   std::atomic<std::uint64_t> timed_out_ = 0;        // the number of the last call that has given up
-  std::thread thread_;
+  Thread thread_;
 };
 
 }  // namespace io::real

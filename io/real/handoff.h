@@ -80,8 +80,8 @@ class ToThread {
 template <typename T>
 class ToLoop {
  public:
-  ToLoop() : event_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-    if (!event_.is_open()) cannot_start_without("event descriptor", errno);
+  ToLoop() {
+    while (!(event_ = Descriptor(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC))).is_open()) on_shortage("event descriptor", errno);
   }
 
   // To be watched edge-triggered: each ring is an edge, and nobody ever needs to read the counter back.

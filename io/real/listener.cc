@@ -90,6 +90,8 @@ RealListener::~RealListener() {
     loop_.watch_other(id_, socket_.get(), 0);
     file_.release();
     devices_.kept->by_address.emplace(name_, std::move(socket_));
+  } else {
+    ::shutdown(socket_.get(), SHUT_RDWR);  // the child of a fork() would keep the port
   }
   loop_.retire(id_);
 }

@@ -18,7 +18,10 @@ namespace io::real::inline lockstep_internal {
 namespace {
 
 std::atomic<const FatalLog*> process_log = nullptr;
+thread_local const FatalLog* thread_log = nullptr;
 std::terminate_handler previous_terminate = nullptr;
+
+const FatalLog* current_log() { return thread_log != nullptr ? thread_log : process_log.load(); }
 
 // The failing thread may hold the writer's lock. The alarm ends the process in that case.
 void report_crash(std::string_view text) {
@@ -37,8 +40,12 @@ void report_crash(std::string_view text) {
 
 }  // namespace
 
-FatalLog::FatalLog(std::shared_ptr<LogWriter> writer, LogFormat format, std::string caller)
+FatalLog::FatalLog(std::shared_ptr<LogWriter> writer, LogFormat format, std::string caller, Scope scope)
     : writer_(std::move(writer)), format_(format), caller_(std::move(caller)) {
+  if (scope == Scope::thread) {
+    if (thread_log == nullptr) thread_log = this;
+    return;
+  }
   const FatalLog* none = nullptr;
   if (!process_log.compare_exchange_strong(none, this)) return;
   base::set_assertion_reporter(report_crash);
@@ -46,6 +53,7 @@ FatalLog::FatalLog(std::shared_ptr<LogWriter> writer, LogFormat format, std::str
 }
 
 FatalLog::~FatalLog() {
+  if (thread_log == this) thread_log = nullptr;
   if (process_log != this) return;
   std::set_terminate(previous_terminate);
   base::set_assertion_reporter(nullptr);
@@ -66,11 +74,11 @@ void FatalLog::write(Level level, std::string_view message, std::span<const LogF
 }
 
 void log_fatal(std::string_view message, std::string_view error) {
-  if (const FatalLog* const log = process_log) log->write(message, error);
+  if (const FatalLog* const log = current_log()) log->write(message, error);
 }
 
 void log_from_any_thread(Level level, std::string_view message, std::span<const LogField> fields) {
-  if (const FatalLog* const log = process_log) log->write(level, message, fields);
+  if (const FatalLog* const log = current_log()) log->write(level, message, fields);
 }
 
 }  // namespace io::real

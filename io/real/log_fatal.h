@@ -14,10 +14,13 @@
 namespace io::real::inline lockstep_internal {
 
 // While it exists, log_fatal() writes to this log, and so do failed assertions and uncaught exceptions.
-// A second one in the same process has no effect.
+// A second one in the same scope has no effect.
 class FatalLog {
  public:
-  FatalLog(std::shared_ptr<LogWriter> writer, LogFormat format, std::string caller);
+  // With the scope `thread` it only gets the lines of the constructing thread, and changes nothing of the process.
+  enum class Scope : bool { process, thread };
+
+  FatalLog(std::shared_ptr<LogWriter> writer, LogFormat format, std::string caller, Scope scope = Scope::process);
   ~FatalLog();
   FatalLog(const FatalLog&) = delete;
   FatalLog& operator=(const FatalLog&) = delete;

@@ -43,8 +43,8 @@ int wait_briefly(int epoll, std::array<epoll_event, kEventCountMax>& events, bas
 
 }  // namespace
 
-RealLoop::RealLoop(RealClock& clock) : clock_(clock), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-  if (!epoll_.is_open()) cannot_start_without("epoll descriptor", errno);
+RealLoop::RealLoop(RealClock& clock) : clock_(clock) {
+  while (!(epoll_ = Descriptor(::epoll_create1(EPOLL_CLOEXEC))).is_open()) on_shortage("epoll descriptor", errno);
 }
 
 void RealLoop::forget(EndOfTurn& hook) {
@@ -147,7 +147,7 @@ bool RealLoop::try_watch(SourceId id, int fd, std::uint32_t events) {
 }
 
 void RealLoop::watch(SourceId id, int fd, std::uint32_t events) {
-  if (!try_watch(id, fd, events)) cannot_start_without("epoll watch", errno);
+  while (!try_watch(id, fd, events)) on_shortage("epoll watch", errno);
 }
 
 void RealLoop::watch_other(SourceId id, int fd, std::uint32_t events) {

@@ -26,6 +26,7 @@ base::Result<std::unique_ptr<Listener>> RealNetwork::listen(const Address& addre
   }
   base::Result<std::unique_ptr<RealListener>> listener = RealListener::open({loop_, clock_, observer_, limiter_, shares_ports_, kept_}, address, candidates, handler);
   if (!listener) return base::fail(std::move(listener.error()));
+  ++listen_count_;
   return std::move(*listener);
 }
 

@@ -18,14 +18,16 @@ struct KeptSockets;
 // listen(), which belongs to the start of a member.
 class RealNetwork final : public io::Network {
  public:
-  // From here on the process may open as many files as its hard limit says.
-  RealNetwork(RealLoop& loop, io::Clock& clock, io::Observer& observer)
-      : loop_(loop), clock_(clock), observer_(observer), limiter_(raise_descriptor_limit()), resolver_(loop) {}
+  // By default the process may from here on open as many files as its hard limit says.
+  RealNetwork(RealLoop& loop, io::Clock& clock, io::Observer& observer, std::uint64_t descriptors_max = raise_descriptor_limit())
+      : loop_(loop), clock_(clock), observer_(observer), limiter_(descriptors_max), resolver_(loop) {}
 
   // Before listen(): other processes may listen on the same ports (SO_REUSEPORT).
   void share_ports() { shares_ports_ = true; }
   // Before listen(), which then prefers one of these sockets. They outlive all listeners.
   void use_kept_sockets(KeptSockets& kept) { kept_ = &kept; }
+  // How often listen() has succeeded.
+  std::size_t listen_count() const { return listen_count_; }
 
   base::Result<std::unique_ptr<Listener>> listen(const Address& address, ListenHandler& handler) override;
   std::unique_ptr<Stream> connect(const Address& address, StreamHandler& handler) override;
@@ -38,6 +40,7 @@ class RealNetwork final : public io::Network {
   Resolver resolver_;
   bool shares_ports_ = false;
   KeptSockets* kept_ = nullptr;
+  std::size_t listen_count_ = 0;
 };
 
 }  // namespace io::real

@@ -15,4 +15,10 @@ constexpr bool is_shortage(int error_number) {
 // stderr, and exits with code 1.
 [[noreturn]] void cannot_start_without(std::string_view what, int error_number);
 
+// Works like cannot_start_without(), except on a thread that has called wait_out_shortages(). There it logs a warning and returns after a
+// pause, and the caller tries again.
+void on_shortage(std::string_view what, int error_number);
+// For a thread that must never end the process.
+void wait_out_shortages();
+
 }  // namespace io::real

@@ -66,11 +66,11 @@ std::optional<Thread> try_start_thread(std::string_view name, std::function<void
 Thread start_thread(std::string_view name, const std::function<void()>& body) {
   constexpr int kAttempts = 10;
   constexpr auto kPause = std::chrono::milliseconds(50);
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    if (attempt > 0) std::this_thread::sleep_for(kPause);
+  for (int attempt = 1;; ++attempt) {
     if (std::optional<Thread> thread = try_start_thread(name, body)) return std::move(*thread);
+    if (attempt < kAttempts) std::this_thread::sleep_for(kPause);
+    else on_shortage("thread for \"" + std::string(name) + "\"", EAGAIN);
   }
-  cannot_start_without("thread for \"" + std::string(name) + "\"", EAGAIN);
 }
 
 }  // namespace io::real

@@ -80,7 +80,8 @@ base::Status RealLogFile::perform(const WalThread::Request& request) {
   if (failure_) return base::fail(*failure_);
   constexpr auto kRest = std::chrono::milliseconds(100);
   base::Status status = request.data.empty() ? file_.sync() : file_.write(request.offset, request.data);
-  while (!status && status.error().code == base::Code::no_space && is_within_file(request) && !thread_.requests_.is_closed()) {
+  while (!status && status.error().code == base::Code::no_space && is_within_file(request) && waits_for_space_ &&
+         !thread_.requests_.is_closed()) {
     std::this_thread::sleep_for(kRest);
     status = file_.write(request.offset, request.data);
   }

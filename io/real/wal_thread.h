@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <atomic>
 #include <span>
 #include <vector>
 
@@ -77,6 +78,7 @@ class RealLogFile final : public io::LogFile {
   ~RealLogFile() override;
   void write(std::uint64_t offset, std::span<const std::byte> data, Completion& done) override;
   void sync(Completion& done) override;
+  void give_up_waiting() override { waits_for_space_ = false; }
   std::optional<Times> last_times() const override { return times_; }
 
  private:
@@ -86,6 +88,7 @@ class RealLogFile final : public io::LogFile {
   bool is_within_file(const WalThread::Request& request);
 
   WalThread& thread_;
+  std::atomic<bool> waits_for_space_ = true;
   std::size_t in_flight_ = 0;  // the loop's count
   Times times_;                // likewise
   // The log thread's, while anything is in flight.

@@ -18,6 +18,15 @@ namespace {
 
 std::atomic<std::size_t> running_call_count = 0;
 
+// For one call in a process of our own.
+Guest owners_context() {
+  Guest context;
+  sigemptyset(&context.call_mask);
+  ++running_call_count;
+  context.call_token = std::shared_ptr<void>(&running_call_count, [](void* /*count*/) { --running_call_count; });
+  return context;
+}
+
 }  // namespace
 
 bool has_running_calls() { return running_call_count > 0; }
@@ -86,7 +95,7 @@ class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
   Thread thread_;  // last: it uses what stands above
 };
 
-RealWorkers::RealWorkers(RealLoop& loop) : loop_(loop), id_(loop.enroll(*this)) {
+RealWorkers::RealWorkers(RealLoop& loop, const Guest* guest) : loop_(loop), guest_(guest), id_(loop.enroll(*this)) {
   loop_.watch(id_, finished_->descriptor(), EPOLLIN | EPOLLET);
 }
 
@@ -101,22 +110,17 @@ std::unique_ptr<WorkQueue> RealWorkers::open_queue(std::string_view owner) {
 
 std::unique_ptr<ExternalCall> RealWorkers::call(std::function<std::string()> function, ExternalCallListener& listener) {
   const std::uint64_t number = ++call_count_;
-  auto body = [finished = finished_, number, run = std::move(function)]() mutable {
+  Guest context = guest_ != nullptr ? *guest_ : owners_context();
+  auto body = [finished = finished_, number, run = std::move(function), context = std::move(context)]() mutable {
     // The function may start a child process, which inherits this thread's mask.
-    sigset_t none;
-    sigemptyset(&none);
-    pthread_sigmask(SIG_SETMASK, &none, nullptr);
+    pthread_sigmask(SIG_SETMASK, &context.call_mask, nullptr);
     std::string result = run();
     run = nullptr;  // what it owns must be gone before the process may end
-    --running_call_count;
+    context.call_token = nullptr;
     finished->hand_over(Finished{nullptr, nullptr, number, std::move(result)});
   };
-  ++running_call_count;
   std::optional<Thread> thread = abandoned_ ? std::nullopt : try_start_thread("external call", std::move(body));
-  if (!thread) {
-    --running_call_count;
-    return nullptr;
-  }
+  if (!thread) return nullptr;
   thread->detach();
   calls_[number] = &listener;
   return std::make_unique<Call>(*this, number);

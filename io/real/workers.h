@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "io/real/guest.h"
 #include "io/real/handoff.h"
 #include "io/real/loop.h"
 #include "io/workers.h"
@@ -20,12 +21,13 @@ namespace io::real::inline lockstep_internal {
 class RealWorkQueue;
 
 // Whether a function of Workers::call() is still running in this process, perhaps an abandoned one. The process must then end without
-// running static destructors.
+// running static destructors. The calls of guests do not count, because their owners wait for them.
 bool has_running_calls();
 
 class RealWorkers final : public io::Workers, private Source {
  public:
-  explicit RealWorkers(RealLoop& loop);
+  // `guest` may be null, and otherwise outlives this.
+  explicit RealWorkers(RealLoop& loop, const Guest* guest = nullptr);
   // Requires: every queue is gone.
   ~RealWorkers() override;
   std::unique_ptr<WorkQueue> open_queue(std::string_view owner) override;
@@ -48,6 +50,7 @@ class RealWorkers final : public io::Workers, private Source {
   void on_ready(std::uint32_t events) override;
 
   RealLoop& loop_;
+  const Guest* const guest_;
   SourceId id_;
   bool abandoned_ = false;
   std::vector<RealWorkQueue*> queues_;

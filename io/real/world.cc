@@ -16,16 +16,16 @@ ObserverOptions with_writer(ObserverOptions options) {
 
 }  // namespace
 
-RealWorld::RealWorld(const DataDirectory& directory, ObserverOptions options)
+RealWorld::RealWorld(const DataDirectory& directory, ObserverOptions options, const Guest* guest)
     : log_options_(with_writer(std::move(options))),
-      fatal_log_(log_options_.writer, log_options_.format, log_options_.caller),
+      fatal_log_(log_options_.writer, log_options_.format, log_options_.caller, guest != nullptr ? FatalLog::Scope::thread : FatalLog::Scope::process),
       loop_(clock_),
       disk_(loop_, directory),
       observer_(clock_, log_options_),
-      network_(loop_, clock_, observer_),
-      workers_(loop_),
+      network_(loop_, clock_, observer_, guest != nullptr ? soft_descriptor_limit() : raise_descriptor_limit()),
+      workers_(loop_, guest),
       world_{clock_, loop_, disk_, network_, random_, workers_, observer_} {
-  ignore_io_signals();
+  if (guest == nullptr) ignore_io_signals();
 }
 
 void RealWorld::run() {

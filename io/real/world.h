@@ -13,6 +13,7 @@
 #include "io/real/clock.h"
 #include "io/real/data_directory.h"
 #include "io/real/disk.h"
+#include "io/real/guest.h"
 #include "io/real/log_fatal.h"
 #include "io/real/loop.h"
 #include "io/real/network.h"
@@ -27,7 +28,9 @@ class RealWorld {
  public:
   // `directory` outlives the world. From here on SIGPIPE and SIGXFSZ are ignored in this process, and its soft limit on open files is the
   // hard one. Where the system lacks what every world needs, the process ends with exit code 1 (shortage.h).
-  RealWorld(const DataDirectory& directory, ObserverOptions options);
+  //
+  // With `guest`, which outlives the world, it changes nothing of the process. Its thread must then block all signals (thread.h).
+  RealWorld(const DataDirectory& directory, ObserverOptions options, const Guest* guest = nullptr);
   RealWorld(const RealWorld&) = delete;
   RealWorld& operator=(const RealWorld&) = delete;
 

@@ -88,6 +88,9 @@ class Disk::LogFile final : public io::LogFile, private Completion {
     if (below_ != nullptr) below_->write(offset, data, *this);
     if (copy_ != nullptr) check_copy(log_, copy_->write(offset, data));
   }
+  void give_up_waiting() override {
+    if (below_ != nullptr) below_->give_up_waiting();
+  }
   void sync(Completion& done) override {
     log_.record_call({Entry::log_sync});
     await(done);

@@ -124,13 +124,16 @@ base::Result<Connection> Connection::open(Store& store, std::string_view file, A
                                           std::uint64_t cache_bytes) {
   initialise_library();
   const std::string path = store.name() + "/" + std::string(file);
-  const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (access == Access::create ? SQLITE_OPEN_CREATE : 0);
+  const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE |
+                    (access == Access::create ? SQLITE_OPEN_CREATE : 0);
   sqlite3* raw = nullptr;
-  const int opened = sqlite3_open_v2(path.c_str(), &raw, flags, nullptr);
+  const int opened = sqlite3_open_v2(path.c_str(), &raw, flags, "lockstep");
   Connection connection;
   connection.connection_.reset(raw);
   if (opened != SQLITE_OK) return base::fail(error_of(raw, opened));
 
+  // With lookaside, what is allocated would depend on history.
+  ASSERT(sqlite3_db_config(raw, SQLITE_DBCONFIG_LOOKASIDE, nullptr, 0, 0) == SQLITE_OK);
   // Closing writes nothing: a store is left as a crash would leave it, and opened with that in mind.
   const int configured = sqlite3_db_config(raw, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   ASSERT(configured == SQLITE_OK);

@@ -2,7 +2,7 @@ sqlite_backend_deps = [io_dep, base_dep, sqlite_dep, threads_dep, absl_btree_dep
 sqlite_backend_sources = files('appended_rows.cc', 'backend.cc', 'cold_rows.cc', 'connection.cc', 'directory.cc', 'file_format.cc', 'files.cc', 'jobs.cc', 'key_table.cc',
   'pack_format.cc', 'recent_packs.cc', 'row_cursor.cc', 'page.cc', 'page_source.cc',
   'reader.cc', 'receiver.cc', 'recent_rows.cc', 'space_guard.cc', 'row_reader.cc', 'salvage.cc', 'schema.cc', 'scrub.cc', 'shm.cc', 'snapshot_builder.cc', 'snapshot_format.cc',
-  'snapshot_reader.cc', 'sources.cc', 'store_walk.cc', 'tail.cc', 'value_reader.cc', 'vfs.cc', 'volume_format.cc', 'volumes.cc', 'writer.cc')
+  'snapshot_reader.cc', 'sources.cc', 'store_walk.cc', 'tail.cc', 'value_reader.cc', 'vfs.cc', 'guest.cc', 'volume_format.cc', 'volumes.cc', 'writer.cc')
 sqlite_backend_lib = static_library('lockstep_sqlite_backend', sqlite_backend_sources, kwargs: library_settings, dependencies: sqlite_backend_deps)
 sqlite_backend_dep = declare_dependency(link_with: sqlite_backend_lib, include_directories: root_inc,
   dependencies: sqlite_backend_deps)

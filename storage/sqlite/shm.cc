@@ -19,7 +19,7 @@ struct Table {
 };
 
 Table& table() {
-  static Table instance;
+  static Table& instance = *new Table;  // a member may still run while the process exits
   return instance;
 }
 

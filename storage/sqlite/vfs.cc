@@ -14,6 +14,7 @@
 #include "io/disk.h"
 #include "io/random.h"
 #include "storage/sqlite/files.h"
+#include "storage/sqlite/guest.h"
 #include "storage/sqlite/page.h"
 
 namespace sqlite::inline lockstep_internal {
@@ -249,13 +250,28 @@ sqlite3_vfs make_vfs() {
 }
 
 bool initialise_once() {
-  // Memory statistics cost a lock per allocation; lookaside makes what is allocated depend on history.
-  ASSERT(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0) == SQLITE_OK);
-  ASSERT(sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0) == SQLITE_OK);
+  // Memory statistics cost a lock per allocation. This fails if the program has already used SQLite.
+  if (!GuestOfLibrary::exists()) static_cast<void>(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0));
   ASSERT(sqlite3_initialize() == SQLITE_OK);
   static sqlite3_vfs vfs = make_vfs();
-  ASSERT(sqlite3_vfs_register(&vfs, 1) == SQLITE_OK);
+  ASSERT(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK);
   return true;
+}
+
+// SQLite has one generator, and seeds it from the default VFS. That stays the program's, and differs only during a Call.
+bool intercept_seeding() {
+  sqlite3_vfs* const programs = sqlite3_vfs_find(nullptr);
+  static const auto kOriginal = programs->xRandomness;
+  programs->xRandomness = [](sqlite3_vfs* self, int size, char* out) {
+    return current_call != nullptr ? vfs_randomness(self, size, out) : kOriginal(self, size, out);
+  };
+  return true;
+}
+
+void reseed() {
+  if (GuestOfLibrary::exists()) return;
+  [[maybe_unused]] static const bool kIsIntercepted = intercept_seeding();
+  sqlite3_randomness(0, nullptr);
 }
 
 }  // namespace
@@ -264,7 +280,7 @@ Call::Call(Store& store, std::string_view purpose, std::uint64_t identity)
     : store_(store), seed_(store.random().draw(purpose, {store.generation().value(), identity})), may_draw_(true), outer_(current_call) {
   current_call = this;
   initialise_library();  // before SQLite does it by itself
-  sqlite3_randomness(0, nullptr);
+  reseed();
 }
 
 Call::Call(Store& store) : store_(store), outer_(current_call) { current_call = this; }

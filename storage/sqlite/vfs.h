@@ -97,7 +97,7 @@ class Invocation {
   Call* const call_ = Call::current();  // null where a transaction only ends
 };
 
-// Configures SQLite and registers the VFS; once per process, before the first connection.
+// Registers the VFS, which never becomes the default one; once per process, before the first connection.
 void initialise_library();
 
 }  // namespace sqlite

@@ -359,6 +359,7 @@ void Wal::Impl::wait_for_room(const base::Error& error) {
 
 void Wal::Impl::give_up_waiting() {
   is_room_given_up_ = true;
+  operation_.give_up_waiting();
   if (stage_ == Stage::waiting && no_room_ && !housekeeping_.is_preparing() && !operation_.is_running()) fail(*no_room_);
 }
 

@@ -30,10 +30,17 @@ class WriteOperation final : private io::Completion {
     ASSERT(stage_ == Stage::idle);
     stage_ = Stage::writing;
     status_ = {};
+    file_ = &file;
+    if (is_given_up_) file.give_up_waiting();
     file.write(offset, base::as_bytes(data), *this);
     file.sync(*this);
   }
   bool is_running() const { return stage_ != Stage::idle; }
+  // This write and all later ones fail instead of waiting for space.
+  void give_up_waiting() {
+    is_given_up_ = true;
+    if (is_running()) file_->give_up_waiting();
+  }
 
  private:
   enum class Stage : std::uint8_t { idle, writing, syncing };
@@ -52,6 +59,8 @@ class WriteOperation final : private io::Completion {
   WriteListener& listener_;
   Stage stage_ = Stage::idle;
   base::Status status_;
+  io::LogFile* file_ = nullptr;
+  bool is_given_up_ = false;
 };
 
 }  // namespace wal

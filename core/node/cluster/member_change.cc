@@ -24,7 +24,7 @@ struct Voters {
 std::size_t quorum_of(std::size_t voters) { return voters / 2 + 1; }
 
 const MemberFacts& facts_of(const GroupFacts& facts, base::MemberId member) {
-  static const MemberFacts kNothing;
+  static const auto& kNothing = *new MemberFacts();  // a member may still run while the process exits
   const auto found = facts.members.find(member);
   return found == facts.members.end() ? kNothing : found->second;
 }

@@ -104,7 +104,7 @@ PeerAddresses PeerGroup::strangers() const {
 }
 
 const std::set<base::MemberId>& PeerGroup::removed_members() const {
-  static const std::set<base::MemberId> kNone;
+  static const auto& kNone = *new std::set<base::MemberId>;  // a member may still run while the process exits
   return machine_ != nullptr ? machine_->members().removed() : kNone;
 }
 
