@@ -1,58 +1,32 @@
 #include "lockstep/client.h"
 
-#include <google/protobuf/descriptor.h>
 #include <openssl/ssl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
-#include <limits>
 #include <mutex>
 
+#include "apps/client/call_check.h"
 #include "apps/client/client_world.h"
 #include "apps/client/setup.h"
 #include "core/peer/protobuf_log.h"
 #include "core/service/client/client.h"
 #include "core/service/client/stream_client.h"
-#include "core/service/protocol.h"
 
 namespace lockstep {
 
 namespace {
 
+using client::bad_use;
+using client::check_method;
+using client::client_error;
 using google::protobuf::Message;
 
 constexpr Client::Timeout kCloseTimeout = std::chrono::milliseconds(500);
 constexpr Client::Timeout kTimeoutMax = std::chrono::hours(24 * 365 * 100);  // a later deadline could overflow
 
-Error client_error(Code code, const std::string& text) { return {code, service::failure(rpc::StatusCode::unknown, text).message}; }
 Error moved_from() { return client_error(Code::failed_precondition, "the client was moved from"); }
-Error bad_use(const std::string& text) { return client_error(Code::invalid_argument, text); }
-
-std::optional<Error> check_method(const std::string& name, const std::string& method_name, const Message& request, const Message& response,
-                                  bool is_stream) {
-  const google::protobuf::ServiceDescriptor* const service = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
-  if (service == nullptr) {
-    return bad_use("this program has no service \"" + name + "\"; give the name with its package, and link the code from its .proto file");
-  }
-  const google::protobuf::MethodDescriptor* const method = service->FindMethodByName(method_name);
-  if (method == nullptr) {
-    std::string names;
-    for (int i = 0; i < service->method_count(); ++i) names += (i == 0 ? "" : ", ") + std::string(service->method(i)->name());
-    return bad_use(name + " has no method \"" + method_name + "\"; its methods are " + names);
-  }
-  const std::string label = name + "/" + method_name;
-  if (method->client_streaming()) return bad_use(label + " takes a stream of requests, which this client cannot send");
-  if (method->server_streaming() != is_stream) return bad_use(label + (is_stream ? " is unary; use call()" : " streams; use stream()"));
-  if (method->input_type()->full_name() != request.GetTypeName())
-    return bad_use(label + " takes a " + std::string(method->input_type()->full_name()) + ", not a " + std::string(request.GetTypeName()));
-  if (method->output_type()->full_name() != response.GetTypeName())
-    return bad_use(label + " returns a " + std::string(method->output_type()->full_name()) + ", not a " +
-                   std::string(response.GetTypeName()));
-  if (!request.IsInitialized()) return bad_use("the request lacks required fields: " + request.InitializationErrorString());
-  if (request.ByteSizeLong() > std::numeric_limits<int>::max()) return bad_use("the request is larger than 2 GiB");
-  return std::nullopt;
-}
 
 Error setup_error(const base::Error& error) {
   return client_error(error.code == base::Code::invalid ? Code::invalid_argument : Code::resource_exhausted, error.detail);

@@ -7,6 +7,10 @@ std::int64_t ServerConfig::lease_ttl_min() const {
   return std::chrono::ceil<std::chrono::seconds>(ticks * heartbeat_interval).count();
 }
 
-base::Status validate(const ServerConfig& config) { return node::validate(config, config.tuning); }
+base::Status validate(const ServerConfig& config) {
+  if (config.listen_client.empty()) return base::fail(base::Code::invalid, "--listen-client-urls must name at least one URL");
+  if (config.advertise_client_urls.empty()) return base::fail(base::Code::invalid, "--advertise-client-urls must name at least one URL");
+  return node::validate(config, config.tuning);
+}
 
 }  // namespace etcd

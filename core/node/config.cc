@@ -105,8 +105,6 @@ const std::vector<std::string>& own_peer_urls(const Config& config) {
 
 base::Status validate(const Config& config, const Tuning& tuning) {
   if (config.name.empty()) return invalid("--name must not be empty");
-  if (config.listen_client.empty()) return invalid("--listen-client-urls must name at least one URL");
-  if (config.advertise_client_urls.empty()) return invalid("--advertise-client-urls must name at least one URL");
   if (base::Status texts = validate_texts(config); !texts) return texts;
   if (base::Status size = validate_request_size(config, tuning); !size) return size;
   return validate_timing(config);

@@ -12,7 +12,6 @@
 #include "core/base/overloaded.h"
 #include "core/base/varint.h"
 #include "core/peer/peer.pb.h"
-#include "core/peer/protobuf_log.h"
 
 namespace peer::inline lockstep_internal {
 
@@ -21,10 +20,6 @@ namespace {
 namespace wire = ::lockstep::peer;
 using google::protobuf::io::CodedOutputStream;
 using google::protobuf::internal::WireFormatLite;
-
-// By default libprotobuf writes to stderr, and may block there, for each string that is not UTF-8. The caller of the parser already reports
-// that failure. Every program with a member links this file; its main() may install another handler.
-[[maybe_unused]] const bool kDiscardsProtobufLog = (discard_protobuf_log(), true);
 
 // Terms and indices go no further, so that nobody who counts on from them leaves 64 bits.
 constexpr std::uint64_t kOrdinalMax = std::uint64_t{1} << 62U;

@@ -6,11 +6,15 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/peer/protobuf_log.h"
 #include "io/address.h"
 
 namespace peer::inline lockstep_internal {
 
 namespace {
+
+// Every simulator links this file too. A main() may install another handler.
+[[maybe_unused]] const bool kDiscardsProtobufLog = (discard_protobuf_log(), true);
 
 base::Result<base::MemberId> parse_member(std::string_view text) {
   std::uint64_t number = 0;

@@ -27,6 +27,11 @@ inline constexpr std::string_view kPositionHeader = "lockstep-position";
 // In the response of a cursor, this header names the position field.
 inline constexpr std::string_view kCursorHeader = "lockstep-cursor";
 
+// The rpc::CallContext::connection() of the calls that the member's own process makes (local/local_port.h).
+inline constexpr std::uint64_t kLocalConnection = UINT64_MAX;
+// In such a call this header has the name that a client's certificate would have. Members ignore it in other calls.
+inline constexpr std::string_view kLocalCallerHeader = "lockstep-caller";
+
 // Names a state of a cluster. Log indexes repeat after a restore, but the lineage is then another one.
 struct Position {
   std::uint64_t lineage = 0;  // 0: the cluster has none yet

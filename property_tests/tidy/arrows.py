@@ -64,8 +64,9 @@ TABLE = {
     'core/service/leader': ['core/service/request'],
     'core/service/recovery': ['core/service/leader'],
     'core/service/ui': ['core/service/request', 'core/service/inspect'],
-    'core/service/server': ['core/service/backup', 'core/service/leader', 'core/service/recovery', 'core/service/reflection',
-                            'core/service/ui'],
+    'core/service/local': ['core/service/client', 'core/service/request'],
+    'core/service/server': ['core/service/backup', 'core/service/leader', 'core/service/local', 'core/service/recovery',
+                            'core/service/reflection', 'core/service/ui'],
     'core/service/testing': ['core/service/server', 'core/service/client', 'io/sim'],
     'core/etcd': ['core/node/server', 'storage/mvcc', 'storage/bbolt'],
     # The rooms of core/etcd. What the log makes, then what one member keeps of its own; no service includes another.
@@ -126,6 +127,7 @@ TABLE = {
     'apps/daemon/handlers': ['apps/flight', 'core/service/server'],
     'apps/daemon/dev': ['apps/settings', 'apps/runs'],  # of apps/runs, only the command table
     'apps/daemon': ['apps/daemon/dev', 'apps/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/evolution'],
+    'apps/daemon/embedded': ['apps/daemon'],
     'apps/evolution': ['apps/archive', 'apps/dump'],
     'apps/archive': ['apps/client', 'apps/settings', 'apps/runs', 'core/archive', 'core/service/server'],
     'apps/dump': ['apps/client', 'apps/directory', 'apps/runs', 'core/service/server'],  # of apps/runs, only the command table
@@ -135,6 +137,7 @@ TABLE = {
     'apps/client': ['core/service/client', 'io/real'],
     'apps/simulation': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'sim/service'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
+    'apps/examples/embedded': ['lockstep'],
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
     'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server',
                        'core/service/testing'],
@@ -155,18 +158,19 @@ OUTSIDE = {
     'zlib.h': ['core/rpc', 'io/real'],
     'sqlite3.h': ['storage/sqlite', 'apps/dump', 'property_tests'],
     'xxhash.h': ['core/base'],
-    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'property_tests'],
+    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'apps/daemon/embedded', 'property_tests'],
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs',
                   'core/service', 'apps/archive', 'apps/dump', 'apps/evolution', 'apps/settings', 'apps/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'apps/archive', 'apps/client', 'apps/dump', 'apps/evolution', 'apps/simulation', 'property_tests'],
+                         'sim/service', 'apps/archive', 'apps/client', 'apps/dump', 'apps/evolution', 'apps/simulation', 'property_tests',
+                         'apps/daemon/embedded'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
 SYSTEM_ROOMS = ['io/real', 'apps', 'apps/archive', 'apps/client', 'apps/daemon', 'apps/dump', 'apps/flight', 'apps/runs',
-                'apps/directory', 'apps/evolution', 'apps/settings', 'apps/simulation', 'property_tests']
+                'apps/directory', 'apps/evolution', 'apps/examples/embedded', 'apps/settings', 'apps/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']

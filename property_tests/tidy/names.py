@@ -10,9 +10,11 @@ from source import Finding
 # Everything that runs in both worlds, and the simulator itself.
 DETERMINISTIC = ['core', 'storage', 'sim', 'io', 'apps/examples']
 # The named exemptions: the shared index's lock and file table, which two threads touch, its stress test, and the VFS,
-# which notes per thread whose call SQLite is performing. A tape notes likewise whose job a thread runs.
+# which notes per thread whose call SQLite is performing. A tape notes likewise whose job a thread runs. The embedded
+# members of a process are counted, and one example is a program with threads of its own.
 THREADS_ALLOWED = {'storage/sqlite/shm.cc': '', 'storage/sqlite/shm.h': '', 'storage/sqlite/shm_stress_test.cc': '',
-                   'storage/sqlite/vfs.cc': 'thread_local', 'io/recording/log.h': 'thread_local'}  # path: the one word allowed, or all
+                   'storage/sqlite/vfs.cc': 'thread_local', 'io/recording/log.h': 'thread_local',
+                   'storage/sqlite/guest.cc': 'std::atomic', 'apps/examples/embedded/main.cc': ''}  # path: the one word allowed, or all
 # The simulator throws on behalf of a user's handler.
 THROWS_ALLOWED = {'sim/service/execution.cc': 'throw'}
 

@@ -27,7 +27,8 @@ struct Call {
   std::optional<lockstep::Code> rejection = {};  // by the service's authenticator
   // For a streaming method the call reads the next message of this stream, numbered within its action.
   std::uint32_t stream = 0;
-  std::string key = {};  // the idempotency key of a write, if the service has keys
+  std::string key = {};   // the idempotency key of a write, if the service has keys
+  bool is_local = false;  // it goes to the relay of `member`, or for a stream first to a relay (call_relay.h)
 };
 
 // A response, or the code of an error.

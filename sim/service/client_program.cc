@@ -13,6 +13,8 @@
 #include "sim/disturbances.h"
 #include "sim/exemptions.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/service/call_relay.h"
+#include "sim/service/members.h"
 #include "sim/service/sizes.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -93,6 +95,7 @@ void ClientProgram::run_next_step() {
     run_->on_result({rpc::StatusCode::unimplemented, "lockstep: not every member has idempotency keys yet"}, {}, false);
     return alarms_.after(kRepeatDelay, [this] { run_next_step(); });
   }
+  draw_local_call();
   if (run_->subject) state_.current->number = new_number();
   run_->subject = state_.current;
   const std::string action = line_.what.substr(0, line_.what.find(' '));
@@ -122,6 +125,18 @@ void ClientProgram::draw_key() {
     last = call_;
   }
   ::service::set_item(call_.metadata, std::string(::service::kKeyHeader), call_.key);
+}
+
+// A relay knows only its own member, so it is used while the faults last. Afterwards every call must end.
+void ClientProgram::draw_local_call() {
+  const std::uint64_t draw = base::mix64(base::mix64(context_.plan.seed, number_), static_cast<std::uint64_t>(now().count()));
+  const base::Duration time_left = context_.plan.faults_until - now();
+  if (draw % 100 >= size_or(context_.plan, kLocalCallsSize, 0) || time_left <= base::Duration() || call_.member || call_.is_stale) return;
+  call_.is_local = true;
+  ++context_.oracle.counts()[call_.method->is_stream ? "local_stream_reads" : "local_calls"];
+  if (call_.method->is_stream) return;
+  call_.member = static_cast<std::uint32_t>(draw / 100 % machines_of(context_.plan));
+  call_.timeout = std::min(call_.timeout, time_left);
 }
 
 void ClientProgram::read_stream(const std::string& text) {
@@ -154,7 +169,9 @@ void ClientProgram::send(const std::string& path, const std::string& request, co
   if (call_.is_stale && node_.world().random.draw("stale read elsewhere", {time}) % 2 == 0) client_.leave_member();
   if (call_.is_stale) return client_.call_stale(path, request, options.deadline, done);
   if (!call_.member) return client_.call(path, request, options.deadline, done);
-  channel_ = std::make_unique<rpc::Channel>(world_, client_address(*call_.member), rpc::ChannelOptions(), nullptr);
+  if (call_.is_local) options.metadata = relay_metadata(call_.metadata, caller_name(number_));
+  const io::Address address = call_.is_local ? relay_address(*call_.member) : client_address(*call_.member);
+  channel_ = std::make_unique<rpc::Channel>(world_, address, rpc::ChannelOptions(), nullptr);
   channel_->unary(path, request, options, *this);
 }
 

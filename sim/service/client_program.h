@@ -64,6 +64,7 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   void send(const std::string& path, const std::string& request, const std::string& text);
   bool may_send_key();
   void draw_key();
+  void draw_local_call();
   void read_stream(const std::string& text);
   void on_message(std::string_view message) override { response_ = message; }
   void on_metadata(std::string_view name, std::string_view value) override { client_.on_metadata(name, value); }

@@ -7,6 +7,8 @@
 #include "io/random.h"
 #include "sim/addresses.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/service/call_relay.h"
+#include "sim/service/members.h"
 #include "sim/service/sizes.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -24,7 +26,12 @@ ClientStreams::Stream& ClientStreams::open(OperationName name, const Call& call)
   stream.call.member.reset();  // it resumes like any other
   stream.id = oracle_.streams().on_opened(name, stream.call, now(), [&stream] { return stream.reader->since_refused(); });
   const std::size_t window_bytes = size_or(plan_, kStreamWindowSize, ::service::StreamClient::Options().window_bytes);
-  stream.reader.emplace(world_, std::move(members), oracle_.definition().name, call, window_bytes);
+  Call sent = call;
+  if (call.is_local) {
+    members.insert(members.begin(), relay_address(static_cast<std::uint32_t>(stream.id % members_.size())));
+    sent.metadata = relay_metadata(call.metadata, caller_name(name.client));
+  }
+  stream.reader.emplace(world_, std::move(members), oracle_.definition().name, sent, window_bytes);
   return stream;
 }
 

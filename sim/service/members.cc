@@ -10,6 +10,7 @@
 #include "sim/node/scenario/simulated_tools.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/service/call.h"
+#include "sim/service/call_relay.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -82,12 +83,20 @@ class ServiceMember final : public MemberSetup {
       options.handler_watch = watch_;
       options.on_change = events_.on_change;
     }
+    // A recording would lack the calls in the process. Only a recorded process has another loop than its machine.
+    if (relay_ != nullptr && &world.loop == machine_loop_) {
+      options.local_port = relay_->port();
+      relay_->listen(options.config.name);
+    }
     return ::service::make_application(world, std::move(service), std::move(options));
   }
 
   const io::World& world(const io::World& machine) override {
     events_.on_starting(machine.disk);
     watch_ = std::make_shared<ProcessWatch>(workload_.watch(), events_, machine.disk);
+    machine_loop_ = &machine.loop;
+    if (settings_.idle_local_clients > 0)
+      relay_ = std::make_unique<CallRelay>(machine, workload_.definition(), settings_.idle_local_clients);
     return outside_->wrap(events_.wrong_build != nullptr ? events_.wrong_build->wrap(machine) : machine);
   }
   std::shared_ptr<io::Redaction> draw_redaction(io::Random& /*chance*/) const override {
@@ -111,6 +120,8 @@ class ServiceMember final : public MemberSetup {
   const std::unique_ptr<Outside> outside_;
   const MemberEvents events_;
   std::shared_ptr<ProcessWatch> watch_;  // from world() on
+  const io::Loop* machine_loop_ = nullptr;
+  std::unique_ptr<CallRelay> relay_;  // null: the plan has no calls in the process
 };
 
 }  // namespace

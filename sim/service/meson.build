@@ -7,7 +7,7 @@ reference_lib = static_library('lockstep_reference',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_lib = static_library('lockstep_sim_service',
   'action_run.cc', 'draw.cc', 'line.cc', 'lineages.cc', 'local_run.cc', 'stream_check.cc',
-  'client_program.cc', 'client_streams.cc', 'inspection.cc', 'oracle.cc', 'outbox_oracle.cc', 'outside.cc', 'replay.cc', 'scenario.cc',
+  'call_relay.cc', 'client_program.cc', 'client_streams.cc', 'inspection.cc', 'oracle.cc', 'outbox_oracle.cc', 'outside.cc', 'replay.cc', 'scenario.cc',
   'sizes.cc', 'stream_oracle.cc', 'teller.cc',
   'change_comparison.cc', 'copy_taker.cc', 'crash_operator.cc', 'crash_oracle.cc', 'divergence.cc', 'handler_bugs.cc',
   'editors.cc', 'exceptions.cc', 'limit_oracle.cc', 'replay_keys.cc', 'replay_schema.cc', 'wrong_build.cc',

@@ -324,7 +324,8 @@ void ServiceOracle::check_rejection(OperationName name, const Call& call, const 
 
 void ServiceOracle::note_seen(const OpenCall& open, base::LogIndex index) {
   const bool has_positions = std::any_of(definition_.methods.begin(), definition_.methods.end(), std::mem_fn(&Method::allows_stale));
-  if (has_positions) states_.advance_to(seen_[open.name.client], index.value());
+  // A call in the process gives its caller no position that another member could use.
+  if (has_positions && !open.call.is_local) states_.advance_to(seen_[open.name.client], index.value());
 }
 
 void ServiceOracle::check_stale_read(const OpenCall& open, const Answer& answer) {

@@ -26,6 +26,7 @@ constexpr std::string_view kReadsWoken = "reads_woken_at_once";
 constexpr std::string_view kCursorSteps = "cursor_slice_steps";
 constexpr std::string_view kErasedRows = "erased_rows_per_step";
 constexpr std::string_view kKeyLifetime = "idempotency_key_lifetime_ms";
+constexpr std::string_view kIdleLocalClients = "idle_local_clients_max";
 constexpr std::string_view kKeyCount = "idempotency_key_count_max";
 
 struct OwnSize {
@@ -50,6 +51,8 @@ constexpr std::array kOwnSizes = {
     OwnSize{kKeysSize, 10, 100},
     OwnSize{kKeyLifetime, 1000, 12000},
     OwnSize{kKeyCount, 1, 40},
+    OwnSize{kLocalCallsSize, 10, 90},
+    OwnSize{kIdleLocalClients, 1, 6},
 };
 
 using ::service::Limits;
@@ -107,6 +110,10 @@ void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::D
     if (decisions.happens("plan-short-keys", {}, 450'000)) draw_own_size(decisions, kKeyLifetime, plan);
     if (decisions.happens("plan-few-keys", {}, 250'000)) draw_own_size(decisions, kKeyCount, plan);
   }
+  if (decisions.happens("plan-local-calls", {}, 250'000)) {
+    draw_own_size(decisions, kLocalCallsSize, plan);
+    draw_own_size(decisions, kIdleLocalClients, plan);
+  }
   if (definition.outboxes.empty()) return;
   if (decisions.happens("plan-few-deliveries", {}, 300'000)) draw_own_size(decisions, kOutboxInFlightSize, plan);
   if (decisions.happens("plan-outside-faults", {}, 750'000)) draw_own_size(decisions, kOutboxFaultsSize, plan);
@@ -146,6 +153,7 @@ base::Result<Settings> settings_of(const Plan& plan) {
     if (limit != nullptr) settings.options.limits.*limit->field = value;
     if (store_limit != nullptr) settings.options.tuning.*store_limit->field = value;
     if (name == kSessionTimeout) settings.session_timeout = std::chrono::milliseconds(value);
+    if (name == kIdleLocalClients) settings.idle_local_clients = value;
     if (name == kUnreadBytes) settings.options.limits.unread_bytes_max = value;
     if (name == kReadsWoken) settings.options.limits.reads_woken_at_once = value;
     if (name == kCursorSteps) settings.options.limits.cursor_slice_steps = value;

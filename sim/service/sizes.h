@@ -21,12 +21,14 @@ inline constexpr std::string_view kOneWrongRowSize = "one_wrong_row";         //
 inline constexpr std::string_view kEarlyExceptionsSize = "early_exceptions";  // 1: handlers also throw at feature levels 17 to 19
 inline constexpr std::string_view kOldVersionSize = "old_build_version";      // see versions_of()
 
-inline constexpr std::string_view kKeysSize = "idempotency_key_percent";  // a share of the writes
+inline constexpr std::string_view kKeysSize = "idempotency_key_percent";   // a share of the writes
+inline constexpr std::string_view kLocalCallsSize = "local_call_percent";  // a share of the calls and streams (call_relay.h)
 
 struct Settings {
   ::service::Options options;                     // that all members share
   std::optional<base::Duration> session_timeout;  // replaces the service's own
   std::optional<lockstep::KeyOptions> keys;       // likewise
+  std::size_t idle_local_clients = 0;             // 0: the members have no relays
 };
 
 // Adds the service's size to plan.sizes, and adapts some of the node's if they are drawn already.

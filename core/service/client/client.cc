@@ -13,6 +13,8 @@ using rpc::StatusCode;
 
 Client::Client(const io::World& world, std::vector<io::Address> members) : world_(world), failover_(world, std::move(members)) {}
 
+Client::Client(const io::World& world, Connector& local) : world_(world), failover_(world, local) {}
+
 Client::~Client() { world_.clock.disarm(*this); }
 
 void Client::call(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done) {
@@ -36,6 +38,34 @@ void Client::call_stale(std::string_view path, std::string_view request, std::op
   call_ = Call{std::string(path), std::string(request), deadline, std::move(done), Step::stale_read};
   failover_.forget_failures();
   pause({});
+}
+
+void Client::call_read(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done) {
+  begin_without_session({std::string(path), std::string(request), deadline, std::move(done), Step::read});
+}
+
+void Client::call_once(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done) {
+  begin_without_session({std::string(path), std::string(request), deadline, std::move(done), Step::once});
+}
+
+// An attempt never calls `done` in this turn either. Beginning it now saves a read one turn.
+void Client::begin_without_session(Call call) {
+  ASSERT(!is_busy());
+  ASSERT(!call.path.empty());
+  call_ = std::move(call);
+  failover_.forget_failures();
+  if (call_->deadline && world_.clock.now() >= *call_->deadline) pause({});
+  else attempt();
+}
+
+void Client::cancel() {
+  ASSERT(is_busy());
+  if (call_->stage != Stage::pausing) {
+    channel_->cancel(*this);
+    origin_.cancel(*channel_);
+  }
+  world_.clock.disarm(*this);
+  call_.reset();
 }
 
 void Client::close(std::optional<base::Instant> deadline, Callback done) {
@@ -100,6 +130,8 @@ void Client::send() {
       options.metadata.emplace_back(kStaleHeader, "true");
       if (!position_.empty()) options.metadata.emplace_back(kPositionHeader, position_);
       return channel_->unary(call_->path, call_->request, options, *this);
+    case Step::read: return channel_->unary(call_->path, call_->request, options, *this);
+    case Step::once: options.deadline = call_->deadline; return channel_->unary(call_->path, call_->request, options, *this);
   }
 }
 
@@ -115,7 +147,7 @@ void Client::on_status(const rpc::Status& status) {
 
 void Client::on_judged(const rpc::Status& status, bool is_result) {
   const bool has_timed_out = is_attempt_timeout(status);
-  if (!has_timed_out && is_result) return on_result(status);
+  if ((!has_timed_out && is_result) || call_->step == Step::once) return on_result(status);
   if (call_->step == Step::request) call_->is_in_doubt = true;
   if (!has_timed_out) return retry(rpc::to_text(status));
   // The member's clock may reach the deadline slightly before ours. The timer ends the call.
@@ -137,6 +169,8 @@ void Client::on_result(const rpc::Status& status) {
     case Step::stale_read:
       if (status == foreign_position()) position_.clear();
       return finish(status);
+    case Step::read:
+    case Step::once: return finish(status);
     case Step::request:
       if (status != session_expired()) return finish(status);
       session_.reset();
@@ -153,7 +187,7 @@ void Client::on_session_opened(const rpc::Status& status) {
   if (!is_ok && status.code != StatusCode::unimplemented) return finish(status);
   if (!is_ok || !response.ParseFromString(call_->response) || !parse_session(response.id())) {
     const rpc::Status wrong =
-        failure(StatusCode::unimplemented, io::to_text(failover_.member()) + " does not serve lockstep.Sessions; check the endpoint");
+        failure(StatusCode::unimplemented, failover_.member_text() + " does not serve lockstep.Sessions; check the endpoint");
     leave_member();
     return finish(wrong);
   }
@@ -164,7 +198,7 @@ void Client::on_session_opened(const rpc::Status& status) {
 }
 
 void Client::retry(std::string_view failure) {
-  call_->last_failure = io::to_text(failover_.member()) + ": " + std::string(failure);
+  call_->last_failure = failover_.member_text() + ": " + std::string(failure);
   channel_.reset();
   silence_ = {};
   pause(failover_.on_failure());
@@ -179,7 +213,7 @@ void Client::leave_member() {
 void Client::on_deadline() {
   std::string text = "the deadline passed";
   if (call_->stage != Stage::pausing) {
-    text += (call_->stage == Stage::sent ? " without a response from " : " while connecting to ") + io::to_text(failover_.member());
+    text += (call_->stage == Stage::sent ? " without a response from " : " while connecting to ") + failover_.member_text();
     channel_->cancel(*this);
     origin_.cancel(*channel_);
     // Calls whose deadlines are shorter than an attempt must also leave a member that hangs.

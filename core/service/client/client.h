@@ -41,6 +41,8 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
 
   // Requires: `members` is not empty. The client tries them in this order, and connects at the first call.
   Client(const io::World& world, std::vector<io::Address> members);
+  // Calls the member in this process. `local` outlives the client.
+  Client(const io::World& world, Connector& local);
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
   // Cancels the current call without its callback, and leaves the session to expire.
@@ -54,6 +56,12 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void call(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
   // Works like call(), but makes a stale read, which sees no older state than this client's earlier responses.
   void call_stale(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
+  // These two work like call(), but need no session. The first is for reads. The second retries only until it has sent the request, so
+  // it is for a change that has no sessions, such as one of the membership.
+  void call_read(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
+  void call_once(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
+  // Ends the call without its callback. A write may still take effect, but not after a later one. Requires: is_busy().
+  void cancel();
   // Sets the metadata for all later attempts.
   void set_metadata(ClientMetadata metadata) { metadata_ = std::move(metadata); }
   // Closes the session, if there is one. A later call opens another. Requires: !is_busy().
@@ -76,7 +84,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
     std::uint64_t sequence = 0;  // the sequence number of the current call
   };
 
-  enum class Step : std::uint8_t { close_session, open_session, request, stale_read };
+  enum class Step : std::uint8_t { close_session, open_session, request, stale_read, read, once };
   enum class Stage : std::uint8_t { pausing, connecting, sent };
 
   struct Call {
@@ -99,6 +107,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void on_status(const rpc::Status& status) override;
   void on_timer() override;
 
+  void begin_without_session(Call call);
   void pause(base::Duration time);
   void attempt();
   void send();
@@ -111,8 +120,8 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
 
   const io::World world_;
   Failover failover_;
-  std::unique_ptr<rpc::Channel> channel_;  // to the current member, or null
-  base::Duration silence_{};               // how long calls have waited for this member since its last response
+  std::unique_ptr<MemberChannel> channel_;  // to the current member, or null
+  base::Duration silence_{};                // how long calls have waited for this member since its last response
   ClientMetadata metadata_;
   ErrorOrigin origin_;
   std::string position_;  // the position of the last response that had one

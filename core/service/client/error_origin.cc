@@ -10,7 +10,7 @@ void ErrorOrigin::on_metadata(std::string_view name, std::string_view /*value*/)
   is_marked_ = is_marked_ || name == rpc::kErrorOriginName;
 }
 
-void ErrorOrigin::judge(const rpc::Status& status, rpc::Channel& channel, base::Instant now, Then then) {
+void ErrorOrigin::judge(const rpc::Status& status, MemberChannel& channel, base::Instant now, Then then) {
   constexpr std::string_view kUnknownService = "\x0a\x01?";  // a grpc.health.v1.HealthCheckRequest
   if (is_retryable(status, is_marked_)) return then(status, false);
   if (is_marked_ || status.code != rpc::StatusCode::unavailable) return then(status, true);

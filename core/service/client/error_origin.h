@@ -8,7 +8,7 @@
 #include <functional>
 #include <string_view>
 
-#include "core/rpc/client.h"
+#include "core/service/client/member_channel.h"
 
 namespace service::inline lockstep_internal {
 
@@ -20,8 +20,8 @@ class ErrorOrigin final : private rpc::ClientCall {
   void on_sent() { is_marked_ = false; }
   void on_metadata(std::string_view name, std::string_view value) override;
   // Calls `then` now or later, unless the channel is destroyed first. `then` may destroy it.
-  void judge(const rpc::Status& status, rpc::Channel& channel, base::Instant now, Then then);
-  void cancel(rpc::Channel& channel) { channel.cancel(*this); }
+  void judge(const rpc::Status& status, MemberChannel& channel, base::Instant now, Then then);
+  void cancel(MemberChannel& channel) { channel.cancel(*this); }
 
  private:
   void on_message(std::string_view /*message*/) override {}

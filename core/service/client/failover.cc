@@ -17,6 +17,28 @@ namespace {
 constexpr base::Duration kConnectTimeout = std::chrono::seconds(2);
 constexpr std::size_t kRoundsMax = 4;
 
+class NetworkChannel final : public MemberChannel {
+ public:
+  NetworkChannel(const io::World& world, const io::Address& address, const rpc::ChannelOptions& options, rpc::ChannelListener& listener)
+      : channel_(world, address, options, &listener) {}
+
+ private:
+  bool is_connected() const override { return channel_.is_connected(); }
+  bool is_closed() const override { return channel_.is_closed(); }
+  void unary(std::string_view path, std::string_view request, const rpc::CallOptions& options, rpc::ClientCall& call) override {
+    channel_.unary(path, request, options, call);
+  }
+  void stream(std::string_view path, std::string_view request, const rpc::CallOptions& options, rpc::ClientCall& call) override {
+    channel_.open_stream(path, options, call);
+    channel_.send(call, request);
+    channel_.half_close(call);
+  }
+  void pause_receiving(rpc::ClientCall& call, bool is_paused) override { channel_.pause_receiving(call, is_paused); }
+  void cancel(rpc::ClientCall& call) override { channel_.cancel(call); }
+
+  rpc::Channel channel_;
+};
+
 }  // namespace
 
 bool is_attempt_timeout(const rpc::Status& status) {
@@ -55,11 +77,16 @@ Failover::Failover(const io::World& world, std::vector<io::Address> members) : w
   ASSERT(!members_.empty());
 }
 
+Failover::Failover(const io::World& world, Connector& local) : world_(world), members_(1), local_(&local) {}
+
+std::string Failover::member_text() const { return local_ != nullptr ? "this member" : io::to_text(members_[member_]); }
+
 int Failover::round() const { return static_cast<int>(std::min(failure_count_ / members_.size(), kRoundsMax)); }
 
-std::unique_ptr<rpc::Channel> Failover::connect(rpc::ChannelOptions options, rpc::ChannelListener& listener) const {
+std::unique_ptr<MemberChannel> Failover::connect(rpc::ChannelOptions options, rpc::ChannelListener& listener) const {
+  if (local_ != nullptr) return local_->connect(listener);
   options.connect_timeout = kConnectTimeout * (1 + round());
-  return std::make_unique<rpc::Channel>(world_, member(), options, &listener);
+  return std::make_unique<NetworkChannel>(world_, members_[member_], options, listener);
 }
 
 base::Duration Failover::on_failure() {

@@ -5,11 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "core/base/time.h"
 #include "core/rpc/client.h"
 #include "core/rpc/status.h"
+#include "core/service/client/member_channel.h"
 #include "io/world.h"
 
 namespace service::inline lockstep_internal {
@@ -25,10 +27,12 @@ class Failover {
  public:
   // Requires: `members` is not empty. It tries them in this order.
   Failover(const io::World& world, std::vector<io::Address> members);
+  // Every attempt goes to the member of `local`, which outlives this.
+  Failover(const io::World& world, Connector& local);
 
-  const io::Address& member() const { return members_[member_]; }
+  std::string member_text() const;
   // The connect timeout and the pause grow with each round in which all members fail.
-  std::unique_ptr<rpc::Channel> connect(rpc::ChannelOptions options, rpc::ChannelListener& listener) const;
+  std::unique_ptr<MemberChannel> connect(rpc::ChannelOptions options, rpc::ChannelListener& listener) const;
   // Moves on to the next member, and returns the pause before the next attempt.
   base::Duration on_failure();
   void move_on() { member_ = (member_ + 1) % members_.size(); }
@@ -38,7 +42,8 @@ class Failover {
   int round() const;
 
   const io::World world_;
-  const std::vector<io::Address> members_;
+  const std::vector<io::Address> members_;  // with `local_`, one empty address
+  Connector* const local_ = nullptr;
   std::size_t member_ = 0;
   std::size_t failure_count_ = 0;
   std::uint64_t retry_count_ = 0;  // names the random draws

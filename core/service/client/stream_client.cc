@@ -16,11 +16,15 @@ constexpr std::size_t kMessageOverheadBytes = 5;  // gRPC's prefix, so that empt
 
 StreamClient::StreamClient(const io::World& world, std::vector<io::Address> members, Options options,
                            const google::protobuf::Message& request, const google::protobuf::Message& response)
-    : world_(world),
-      options_(std::move(options)),
-      failover_(world, std::move(members)),
-      request_(request.New()),
-      response_(response.New()) {
+    : StreamClient(world, Failover(world, std::move(members)), std::move(options), request, response) {}
+
+StreamClient::StreamClient(const io::World& world, Connector& local, Options options, const google::protobuf::Message& request,
+                           const google::protobuf::Message& response)
+    : StreamClient(world, Failover(world, local), std::move(options), request, response) {}
+
+StreamClient::StreamClient(const io::World& world, Failover failover, Options options, const google::protobuf::Message& request,
+                           const google::protobuf::Message& response)
+    : world_(world), options_(std::move(options)), failover_(std::move(failover)), request_(request.New()), response_(response.New()) {
   request_->CopyFrom(request);
   world_.clock.arm(*this, world_.clock.now());
 }
@@ -51,11 +55,13 @@ void StreamClient::on_connected() {
   origin_.on_sent();
   rpc::CallOptions call{std::nullopt, options_.metadata};
   if (!history_.empty()) call.metadata.emplace_back(kPositionHeader, history_);
-  channel_->open_stream(options_.path, call, *this);
-  channel_->send(*this, lockstep::detail::encode(*request_));
-  channel_->half_close(*this);
+  channel_->stream(options_.path, lockstep::detail::encode(*request_), call, *this);
   if (buffered_bytes_ >= options_.window_bytes) channel_->pause_receiving(*this, true);
   arm_probe_timer();
+}
+
+void StreamClient::arm_probe_timer() {
+  if (options_.can_resume) world_.clock.arm(*this, world_.clock.now() + kProbeInterval);
 }
 
 void StreamClient::on_probed(const rpc::Status& status) {
@@ -79,11 +85,12 @@ void StreamClient::on_message(std::string_view message) {
   failover_.forget_failures();
   last_failure_.clear();
   arm_probe_timer();
-  if (position_field_.empty()) {
+  has_received_ = true;
+  if (position_field_.empty() && options_.can_resume) {
     // A resumed live query begins with its current response, which the client may have already.
     const base::Hash128 hash = base::hash128(message);
     if (std::exchange(last_hash_, hash) == hash) return;
-  } else {
+  } else if (!position_field_.empty()) {
     const bool has_field =
         lockstep::detail::check_position(*request_->GetDescriptor(), *response_->GetDescriptor(), position_field_).empty();
     if (!has_field || !lockstep::detail::parse_message(message, *response_)) {
@@ -111,7 +118,8 @@ bool StreamClient::renew_metadata() {
 }
 
 void StreamClient::retry(std::string_view failure) {
-  last_failure_ = io::to_text(failover_.member()) + ": " + std::string(failure);
+  last_failure_ = failover_.member_text() + ": " + std::string(failure);
+  if (has_received_ && !options_.can_resume) return end(service::failure(rpc::StatusCode::unavailable, last_failure_));
   failed_at_ = world_.clock.now();
   channel_.reset();
   world_.clock.arm(*this, world_.clock.now() + failover_.on_failure());

@@ -43,10 +43,15 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
     std::function<void()> on_ready = {};
     // If a member rejects `metadata` as UNAUTHENTICATED, the stream goes on with what this returns, unless that is the same.
     std::function<ClientMetadata()> current_metadata = {};
+    // False for a stream that would begin again, such as a backup. After its first message it ends with any failure, and needs no probes.
+    bool can_resume = true;
   };
 
   // It connects on a later turn. `response` is any message of the response's type. Requires: `members` is not empty.
   StreamClient(const io::World& world, std::vector<io::Address> members, Options options, const google::protobuf::Message& request,
+               const google::protobuf::Message& response);
+  // Reads from the member in this process. `local` outlives the client.
+  StreamClient(const io::World& world, Connector& local, Options options, const google::protobuf::Message& request,
                const google::protobuf::Message& response);
   StreamClient(const StreamClient&) = delete;
   StreamClient& operator=(const StreamClient&) = delete;
@@ -62,6 +67,9 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   std::optional<base::Instant> failed_at() const { return failed_at_; }
 
  private:
+  StreamClient(const io::World& world, Failover failover, Options options, const google::protobuf::Message& request,
+               const google::protobuf::Message& response);
+
   struct Probe final : rpc::ClientCall {
     explicit Probe(StreamClient& its_client) : client(its_client) {}
     void on_message(std::string_view /*message*/) override {}
@@ -79,7 +87,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   bool renew_metadata();
   void retry(std::string_view failure);
   void end(rpc::Status status);
-  void arm_probe_timer() { world_.clock.arm(*this, world_.clock.now() + kProbeInterval); }
+  void arm_probe_timer();
 
   const io::World world_;
   Options options_;
@@ -92,11 +100,12 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   std::optional<base::Hash128> last_hash_;                     // the hash of a live query's last message
   std::deque<std::string> messages_;
   std::size_t buffered_bytes_ = 0;
+  bool has_received_ = false;
   std::optional<rpc::Status> status_;
   std::string last_failure_;
   std::optional<base::Instant> failed_at_;
   Probe probe_{*this};
-  std::unique_ptr<rpc::Channel> channel_;  // null while it pauses, and at the end
+  std::unique_ptr<MemberChannel> channel_;  // null while it pauses, and at the end
 };
 
 }  // namespace service

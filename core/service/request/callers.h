@@ -18,6 +18,9 @@ namespace service::inline lockstep_internal {
 // Among the administrators' names, this one stands for every client on a Unix socket. The socket's file permissions then control access.
 inline constexpr std::string_view kUnixSocketAdmin = "unix:";
 
+// Whether an authenticator may read this header (lockstep::Metadata::get()).
+bool is_credential(std::string_view name);
+
 class Callers final : public node::Authenticator {
  public:
   // `admins` are common names of client certificates, or names that the service's authenticator returns. Without any, every client is an
@@ -37,7 +40,7 @@ class Callers final : public node::Authenticator {
 
  private:
   bool is_admin(std::string_view name) const;
-  // Whether the certificate or the socket makes the client an administrator, without the authenticator.
+  // Whether the certificate, the socket or the process makes the client an administrator, without the authenticator.
   bool has_admin_connection(const rpc::CallContext& call) const;
   node::ErrorId unauthenticated(const rpc::Status& cause);
   // Returns an answer (core/node/answer.h) with the caller's name. A replay does not call it, so it must not use the world.

@@ -15,6 +15,9 @@
 
 namespace service::inline lockstep_internal {
 
+class ClusterListener;
+class LocalPort;
+
 struct Options {
   node::Config config;
   node::Tuning tuning = default_tuning();
@@ -29,6 +32,10 @@ struct Options {
   ChangeObserver on_change = {};
   bool checks_invariants = false;  // after each entry (state/invariants.h)
   std::string libraries = {};      // identifies the shared ones, because a fix of a crash may lie in one
+
+  // These two are for a member inside another program (local/). The listener outlives the member.
+  std::shared_ptr<LocalPort> local_port = {};
+  ClusterListener* cluster_listener = nullptr;
 
   // Returns a service's defaults, which have no quota unless the operator sets one.
   static node::Tuning default_tuning();

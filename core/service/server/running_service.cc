@@ -6,6 +6,7 @@
 #include "core/node/gateway/json_gateway.h"
 #include "core/node/log/log_api.h"
 #include "core/node/maintenance/corrupt_alarm.h"
+#include "core/node/metrics/families.h"
 #include "core/node/metrics/metrics_text.h"
 #include "core/node/request/quota.h"
 #include "core/node/server/client_port.h"
@@ -14,6 +15,8 @@
 #include "core/service/leader/drop_eraser.h"
 #include "core/service/leader/schema_monitor.h"
 #include "core/service/leader/versions.h"
+#include "core/service/local/cluster_reporter.h"
+#include "core/service/local/local_port.h"
 #include "core/service/recovery/build_monitor.h"
 #include "core/service/recovery/crash_service.h"
 #include "core/service/recovery/edit_service.h"
@@ -53,6 +56,8 @@ std::string version_path(const Schema& schema) { return "/lockstep.service.Peers
 RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
     : has_ui_rows_(options.has_ui_rows),
       has_edits_(options.has_edits),
+      local_port_(options.local_port.get()),
+      cluster_listener_(options.cluster_listener),
       time_at_start_(machine.header().now),
       callers_(parts.world, machine.schema().definition(), options.admins, machine.handlers().watch().get()),
       context_(parts, machine, callers_),
@@ -97,6 +102,7 @@ std::vector<std::unique_ptr<node::BackgroundTask>> RunningService::make_tasks() 
   tasks.push_back(std::make_unique<BuildMonitor>(context_));
   tasks.push_back(std::make_unique<SchemaMonitor>(context_));
   tasks.push_back(std::make_unique<DropEraser>(context_));
+  if (cluster_listener_ != nullptr) tasks.push_back(make_cluster_reporter(context_, *cluster_listener_));
   return tasks;
 }
 
@@ -124,7 +130,15 @@ base::Status RunningService::on_serving() {
   context_.known_time.reset(context_.world.clock.now(), time_at_start_);
   context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
   crash_recovery_.on_serving();
+
+  if (local_port_ != nullptr) local_port_->open(*server_);
   return {};
+}
+
+void RunningService::on_port_closing() {
+  if (local_port_ != nullptr) local_port_->close();
+  health_ = nullptr;
+  server_ = nullptr;
 }
 
 void RunningService::add_status(etcdserverpb::StatusResponse& response) { add_crash_errors(context_.machine, crash_recovery_, response); }
@@ -164,6 +178,14 @@ void RunningService::schedule_leader_work() {
 }
 
 void RunningService::add_to(node::ClientPort& port) {
+  server_ = &port.server();
+  if (local_port_ != nullptr) {
+    local_port_->offer_metrics([this] {
+      node::MetricsText text = node::all_families(context_, *server_, nullptr);
+      add_stored_metrics(text);
+      return text.take();
+    });
+  }
   crash_recovery_.use(port);
   port.add<Methods>(context_);
   port.add<CrashService>(context_, crash_recovery_, senders_);

@@ -63,7 +63,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   bool has_data_for_backup() const override { return context_.machine.is_founded(); }
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
-  void on_port_closing() override { health_ = nullptr; }
+  void on_port_closing() override;
   void on_timer() override;
   void on_leader(base::MemberId leader) override;
 
@@ -78,9 +78,12 @@ class RunningService final : public node::RunningApplication, private MachineLis
 
   const bool has_ui_rows_;
   const bool has_edits_;
-  const lockstep::Time time_at_start_;  // the cluster time in the store that this process has opened
+  LocalPort* const local_port_;              // may be null
+  ClusterListener* const cluster_listener_;  // likewise
+  const lockstep::Time time_at_start_;       // the cluster time in the store that this process has opened
   Callers callers_;
   rpc::HealthService* health_ = nullptr;  // while the client port exists
+  rpc::Server* server_ = nullptr;         // likewise
   CallContext context_;
   const std::string version_path_;
   const node::AgreedLevel version_;
