@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,7 +36,11 @@ rpc::Status call_crashes(AdminClient& client, const std::string& method, const g
 
 // Calls `then` for each endpoint that responds, while the client is connected to it. Returns the failures.
 std::vector<std::string> visit_crashes(AdminClient& client, const std::function<rpc::Status(const MemberCrashes&)>& then) {
-  return client.visit_all([&](const MemberList& members) {
+  std::set<std::string> without_port;
+  std::vector<std::string> failures = client.visit_all([&](const MemberList& members) {
+    for (const ListedMember& member : members.members) {
+      if (!member.name.empty() && member.client_urls.empty()) without_port.insert(member.name);
+    }
     MemberCrashes own;
     if (rpc::Status status = call_crashes(client, "List", ListCrashesRequest(), own.list); status.code != rpc::StatusCode::ok)
       return status;
@@ -43,6 +48,11 @@ std::vector<std::string> visit_crashes(AdminClient& client, const std::function<
     own.member = listed != nullptr ? name_of(*listed) : hex(own.list.member_id());
     return then(own);
   });
+  for (const std::string& name : without_port) {
+    const std::string text = name + " has no client port, so its crashes are left out, and the outboxes while it leads";
+    std::fprintf(stderr, "lockstep: warning: %s\n", printable(text).c_str());
+  }
+  return failures;
 }
 
 // --- list ---------------------------------------------------------------------------------------------

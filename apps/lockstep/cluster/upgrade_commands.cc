@@ -68,6 +68,7 @@ std::string obstacle_to_finalizing(const std::vector<MemberUpgrade>& all) {
   const UpgradeStatus* const newest = newest_status(all);
   for (const MemberUpgrade& member : all) {
     const std::string name = name_of(member.listed);
+    if (!member.has_responded && member.listed.client_urls.empty()) return name + " has not started, or has no client port";
     if (!member.has_responded) return name + " does not respond, or is not in --endpoints";
     if (!member.status) return name + " runs an earlier release";
     if (member.status->supported_level() != newest->supported_level() || member.status->schema_hash() != newest->schema_hash())

@@ -177,6 +177,15 @@ void judge_silent(const ClusterFacts& facts, Findings& findings) {
                           {}});
       continue;
     }
+    if (member.silent.empty() && is_connected_to_peer(facts, member)) {
+      findings.push_back({Cause::out_of_reach,
+                          name + " is running but has no client port",
+                          {name},
+                          "no check covers it, nor the outboxes while it leads",
+                          "Restart the member with the setting listen-client-urls",
+                          {}});
+      continue;
+    }
     if (!is_mute(member) && is_connected_to_peer(facts, member)) {
       findings.push_back({Cause::out_of_reach,
                           name + " is running but unreachable from here",
