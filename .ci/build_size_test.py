@@ -25,8 +25,8 @@ class Size:
     lines: int  # of the tree's .cc and .proto files; a header is read by many units, so the count of units stands for it
 
 
-RUN_MAX = Size(units=25, lines=76_000)
-RUN_AND_TEST_MAX = Size(units=66, lines=155_000)
+RUN_MAX = Size(units=26, lines=76_000)
+RUN_AND_TEST_MAX = Size(units=68, lines=155_000)
 
 
 def size_of(build: Path, targets: Sequence[str]) -> Size:

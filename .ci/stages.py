@@ -37,6 +37,7 @@ FAST_TESTS = (*QUICK_TESTS, 'replica', 'service', 'lease_clients', 'lock_clients
 # time of the stage, so it runs only in `asan-unit`.
 ASAN_TESTS = ('base', 'rpc', 'peer', 'node', 'service', 'service_member', 'wal', 'sqlite_backend', 'mvcc', 'bbolt', 'replica', 'io_real')
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
+# An embedded member has threads too, but needs most of the framework, so the nightly stage `tsan-embedded` builds it.
 TSAN_TESTS = ('io_real', 'sqlite_threads', 'worlds_real', 'worlds_tls_real', 'flight')
 # These simulations of etcd take a third of the time of all tests. CI runs their short form, and ./test --nightly the full one.
 SLOWEST_TESTS = ('sim_etcd', 'single', 'cluster', 'membership', 'checks', 'sim_life', 'sim_renewal', 'sim_sparse', 'sim_standby',
@@ -125,6 +126,7 @@ OTHER_NIGHTLY = (
     Stage('asan-unit', ASAN, suites('', 'corpus')),
     Stage('asan-sim', ASAN, suites('sim')),
     Stage('asan-process', ASAN, suites('process')),
+    Stage('tsan-embedded', TSAN, named('embedded', 'embedded_processes')),
     Stage('fuzzers', FUZZERS, suites('fuzz', 'corpus')),
     Stage('clang-14', CLANG, lambda test: is_basic(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
     Stage('file-by-file', FILE_BY_FILE, named('tidy'), PROGRAMS),

@@ -22,7 +22,7 @@ if yaml_dep.found()
   # What a user's service gets: the libraries without their compiler flags. The compiler searches a system
   # directory last, so a project's own "core/..." and "io/..." headers win.
   public_service_dep = declare_dependency(include_directories: include_directories('..', is_system: true),
-    dependencies: [protobuf_dep, declare_dependency(dependencies: [serve_dep, client_dep]).partial_dependency(links: true, link_args: true)])
+    dependencies: [protobuf_dep, declare_dependency(dependencies: [serve_dep, embedded_dep, client_dep]).partial_dependency(links: true, link_args: true)])
   if rapidcheck_dep.found()
     subdir('simulation')
     public_simulation_dep = declare_dependency(dependencies: [public_service_dep, simulation_dep.partial_dependency(links: true, link_args: true)])

@@ -253,7 +253,10 @@ class Service {
 
 using ServiceFactory = std::function<std::unique_ptr<Service>()>;
 
-// Runs one member as a daemon until a signal stops it, and returns the exit code. `--help` lists its flags.
+// Runs one member as a daemon until a signal stops it, and returns the exit code. `--help` lists its flags. After SIGTERM or SIGINT the
+// code is 143 or 130, and if main() returns it, the process ends by that signal, after the program's static objects are destroyed and
+// before those of shared libraries are. If a delivery function is still running two seconds after the member has stopped, serve() ends the
+// process itself. For a member inside a larger program, see member.h.
 int serve(int argc, char** argv, const ServiceFactory& make_service);
 // Runs one member as a daemon that also has flags of your own. `make_service` is called several times, and the first time before the flags'
 // variables are set.

@@ -14,6 +14,7 @@ endforeach
 test('ci_stages', python, args: [files('../.ci/stages_test.py'), meson.project_build_root()], suite: 'tree')
 
 subdir('digests')
+subdir('embedded')
 
 test('patches', python, args: [files('tidy/patches_test.py'), meson.project_source_root()], suite: 'tree')
 

@@ -1,34 +1,16 @@
 #include "apps/daemon/daemon.h"
 
-#include <csignal>
-
 #include "apps/daemon/check.h"
-#include "apps/daemon/process/allocator_messages.h"
-#include "apps/daemon/process/machine.h"
 #include "apps/directory/data_directory_check.h"
 #include "apps/directory/log_directory.h"
 #include "apps/directory/paths.h"
 #include "apps/flight/recorded_flags.h"
+#include "core/base/assert.h"
 #include "core/node/server/application.h"
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/issue.h"
 
 namespace shell::inline lockstep_internal {
-
-namespace {
-
-constinit AllocatorMessages allocator_messages;
-
-void add_allocator_message(void* /*opaque*/, const char* text) { allocator_messages.add(text); }
-
-}  // namespace
-
-// jemalloc calls this instead of writing to stderr. A shared jemalloc uses this definition, even before main() begins. A static one
-// replaces it with its own, so the daemon also assigns the variable.
-extern "C" {
-extern void (*malloc_message)(void*, const char*);
-[[gnu::weak]] void (*malloc_message)(void*, const char*) = add_allocator_message;
-}
 
 namespace {
 
@@ -52,32 +34,33 @@ std::string to_text(const io::real::tls::Settings& tls) {
 }  // namespace
 
 Daemon::Daemon(const Settings& settings, const Host& host, const io::real::DataDirectory& directory, const Member& member,
-               Handover& handover)
+               Handover& handover, Owner& owner)
     : settings_(settings),
       host_(host),
       directory_(directory),
       member_(member),
       handover_(handover),
+      owner_(owner),
       renews_(member.config.planned_restarts != node::PlannedRestarts::off),
       options_(member.options),
-      world_(directory, {.level = options_.log_level,
-                         .caller = settings.program->name(),
-                         .descriptor = 2,
-                         .format = options_.log.format,
-                         .writer = options_.log.writer}),
-      tools_(std::make_shared<ProcessTools>(world_, *settings.program)),
+      world_(directory,
+             {.level = options_.log_level,
+              .caller = settings.program->name(),
+              .descriptor = 2,
+              .format = options_.log.format,
+              .writer = options_.log.writer},
+             owner.guest()),
+      tools_(std::make_shared<ProcessTools>(world_, *settings.program, owner.guest() != nullptr)),
       network_(world_.world()),
       disk_(world_.world().disk),
       host_names_(world_.loop()),
       discovery_(options_.discovery, world_),
-      supervisor_(world_.world().clock),
       redaction_(settings.program->make_redaction()),
       recorder_({world_on(world_.world(), disk_, network_), with_tools(member.config, tools_), &host_names_, discovery_.finder()},
                 {options_.flight_bytes, options_.data_directory, options_.flight_directory, head_of(settings, host), redaction_.get(),
                  renews_, handover.renewals}),
       server_(recorder_.surroundings().world, member.make_application(recorder_.surroundings().world, recorder_.surroundings().config),
               *this, recorder_.surroundings().names, recorder_.surroundings().finder) {
-  if (malloc_message == nullptr) malloc_message = add_allocator_message;
   handover_.sockets.is_collecting = false;
   world_.network().use_kept_sockets(handover_.sockets);
   if (options_.shares_ports) world_.network().share_ports();
@@ -114,27 +97,21 @@ base::Status Daemon::secure() {
   return discovery_.secure();
 }
 
-base::Result<int> Daemon::run() {
+base::Status Daemon::run() {
   if (const base::Status secured = secure(); !secured) {
     recorder_.end({flight::EndKind::discarded, secured.error().detail});
     return base::fail(secured.error());
   }
-  {
-    // Behind the loop a signal ends the process at once again, whatever the helper threads are doing.
-    // Without files in the log SIGHUP ends the process, as it does etcd.
-    const int reopening = has_log_files(options_.log) ? SIGHUP : SIGUSR1;
-    io::real::StopSignals signals(world_.loop(), *this, {SIGUSR1, SIGUSR2, reopening});
-    if (handover_.renewals == 0) supervisor_.on_starting();
-    recorder_.mark(flight::Mark::start);
-    server_.start();
-    world_.run([this](base::Duration length) {
-      recorder_.on_turn_over(length);
-      if (renews_ && was_ready_ && !renewal_ && recorder_.needs_renewal()) begin_renewal();
-      const std::string text = allocator_messages.take();
-      if (!text.empty()) world_.world().observer.log(io::Level::warn, "the memory allocator reports a problem", {{"error", text}});
-    });
-    if (is_renewal()) signals.keep_blocked();
-  }
+  owner_.on_starting(*this);
+  recorder_.mark(flight::Mark::start);
+  server_.start();
+  world_.run([this](base::Duration length) {
+    recorder_.on_turn_over(length);
+    if (renews_ && was_ready_ && !renewal_ && recorder_.needs_renewal()) begin_renewal();
+    owner_.on_turn_over(*this);
+  });
+  owner_.on_ended(*this);
+
   if (failure_) recorder_.end({was_ready_ ? flight::EndKind::failed : flight::EndKind::refused, failure_->detail});
   else if (is_renewal()) recorder_.end({flight::EndKind::renewed, ""});
   else if (needs_restart_ && was_ready_) recorder_.end({flight::EndKind::failed, "the member was damaged, and began to repair itself"});
@@ -147,7 +124,15 @@ base::Result<int> Daemon::run() {
   // The log and the jobs go dead before the member that waits for them is destroyed.
   world_.abandon();
   if (failure_) return base::fail(*failure_);
-  return signal_;
+  return {};
+}
+
+// The addresses for peers are the last that a member binds.
+bool Daemon::is_listening() {
+  const node::Config& config = member_.config;
+  const std::size_t count =
+      config.listen_client.size() + config.listen_http.size() + config.listen_metrics.size() + config.listen_peer.size();
+  return world_.network().listen_count() >= count;
 }
 
 // Repeats the checks of a start, and makes sure that it would open the files that this member uses.
@@ -177,7 +162,7 @@ void Daemon::begin_renewal() {
 void Daemon::on_ready() {
   was_ready_ = true;
   handover_.directories = identify(directory_);
-  if (handover_.renewals == 0) supervisor_.on_ready();
+  owner_.on_ready();
 }
 
 void Daemon::on_failed(const base::Error& error) {
@@ -196,24 +181,16 @@ void Daemon::on_restart_needed() {
   world_.stop();
 }
 
-void Daemon::on_stop_signal(int signal) {
-  if (signal_ != 0 || is_removed_ || needs_restart_) {
-    constexpr base::Duration kMoment = std::chrono::milliseconds(200);
-    if (options_.log.writer != nullptr) static_cast<void>(options_.log.writer->flush(kMoment));
-    end_by_signal(signal);
-  }
-  signal_ = signal;
+void Daemon::stop() {
+  ASSERT(!is_ending());
+  is_stopping_ = true;
   handover_.sockets = {};
-  supervisor_.on_stopping();
-  world_.world().observer.log(io::Level::info, "received signal; shutting down",
-                              {{"signal", std::string_view(signal == SIGINT ? "interrupt" : "terminated")}});
   recorder_.mark(flight::Mark::stop);
   server_.stop(*this);
 }
 
-void Daemon::on_other_signal(int signal) {
-  if (signal == SIGHUP) return options_.log.writer->reopen();
-  tools_->set_log_level(signal == SIGUSR1 ? io::Level::debug : options_.log_level);
+void Daemon::set_log_level(io::Level level) {
+  tools_->set_log_level(level);
   recorder_.mark(flight::Mark::log_level);
 }
 

@@ -1,13 +1,13 @@
-// apps/daemon/daemon.h: one member on this machine, from start to stop.
+// apps/daemon/daemon.h: one member on this machine, from start to stop. Its owner has all that concerns the process.
 #pragma once
 
 #include <memory>
 #include <optional>
 
 #include "apps/daemon/discovery.h"
+#include "apps/daemon/owner.h"
 #include "apps/daemon/process/handover.h"
 #include "apps/daemon/process/process_tools.h"
-#include "apps/daemon/process/supervisor.h"
 #include "apps/directory/volume_names.h"
 #include "apps/flight/recorder.h"
 #include "apps/flight/renewal_trigger.h"
@@ -17,7 +17,6 @@
 #include "core/node/server/server.h"
 #include "io/completion.h"
 #include "io/real/data_directory.h"
-#include "io/real/signals.h"
 #include "io/real/world.h"
 #include "io/tls/secure_network.h"
 
@@ -26,13 +25,27 @@ namespace shell::inline lockstep_internal {
 // Loads the certificates, and generates those that must be self-signed.
 base::Status secure_network(const TlsOptions& tls, io::Observer& observer, io::tls::SecureNetwork& network);
 
-class Daemon final : private node::ServerListener, private io::real::SignalHandler, private io::Completion {
+class Daemon final : private node::ServerListener, private io::Completion {
  public:
   // All arguments outlive the daemon. It takes its listening sockets from `handover`, and leaves them there for a renewal.
-  Daemon(const Settings& settings, const Host& host, const io::real::DataDirectory& directory, const Member& member, Handover& handover);
+  Daemon(const Settings& settings, const Host& host, const io::real::DataDirectory& directory, const Member& member, Handover& handover,
+         Owner& owner);
 
-  // Serves until a signal, a failure or its removal from the cluster. The signal, 0 after a removal, or why the member could not go on.
-  base::Result<int> run();
+  // Serves until stop(), a failure or its removal from the cluster. An error says why the member could not go on.
+  base::Status run();
+
+  // --- for the owner, while it runs ---
+  io::real::RealWorld& world() { return world_; }
+  // Whether the member has bound all its addresses.
+  bool is_listening();
+  // It stops already, or restarts.
+  bool is_ending() const { return is_stopping_ || is_removed_ || needs_restart_; }
+  // Stops gracefully. Requires: !is_ending().
+  void stop();
+  void set_log_level(io::Level level);
+
+  // --- afterwards ---
+  bool is_removed() const { return is_removed_; }
   bool was_ready() const { return was_ready_; }
   // run() has returned because self-repair or a renewal continues with a new daemon.
   bool needs_restart() const { return needs_restart_; }
@@ -45,9 +58,6 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   void on_restart_needed() override;
   void on_restart_permitted() override { handover_.sockets.is_collecting = true; }
   bool can_restart() const override { return renewal_ && renewal_->can_restart(); }
-  // The first stops gracefully. A further one ends the process at once: what was acknowledged is durable, and the next start recovers.
-  void on_stop_signal(int signal) override;
-  void on_other_signal(int signal) override;
   void complete(base::Status status) override;  // the member has stopped
 
   base::Status secure();
@@ -59,6 +69,7 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   const io::real::DataDirectory& directory_;
   const Member& member_;
   Handover& handover_;
+  Owner& owner_;
   const bool renews_;
   const ProcessOptions& options_;
   io::real::RealWorld world_;
@@ -67,12 +78,11 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   VolumeDisk disk_;
   SystemHostNames host_names_;
   Discovery discovery_;
-  Supervisor supervisor_;
   const std::shared_ptr<io::Redaction> redaction_;
   flight::Recorder recorder_;
   node::Server server_;
   std::optional<flight::RenewalTrigger> renewal_;
-  int signal_ = 0;  // the first that came; 0: none
+  bool is_stopping_ = false;
   bool was_ready_ = false;
   bool is_removed_ = false;
   bool needs_restart_ = false;

@@ -10,18 +10,13 @@
 #include <vector>
 
 #include "apps/daemon/check.h"
-#include "apps/daemon/daemon.h"
 #include "apps/daemon/dev/dev_command.h"
 #include "apps/daemon/process/handover.h"
 #include "apps/daemon/process/loaded_libraries.h"
 #include "apps/daemon/process/machine.h"
-#include "apps/daemon/process/memory_lock.h"
-#include "apps/daemon/process/process_files.h"
-#include "apps/directory/data_directory_check.h"
+#include "apps/daemon/process_owner.h"
+#include "apps/daemon/start_sequence.h"
 #include "apps/directory/importer.h"
-#include "apps/directory/log_directory.h"
-#include "apps/directory/markers.h"
-#include "apps/runs/executable_id.h"
 #include "apps/settings/command_line.h"
 #include "apps/settings/config_file.h"
 #include "apps/settings/foreign_variables.h"
@@ -70,7 +65,7 @@ std::vector<std::string> environment() {
 
 }  // namespace
 
-int run(const Program& program, const std::vector<std::string>& arguments, const Importer* importer) {
+int run_until_stopped(const Program& program, const std::vector<std::string>& arguments, const Importer* importer) {
   open_missing_descriptors();
   if (!arguments.empty() && arguments.front() == "dev") return run_dev_command(program, arguments);
   const LoadedLibraries libraries;
@@ -128,65 +123,31 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
     if (!interrupted) return report_failure(program, interrupted.error());
     if (*interrupted != 0) {
       close_log();
-      end_by_signal(*interrupted);
+      return -*interrupted;
     }
   }
-  const base::Result<std::vector<std::string>> warnings = prepare_data_directory(*settings, *member);
-  if (!warnings) return report_failure(program, warnings.error());
-  options.warnings.insert(options.warnings.end(), warnings->begin(), warnings->end());
-  const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(options.data_directory);
-  if (!directory)
-    return report_failure(program, {directory.error().code, directory.error().detail + "; choose another directory with --data-dir"});
-  if (!program.is_etcd()) {
-    if (const base::Status named = write_service_file(*directory, program.service()); !named) return report_failure(program, named.error());
-  }
+  const base::Result<MemberDirectories> directories = prepare_member(*settings, *member);
+  if (!directories) return report_failure(program, directories.error());
 
-  const base::Result<io::real::Descriptor> log_directory = use_log_directory(program, options.data_directory, options.log_directory);
-  if (!log_directory) return report_failure(program, log_directory.error());
-  if (const base::Status marked = write_marker(*directory); !marked) return report_failure(program, marked.error());
-  if (options.locks_memory) {
-    if (const base::Status locked = lock_memory(); !locked) return report_failure(program, locked.error());
-  }
-
-  member->config.process = std::make_shared<ProcessFiles>("/proc/", options.data_directory);
-  member->config.build = runs::executable_id();
-  base::Result<int> signal = 0;
-  bool was_ready = false;
-  for (bool needs_start = true; needs_start;) {
-    if (const base::Status same = handover.directories ? check_wal(*handover.directories, *directory) : base::Status(); !same) {
-      signal = base::fail(same.error());
-      break;
-    }
-    auto daemon = std::make_unique<Daemon>(*settings, host, *directory, *member, handover);
-    signal = daemon->run();
-    program.on_stopped();
-    was_ready = daemon->was_ready();
-    needs_start = daemon->needs_restart();
-    if (!daemon->is_renewal()) continue;
-    daemon.reset();
-    ++handover.renewals;
-    // The cluster may have grown since.
-    settings->values.erase("force-new-cluster");
-    member->config.force_new_cluster = false;
-    static_cast<void>(options.log.writer->flush(std::chrono::milliseconds(200)));
-    // A restart within the process needs neither the data directory's path nor the dynamic loader.
-    base::Status can_execute = check_paths(*handover.directories, options.data_directory);
-    if (can_execute) can_execute = libraries.check_unchanged();
-    const base::Error why_not = can_execute ? execute_again(arguments, *settings, handover) : can_execute.error();
-    options.warnings = {"restarting within the process: " + why_not.detail};
-  }
-  if (!signal) {
-    std::string text = signal.error().detail;
-    if (signal.error().code == base::Code::damaged && program.is_etcd()) {
+  ProcessOwner owner(arguments, libraries, *settings, *member, handover);
+  const MemberEnd end = run_member(*settings, host, *directories, *member, handover, owner);
+  if (!end.status) {
+    std::string text = end.status.error().detail;
+    if (end.status.error().code == base::Code::damaged && program.is_etcd()) {
       text += ". Without a sound member or a recent backup, save what is intact with `lockstep snapshot export FILE --skip-damaged " +
               ("--data-dir " + options.data_directory + "`");
     }
-    io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), text);
+    io::real::log_fatal(end.was_ready ? "the member has failed" : start_failed(program), text);
   }
   close_log();
-  if (!signal) return report_refusal(program, {ExitCode::failed, signal.error().detail});
-  if (*signal == 0) return static_cast<int>(ExitCode::success);
-  end_by_signal(*signal);
+  if (!end.status) return report_refusal(program, {ExitCode::failed, end.status.error().detail});
+  return -owner.signal();
+}
+
+int run(const Program& program, const std::vector<std::string>& arguments, const Importer* importer) {
+  const int result = run_until_stopped(program, arguments, importer);
+  if (result < 0) end_by_signal(-result);
+  return result;
 }
 
 }  // namespace shell

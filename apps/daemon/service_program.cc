@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "apps/daemon/handlers/handler_monitor.h"
+#include "apps/daemon/handlers/handler_notes.h"
 #include "apps/daemon/service_flags.h"
 #include "apps/evolution/text_file.h"
 #include "apps/runs/executable_id.h"
@@ -79,6 +79,13 @@ std::string_view sample_value(const google::protobuf::FieldDescriptor& field) {
 
 }  // namespace
 
+base::Result<std::unique_ptr<lockstep::Service>> make_valid_service(const lockstep::ServiceFactory& make_service) {
+  std::unique_ptr<lockstep::Service> made = make_service ? make_service() : nullptr;
+  if (made == nullptr) return base::fail(base::Code::invalid, "the service's factory returned null");
+  if (const base::Status valid = service::validate(*made); !valid) return base::fail(valid.error());
+  return made;
+}
+
 ServiceProgram::ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service,
                                bool has_authenticator)
     : Program(std::move(name), service), version_(version), has_authenticator_(has_authenticator), make_service_(std::move(make_service)) {
@@ -130,9 +137,14 @@ base::Status ServiceProgram::add_own_flags(const lockstep::Flags& flags) {
   return {};
 }
 
-void ServiceProgram::use_monitor(std::shared_ptr<HandlerMonitor> monitor) {
+void ServiceProgram::use_monitor(std::shared_ptr<HandlerNotes> monitor) {
   monitor_ = std::move(monitor);
   libraries_ = runs::libraries_id();  // before a lookup of a host name can load more
+}
+
+void ServiceProgram::embed(Connect connect) {
+  connect_ = std::move(connect);
+  set_default("listen-client-urls", "");
 }
 
 std::shared_ptr<io::Redaction> ServiceProgram::make_redaction() const {
@@ -143,10 +155,9 @@ std::shared_ptr<io::Redaction> ServiceProgram::make_redaction() const {
 Parsed<bool> ServiceProgram::check_service(const Settings& settings) const {
   if (Parsed<bool> checked = check_values(own_flags_, settings); !checked) return checked;
   if (own_flags_.definitions().empty() && !has_authenticator_) return true;
-  const std::unique_ptr<lockstep::Service> made = make_service_();
-  if (made == nullptr) return refuse(ExitCode::failed, "the service's factory returned null");
-  if (const base::Status valid = service::validate(*made); !valid) return refuse(ExitCode::failed, valid.error().detail);
-  const lockstep::detail::Definition& definition = lockstep::detail::definition_of(*made);
+  const auto made = make_valid_service(make_service_);
+  if (!made) return refuse(ExitCode::failed, made.error().detail);
+  const lockstep::detail::Definition& definition = lockstep::detail::definition_of(**made);
   if (definition.name != service() || definition.version != version_ || definition.authenticator.has_value() != has_authenticator_) {
     return refuse(ExitCode::failed, "the service's name and version, and whether it calls authenticate_with(), must not depend on flags");
   }
@@ -237,12 +248,10 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   member.make_application = [this, options, handler_timeout, directory = member.options.data_directory](const io::World& world,
                                                                                                         const node::Config& config) {
     std::unique_ptr<lockstep::Service> made = make_service_();
-    if (monitor_ != nullptr) {
-      monitor_->record_in(directory, lockstep::detail::definition_of(*made));
-      monitor_->start_watchdog(handler_timeout);
-    }
+    if (monitor_ != nullptr) monitor_->on_member_starting(directory, lockstep::detail::definition_of(*made), handler_timeout);
     service::Options own = options;
     own.config = config;
+    if (connect_) connect_(world, own);
     return service::make_application(world, std::move(made), std::move(own));
   };
   return member;

@@ -2,16 +2,25 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "apps/settings/program.h"
+#include "io/world.h"
 #include "lockstep/service.h"
+
+namespace service::inline lockstep_internal {
+struct Options;
+}
 
 namespace shell::inline lockstep_internal {
 
-class HandlerMonitor;
+class HandlerNotes;
+
+// Returns one object of the service, or what its author must change.
+base::Result<std::unique_ptr<lockstep::Service>> make_valid_service(const lockstep::ServiceFactory& make_service);
 
 class ServiceProgram final : public Program {
  public:
@@ -23,7 +32,11 @@ class ServiceProgram final : public Program {
   base::Status add_own_flags(const lockstep::Flags& flags);
 
   // Members run their handlers under it. Without one, a crash in a handler is like any other.
-  void use_monitor(std::shared_ptr<HandlerMonitor> monitor);
+  void use_monitor(std::shared_ptr<HandlerNotes> monitor);
+  // The member runs inside another program, so by default it has no client port. `connect` is called for each of its starts. Call this
+  // before any settings are parsed.
+  using Connect = std::function<void(const io::World& world, service::Options& options)>;
+  void embed(Connect connect);
 
   std::string usage() const override;
   std::string first_call(const std::string& endpoint) const override;
@@ -40,7 +53,8 @@ class ServiceProgram final : public Program {
   const bool has_authenticator_;
   const lockstep::ServiceFactory make_service_;
   lockstep::Flags own_flags_;
-  std::shared_ptr<HandlerMonitor> monitor_;
+  std::shared_ptr<HandlerNotes> monitor_;
+  Connect connect_;  // empty in a daemon
   std::string libraries_;
   // Other threads may read the variables from the first start on, and a process never changes its settings.
   mutable bool are_variables_set_ = false;

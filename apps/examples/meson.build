@@ -4,6 +4,7 @@ example_build = '-DEXAMPLE_BUILD="' + build_text + '"'
 subdir('queue')
 subdir('orders')
 subdir('counter')
+subdir('embedded')
 subdir('kv')
 subdir('ledger')
 subdir('bench')

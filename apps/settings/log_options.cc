@@ -142,7 +142,7 @@ base::Status look_at_log(const LogOptions& options) {
   return {};
 }
 
-base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& options) {
+base::Result<std::vector<std::unique_ptr<io::real::LogTarget>>> open_log_targets(const LogOptions& options) {
   std::vector<std::unique_ptr<io::real::LogTarget>> targets;
   for (const std::string& output : options.outputs) {
     if (output == kNowhere) continue;
@@ -163,7 +163,13 @@ base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& op
       targets.push_back(std::move(*file));
     }
   }
-  auto writer = std::make_shared<io::real::LogWriter>(std::move(targets));
+  return targets;
+}
+
+base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& options) {
+  auto targets = open_log_targets(options);
+  if (!targets) return base::fail(targets.error());
+  auto writer = std::make_shared<io::real::LogWriter>(std::move(*targets));
   writer->flush_at_abort();
   return writer;
 }

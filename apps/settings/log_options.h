@@ -29,6 +29,8 @@ bool has_log_files(const LogOptions& options);
 
 // Checks that the log files could be opened, as far as that is possible without creating them.
 base::Status look_at_log(const LogOptions& options);
+base::Result<std::vector<std::unique_ptr<io::real::LogTarget>>> open_log_targets(const LogOptions& options);
+// Opens the log of the whole process, for which SIGABRT waits.
 base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& options);
 
 }  // namespace shell

@@ -23,6 +23,7 @@ bool has_explicit_urls(const Settings& settings, std::string_view flag) { return
 // A list without any leaves the default in force (behaviour reference §11.1).
 std::vector<base::Url> urls_of(const Settings& settings, std::string_view flag) {
   const std::string_view text = has_explicit_urls(settings, flag) ? settings.get(flag) : settings.program->find_flag(flag)->fallback;
+  if (text.empty()) return {};
   base::Result<std::vector<base::Url>> urls = read_urls(text);
   ASSERT(urls.has_value());
   return std::move(*urls);
@@ -42,7 +43,6 @@ bool is_same_place(const io::Address& left, const io::Address& right) {
 
 Parsed<std::vector<io::Address>> addresses_of(const Settings& settings, std::string_view flag, io::Security security) {
   std::vector<io::Address> addresses;
-  if (!has_explicit_urls(settings, flag) && settings.program->find_flag(flag)->fallback.empty()) return addresses;
   for (const base::Url& url : urls_of(settings, flag)) {
     base::Result<io::Address> address = listen_address(url, security);
     if (address && security == io::Security::members && io::is_unix_socket(*address)) {
@@ -155,6 +155,7 @@ Parsed<bool> fill_addresses(const Settings& settings, const std::string& default
   if (!peer) return tl::unexpected(peer.error());
   Parsed<std::vector<io::Address>> http = addresses_of(settings, "listen-client-http-urls", io::Security::clients);
   if (!http) return tl::unexpected(http.error());
+  if (client->empty() && !http->empty()) return failed("--listen-client-http-urls requires --listen-client-urls");
   Parsed<std::vector<io::Address>> metrics = addresses_of(settings, "listen-metrics-urls", io::Security::monitors);
   if (!metrics) return tl::unexpected(metrics.error());
   if (settings.has_flag("standby-listen-urls")) {

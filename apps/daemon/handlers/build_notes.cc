@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -24,10 +25,15 @@ BuildNotes::BuildNotes(const std::string& data_directory, io::real::FileMirror& 
   io::real::log_from_any_thread(io::Level::warn, "neither this build nor the next can check its replay of the WAL", {&error, 1});
 }
 
+BuildNotes::~BuildNotes() {
+  if (writer_.joinable()) writer_.join();
+}
+
 // A copy that is cut short lacks its last line, and so counts as missing.
 void BuildNotes::copy_schema(const std::string& text) {
-  writer_ = std::jthread([directory = directory_.get(), text, previous = std::move(writer_)]() mutable {
-    if (previous.joinable()) previous.join();
+  const auto previous = std::make_shared<io::real::Thread>(std::move(writer_));
+  writer_ = io::real::start_thread("schema copy", [directory = directory_.get(), text, previous] {
+    if (previous->joinable()) previous->join();
     const std::string part = std::string(kSchemaCopyPath) + ".part";
     const io::real::Descriptor file(::openat(directory, part.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, io::real::kFileMode));
     const bool is_written = ::write(file.get(), text.data(), text.size()) > 0;

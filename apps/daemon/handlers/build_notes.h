@@ -2,11 +2,11 @@
 #pragma once
 
 #include <string>
-#include <thread>
 
 #include "core/service/crash/applied_note.h"
 #include "io/real/descriptor.h"
 #include "io/real/file_mirror.h"
+#include "io/real/thread.h"
 
 namespace shell::inline lockstep_internal {
 
@@ -17,6 +17,9 @@ class BuildNotes {
  public:
   // Requires: this process has the data directory's lock, and has created `crashes`. `mirror` outlives this, and has not started.
   BuildNotes(const std::string& data_directory, io::real::FileMirror& mirror);
+  BuildNotes(const BuildNotes&) = delete;
+  BuildNotes& operator=(const BuildNotes&) = delete;
+  ~BuildNotes();
 
   // Returns null if the file cannot be created.
   service::AppliedNote* applied_note() const { return note_; }
@@ -26,7 +29,7 @@ class BuildNotes {
  private:
   io::real::Descriptor directory_;
   service::AppliedNote* note_ = nullptr;
-  std::jthread writer_;
+  io::real::Thread writer_;
 };
 
 }  // namespace shell

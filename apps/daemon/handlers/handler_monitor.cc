@@ -31,7 +31,6 @@ std::atomic<HandlerMonitor*> the_monitor = nullptr;
 thread_local std::atomic<const service::RunningHandler*> running_handler = nullptr;
 // Unless this is null, the running handler has this record on the disk.
 thread_local std::atomic<const service::CrashRecord*> written_record = nullptr;
-thread_local service::RunningNote::Slot* noted_slot = nullptr;
 
 void crash_if_in_handler() {
   if (running_handler != nullptr) flight::FatalSignals::crash("exit() was called");
@@ -93,12 +92,11 @@ HandlerMonitor::~HandlerMonitor() {
   the_monitor = nullptr;
 }
 
-void HandlerMonitor::record_in(const std::string& data_directory, const lockstep::detail::Definition& definition) {
+void HandlerMonitor::on_member_starting(const std::string& data_directory, const lockstep::detail::Definition& definition,
+                                        base::Duration handler_timeout) {
   flight::FatalSignals::ignore_children();
-  if (files_) return files_->on_starting();
-  files_.emplace(data_directory, definition, mirror_);
-  notes_.emplace(data_directory, mirror_);
-  mirror_.start();
+  HandlerNotes::on_member_starting(data_directory, definition, handler_timeout);
+  start_watchdog(handler_timeout);
 }
 
 void HandlerMonitor::enter(const service::RunningHandler& handler) {
@@ -106,7 +104,7 @@ void HandlerMonitor::enter(const service::RunningHandler& handler) {
   if (handler.may_block && ::pthread_equal(::pthread_self(), loop_thread_) == 0) {
     thread_local const flight::SignalStack kStack;
   }
-  if (files_ && handler.record) noted_slot = files_->enter(*handler.record, handler.may_block);
+  HandlerNotes::enter(handler);
   running_handler.store(&handler, std::memory_order_release);
   if (!handler.may_block) runs_.store(runs_.load(std::memory_order_relaxed) + 1, std::memory_order_release);
 }
@@ -117,23 +115,15 @@ void HandlerMonitor::leave() {
     runs_.store(runs_.load(std::memory_order_relaxed) + 1, std::memory_order_release);
   }
   running_handler.store(nullptr, std::memory_order_release);
-  if (written_record != nullptr) files_->remove_record(*written_record.exchange(nullptr));
-  if (noted_slot != nullptr) files_->leave(*std::exchange(noted_slot, nullptr), handler != nullptr && handler->may_block);
-}
-
-void HandlerMonitor::set_storing(const std::optional<service::CrashRecord>& place) {
-  if (files_) files_->set_storing(place);
-}
-
-void HandlerMonitor::on_stopping() {
-  if (files_) files_->on_stopping();
+  if (written_record != nullptr) files()->remove_record(*written_record.exchange(nullptr));
+  HandlerNotes::leave();
 }
 
 // --- in signal handlers -------------------------------------------------------------------------------
 
 void HandlerMonitor::on_crash(std::string_view text, bool is_from_outside) {
   // The next build checks its replay up to the last applied entry.
-  mirror_.write_now();
+  write_notes();
   const service::RunningHandler* const handler = running_handler.exchange(nullptr);
   if (handler == nullptr) return is_from_outside ? void() : blame_waiting_handler();
   // A supervisor may abort a process at any moment, which says nothing about the handler.
@@ -148,9 +138,9 @@ void HandlerMonitor::on_crash(std::string_view text, bool is_from_outside) {
 // A crash reporter may end the process from its signal handler, so neither the record nor the report can wait.
 void HandlerMonitor::on_possible_crash(std::string_view signal, const void* frame) {
   const service::RunningHandler* const handler = running_handler;
-  if (handler == nullptr || !handler->record || !files_ || written_record != nullptr) return;
-  if (files_->write_record(*handler->record)) written_record = &*handler->record;
-  mirror_.write_now();
+  if (handler == nullptr || !handler->record || files() == nullptr || written_record != nullptr) return;
+  if (files()->write_record(*handler->record)) written_record = &*handler->record;
+  write_notes();
 
   if (is_report_pending_ || is_reporting_signal_.exchange(true)) return;
   report_.fill(HandlerReport::Event::has_signal, signal, *handler, frame);
@@ -190,7 +180,7 @@ void HandlerMonitor::on_watchdog_signal(int /*number*/) {
 }
 
 void HandlerMonitor::write_final_record(const service::RunningHandler& handler) {
-  if (handler.record && files_ && files_->write_record(*handler.record)) files_->acquit_all();
+  if (handler.record && files() != nullptr && files()->write_record(*handler.record)) files()->acquit_all();
 }
 
 void HandlerMonitor::publish_report() {
@@ -242,7 +232,7 @@ void HandlerMonitor::watch(base::Duration limit) {
       ::sem_post(&report_written_);
       continue;
     }
-    if (files_) files_->end_caution_if_due();
+    end_caution_if_due();
     const std::uint64_t last_run = std::exchange(run, runs_.load());
     const bool is_same_run = run == last_run && run % 2 == 1;
     run_time = is_same_run ? run_time + kWatchdogInterval : base::Duration();
@@ -253,7 +243,8 @@ void HandlerMonitor::watch(base::Duration limit) {
 
     // A supervisor may kill the process for that wait.
     const bool waits_for_disk = is_same_run && is_reading && read == last_read;
-    if (std::exchange(waited_for_disk, waits_for_disk) != waits_for_disk && files_) files_->set_waiting_for_disk(waits_for_disk);
+    if (std::exchange(waited_for_disk, waits_for_disk) != waits_for_disk && files() != nullptr)
+      files()->set_waiting_for_disk(waits_for_disk);
 
     if (limit > base::Duration() && own_time >= limit) interrupt(run, HandlerReport::Event::timed_out);
     else if (run_time == kSlowHandlerTime) interrupt(run, HandlerReport::Event::is_slow);

@@ -20,18 +20,16 @@
 #include <thread>
 #include <utility>
 
-#include "apps/daemon/handlers/build_notes.h"
-#include "apps/daemon/handlers/crash_files.h"
+#include "apps/daemon/handlers/handler_notes.h"
 #include "apps/daemon/handlers/handler_report.h"
 #include "apps/flight/fatal_signals.h"
 #include "core/base/time.h"
 #include "core/service/state/observers.h"
-#include "io/real/file_mirror.h"
 
 namespace shell::inline lockstep_internal {
 
 // Only one may exist at a time. The thread that creates it runs all handlers that may not block.
-class HandlerMonitor final : public service::HandlerWatch, private flight::CrashListener {
+class HandlerMonitor final : public HandlerNotes, private flight::CrashListener {
  public:
   enum class Output : bool { log, standard_error };
 
@@ -39,24 +37,16 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   explicit HandlerMonitor(Output output, std::string advice = {});
   ~HandlerMonitor() override;
 
-  // Crash records go into this data directory from now on. Call it for each start of the member.
-  void record_in(const std::string& data_directory, const lockstep::detail::Definition& definition);
+  // Crash records go there too, and the watchdog starts.
+  void on_member_starting(const std::string& data_directory, const lockstep::detail::Definition& definition,
+                          base::Duration handler_timeout) override;
   // Starts a thread that reports a handler after five seconds. With a `limit`, one that spends more time outside the store's reads counts as
   // crashed. Later calls have no effect.
   void start_watchdog(base::Duration limit);
-  // Brings the notes' files up to date, however long that takes.
-  void write_notes() const { mirror_.write_now(); }
 
   void enter(const service::RunningHandler& handler) override;
   void leave() override;
-  void set_storing(const std::optional<service::CrashRecord>& place) override;
   void set_reading(bool /*is_reading*/) override { reads_.store(reads_.load(std::memory_order_relaxed) + 1, std::memory_order_release); }
-  bool is_suspect(const service::CrashRecord& delivery) override { return files_ && files_->is_suspect(delivery); }
-  service::AppliedNote* applied_note() override { return notes_ ? notes_->applied_note() : nullptr; }
-  void on_schema(const std::string& schema) override {
-    if (notes_) notes_->copy_schema(schema);
-  }
-  void on_stopping() override;
 
  private:
   void on_crash(std::string_view text, bool is_from_outside) override;
@@ -74,9 +64,6 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   const std::string advice_;
   const pthread_t loop_thread_ = ::pthread_self();
   const pid_t loop_thread_id_ = ::gettid();
-  io::real::FileMirror mirror_;  // for the notes of the next two
-  std::optional<CrashFiles> files_;
-  std::optional<BuildNotes> notes_;
   std::atomic<std::uint64_t> runs_ = 0;   // counts each enter() and leave() of the loop's thread, so it is odd within a handler
   std::atomic<std::uint64_t> reads_ = 0;  // likewise, it is odd within one of the store's reads
 

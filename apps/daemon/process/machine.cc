@@ -15,13 +15,6 @@
 
 #include "io/real/descriptor.h"
 
-// jemalloc reads this before main() begins. A thread of its own gives freed memory back to the kernel: for a gigabyte that takes long, and the loop must not wait.
-// The definition is weak, so that a program can have its own.
-extern "C" {
-extern const char* malloc_conf;
-[[gnu::weak]] const char* malloc_conf = "background_thread:true,max_background_threads:1";
-}
-
 namespace shell::inline lockstep_internal {
 
 std::string default_host() {

@@ -23,6 +23,7 @@ void ProcessTools::set_log_level(io::Level level) {
 
 // The endpoint needs no authentication, so secrets are redacted.
 std::vector<std::string> ProcessTools::command_line() const {
+  if (is_guest_) return {program_.name()};
   std::vector<std::string> words;
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   bool is_secret = false;

@@ -13,8 +13,8 @@ namespace shell::inline lockstep_internal {
 
 class ProcessTools final : public node::ProcessTools {
  public:
-  // Both must outlive this object.
-  ProcessTools(io::real::RealWorld& world, const Program& program) : world_(world), program_(program) {}
+  // Both references must outlive this object. A guest does not show the arguments of its process, because it cannot know their secrets.
+  ProcessTools(io::real::RealWorld& world, const Program& program, bool is_guest) : world_(world), program_(program), is_guest_(is_guest) {}
 
   io::Level log_level() const override { return world_.observer().level(); }
   void set_log_level(io::Level level) override;
@@ -27,6 +27,7 @@ class ProcessTools final : public node::ProcessTools {
  private:
   io::real::RealWorld& world_;
   const Program& program_;
+  const bool is_guest_;
   io::real::CpuProfiler profiler_;
 };
 

@@ -1,0 +1,168 @@
+// A program with one embedded member, for processes_test.py and for bench.py.
+//
+// usage: embedded_host NAME=VALUE...
+//
+// It reads commands from stdin, and ends at its end. Each command prints `done` when it has finished.
+//
+//   write PREFIX    starts eight threads that put rows, and print `acknowledged KEY` for each response
+//   restart         stops the member, and starts it again
+//   finish          ends the threads
+//   feed            prints `executed KEY` for each put so far
+//   backup FILE     saves a backup
+//   crash           makes a write whose handler kills the process
+//   bench WAY METHOD THREADS SECONDS    prints the CPU time of the process per call; WAY is `local` or the member's client URL
+#include <sys/resource.h>
+
+#include <atomic>
+#include <chrono>
+#include <csignal>
+#include <iostream>
+#include <memory>
+#include <mutex>
+#include <sstream>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "core/service/testing/test_features.h"
+#include "lockstep/client.h"
+#include "lockstep/member.h"
+
+namespace {
+
+using features::Row;
+
+// A put with the name `crash` dies in this index's function.
+struct Crashing : service::testing::Features {
+  static std::optional<std::string> crash_for_name(const Row& row) {
+    if (row.name() == "crash") static_cast<void>(std::raise(SIGKILL));
+    return std::nullopt;
+  }
+  lockstep::Index<std::string, Row, std::string> by_crash{this, "by_crash", rows, crash_for_name};
+};
+
+Row row_of(const std::string& key, const std::string& owner) {
+  Row row;
+  row.set_key(key);
+  row.set_owner(owner);
+  return row;
+}
+
+double cpu_microseconds() {
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  return static_cast<double>((usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1'000'000 + usage.ru_utime.tv_usec + usage.ru_stime.tv_usec);
+}
+
+class Host {
+ public:
+  explicit Host(lockstep::MemberOptions options) : options_(std::move(options)) { start(); }
+
+  void run(const std::string& line) {
+    std::istringstream words(line);
+    std::string command;
+    std::string argument;
+    words >> command >> argument;
+    if (command == "write") begin_writes(argument);
+    if (command == "restart") start();
+    if (command == "finish") writers_.clear();
+    if (command == "feed") print_feed();
+    if (command == "backup") check(member()->save_backup(argument));
+    if (command == "crash") crash();
+    if (command == "bench") bench(argument, words);
+    print("done");
+  }
+
+ private:
+  void print(const std::string& line) {
+    const std::lock_guard lock(mutex_);
+    std::cout << line << std::endl;
+  }
+  void check(const std::optional<lockstep::Error>& error) {
+    if (error) print("error " + error->message);
+  }
+  std::shared_ptr<lockstep::Member> member() {
+    const std::lock_guard lock(mutex_);
+    return member_;
+  }
+
+  void start() {
+    if (member_ != nullptr) member_->stop();
+    lockstep::Result<lockstep::Member> started = lockstep::start<Crashing>(options_);
+    if (!started) return check(started.error());
+    const auto own = std::make_shared<lockstep::Member>(std::move(*started));
+    if (member_ != nullptr) check(own->wait_until_ready());
+    const std::lock_guard lock(mutex_);
+    member_ = own;
+  }
+
+  void begin_writes(const std::string& prefix) {
+    for (int thread = 0; thread < 8; ++thread) {
+      writers_.emplace_back([this, own = prefix + "/" + std::to_string(thread) + "/"](const std::stop_token& stop) {
+        for (int i = 0; !stop.stop_requested(); ++i) {
+          const lockstep::Result<Row> put = member()->call<Row>("Put", row_of(own + std::to_string(i), "writer")).get();
+          if (put) print("acknowledged " + own + std::to_string(i));
+          else if (put.error().code != lockstep::Code::unavailable) check(put.error());
+          std::this_thread::sleep_for(std::chrono::milliseconds(5));  // limits the load
+        }
+      });
+    }
+  }
+
+  void print_feed() {
+    const lockstep::Result<Row> last = member()->call<Row>("Put", row_of("last", "writer")).get();
+    if (!last) return check(last.error());
+    lockstep::Stream<Row> feed = member()->stream<Row>("Feed", Row());
+    for (std::optional<Row> put = feed.next(); put && put->key() != "last"; put = feed.next()) print("executed " + put->key());
+    check(feed.error());
+  }
+
+  void crash() {
+    Row row;
+    row.set_name("crash");
+    member()->call<Row>("Put", row).wait();
+  }
+
+  void bench(const std::string& way, std::istream& words) {
+    std::string method;
+    int thread_count = 0;
+    int seconds = 0;
+    words >> method >> thread_count >> seconds;
+    const std::shared_ptr<lockstep::Member> own = member();
+    const Row request = row_of("key", "");
+    own->call<Row>("Put", request).wait();
+
+    std::atomic<std::uint64_t> count = 0;
+    const double before = cpu_microseconds();
+    std::vector<std::jthread> threads(static_cast<std::size_t>(thread_count));
+    for (std::jthread& thread : threads) {
+      thread = std::jthread([&](const std::stop_token& stop) {
+        lockstep::Client client("features.Rows", {.endpoints = {way}});
+        while (!stop.stop_requested()) {
+          const lockstep::Result<Row> result = way == "local" ? own->call<Row>(method, request).get() : client.call<Row>(method, request);
+          if (!result) return check(result.error());
+          ++count;
+        }
+      });
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(seconds));
+    print("microseconds " + std::to_string((cpu_microseconds() - before) / static_cast<double>(count)) + " " + std::to_string(count));
+  }
+
+  const lockstep::MemberOptions options_;
+  std::mutex mutex_;
+  std::shared_ptr<lockstep::Member> member_;  // only the main thread changes it
+  std::vector<std::jthread> writers_;
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  lockstep::MemberOptions options{.timeout = std::chrono::minutes(2)};
+  for (const std::string& setting : std::vector<std::string>(argv + 1, argv + argc)) {
+    options.settings[setting.substr(0, setting.find('='))] = setting.substr(setting.find('=') + 1);
+  }
+  Host host(options);
+  for (std::string line; std::getline(std::cin, line);) host.run(line);
+  return 0;
+}
