@@ -42,6 +42,7 @@ nav:
       - docs/your-simulation.md
       - docs/your-clients.md
       - docs/your-application.md
+      - docs/embedding.md
       - docs/changing-a-service.md
       - docs/operating/deploying-a-service.md
       - docs/operating/looking-inside.md
