@@ -15,6 +15,8 @@ foreach name : [
 ]
   test('life_' + name, profiles_sim_exe, suite: 'sim', args: ['replay', files('../../traces/life' / name + '.trace.json')])
 endforeach
+test('totals_restore_without_origin', profiles_sim_exe, suite: 'sim', env: {'TOTALS': '1'},
+  args: ['replay', files('../../traces/life/seed-1-restore-without-origin.trace.json')])
 test('profiles_first_schema', profiles_sim_exe, suite: 'sim',
   args: ['replay', files('../../traces/service/seed-2025674800974-erasure-waits-for-the-first-schema.trace.json')])
 

@@ -71,6 +71,13 @@ LineageClaim Lineage::own_claim(base::MemberId other) const {
   return own;
 }
 
+// A crash during the first start can cost a member its origin. Then only a log from the first entry on proves that the cluster began empty.
+bool Lineage::is_restored() const {
+  const std::uint64_t origin = own_claim(base::MemberId::none).origin;
+  if (origin != 0 || !is_on()) return origin > kEmptyOrigin;
+  return member_->replica().log().last_dropped().index != base::LogIndex();
+}
+
 // --- start and stop -----------------------------------------------------------------------------------
 
 base::Status Lineage::load(const LineageRecord& record) {

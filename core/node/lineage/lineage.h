@@ -63,8 +63,8 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
   void start(peer::Member& member, Leadership& leadership);
   // LineageListener::on_publication_allowed() follows. Requires: the feature level of a new cluster is set (cluster/founding.h).
   void prepare_publication();
-  // Returns false if the origin is unknown, too.
-  bool is_restored() const { return own_claim(base::MemberId::none).origin > kEmptyOrigin; }
+  // Whether the cluster has begun with data. In doubt it has.
+  bool is_restored() const;
 
   // May be called twice, and at any stage.
   void stop();
