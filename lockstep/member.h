@@ -151,6 +151,8 @@ class Member {
   // Returns nothing once the member serves, and otherwise `deadline_exceeded` or why it has stopped. Calls wait for that by themselves.
   [[nodiscard]] std::optional<Error> wait_until_ready(std::optional<Duration> timeout = std::nullopt) const;
 
+  // NOLINTBEGIN(performance-unnecessary-value-param): the check does not see that the templates move `options`
+
   // Makes a read or a write, as Client::call() does: a write goes to the leader, is retried, and takes effect at most once. Calls that are
   // open together have no order. The errors are those of Client::call(), and these:
   //
@@ -200,6 +202,8 @@ class Member {
     };
     return begin_stream(method, request, std::move(options), {&Response::default_instance(), true, std::move(take), std::move(on_end)});
   }
+
+  // NOLINTEND(performance-unnecessary-value-param)
 
   // The functions below block, for at most MemberOptions::timeout. The program is an administrator, whatever `admin-names` says.
 

@@ -16,7 +16,7 @@ namespace {
 // These requests have no sessions. The client repeats one only if the member has not served it.
 template <typename Response>
 Result<Response> administer(detail::EmbeddedMember* member, std::string path, const google::protobuf::Message& request,
-                            CallOptions options = {}) {
+                            CallOptions options = {}) {  // NOLINT(performance-unnecessary-value-param): it is moved
   if (member == nullptr) return detail::member_moved_from();
   const auto promise = std::make_shared<std::promise<Result<std::string>>>();
   std::future<Result<std::string>> future = promise->get_future();
