@@ -161,7 +161,8 @@ class OperatorTest(CrashTest):
             """Only if no member's store has the write yet when they are killed."""
             cluster.call_until_answered('Put', {'key': 'null', 'value': 'acknowledged'})
             deploy(new_build, 'null')
-            wait_until(lambda: cluster.serves('m0') or 'may have applied' in str(cluster.crashes()['blocked']), 'an outcome')
+            outcomes = ('may have applied', 'has applied')  # the second: only another member's store has the write
+            wait_until(lambda: cluster.serves('m0') or any(one in str(cluster.crashes()['blocked']) for one in outcomes), 'an outcome')
             if len(cluster.crashes()['blocked']) == 3:
                 return True
             deploy(FAULTY, '')
