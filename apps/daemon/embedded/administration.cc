@@ -101,7 +101,8 @@ Result<std::string> Member::metrics() const {
   }
   std::string text = future.get();
   if (text.empty())
-    return client::client_error(Code::unavailable, "this member has no metrics while it starts or repairs itself, and after it has stopped");
+    return client::client_error(Code::unavailable,
+                                "this member has no metrics while it starts or repairs itself, and after it has stopped");
   return text;
 }
 

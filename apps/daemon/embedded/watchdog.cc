@@ -14,9 +14,9 @@ namespace shell::inline lockstep_internal {
 namespace {
 
 // It counts its own intervals instead of reading a clock, so a pause of the whole process does not make the loop late.
-constexpr std::chrono::milliseconds kInterval(250);
+constexpr std::chrono::milliseconds kCheckInterval(250);
 constexpr int kLateChecksMax = 2;
-constexpr std::chrono::seconds kSlowHandlerTime(5);
+constexpr std::chrono::seconds kStuckHandlerTime(5);
 
 lockstep::Error loop_is_late() {
   return client::client_error(lockstep::Code::deadline_exceeded, "the deadline passed; a handler or the disk holds up this member's loop");
@@ -45,7 +45,7 @@ void Watchdog::set_handler(std::string_view kind, std::string_view name) {
 
 void Watchdog::run() {
   std::unique_lock lock(mutex_);
-  while (!stopped_.wait_for(lock, kInterval, [this] { return is_stopped_; })) {
+  while (!stopped_.wait_for(lock, kCheckInterval, [this] { return is_stopped_; })) {
     check_calls();
     check_handler();
   }
@@ -75,7 +75,7 @@ void Watchdog::check_calls() {
 
 void Watchdog::check_handler() {
   const std::lock_guard lock(handler_mutex_);
-  if (handler_kind_.empty() || ++handler_checks_ != kSlowHandlerTime / kInterval) return;
+  if (handler_kind_.empty() || ++handler_checks_ != kStuckHandlerTime / kCheckInterval) return;
   const std::string handler = std::string(handler_kind_).append(" ").append(handler_name_);
   const std::array<io::LogField, 1> fields = {{{"handler", handler}}};
   io::real::log_from_any_thread(io::Level::warn, "a handler has run for 5 seconds; the member does nothing else until it returns", fields);
