@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: .ci/campaign.sh CPU-MINUTES [FLAG...]
 #
-# Runs a campaign with fresh seeds for lockstepd and for nine services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
+# Runs a campaign with fresh seeds for lockstepd and for nine services (docs/service/campaigns.md). Together they use CPU-MINUTES, and each gets
 # the FLAGs. The results are in build/campaign. The exit code is 1 if a run failed.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)

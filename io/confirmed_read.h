@@ -1,4 +1,4 @@
-// io/confirmed_read.h: reads that are repeated before their result is believed (docs/fault-model.md, "Misreads").
+// io/confirmed_read.h: reads that are repeated before their result is believed (docs/internals/fault-model.md, "Misreads").
 //
 // One read can be short, wrong or refused although the disk holds the right bytes. Acting on it could discard a sound store, or cut off
 // the end of a WAL.

@@ -1,7 +1,7 @@
 // io/disk.h: the files of one member.
 //
 // Each method is one way the world can fail, hence one fault that io/sim must be able to inject; that is
-// why there are so few. docs/fault-model.md says what each may do.
+// why there are so few. docs/internals/fault-model.md says what each may do.
 //
 // Paths are relative to the member's data directory, with `/` between names; "" is that directory itself.
 //

@@ -2,7 +2,7 @@
 //
 // A draw is named by its purpose and by the identity of what is decided, never by "the next number": in
 // io/sim the answer is a function of (seed, member, incarnation, purpose, identity), so taking one event
-// out of a run leaves the other draws as they were (docs/determinism.md). In io/real it is a generator.
+// out of a run leaves the other draws as they were (docs/internals/determinism.md). In io/real it is a generator.
 #pragma once
 
 #include <cstdint>

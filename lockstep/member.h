@@ -4,7 +4,7 @@
 //   if (!member) return report(member.error());
 //   std::future<lockstep::Result<Total>> total = member->call<Total>("Add", request);
 //
-// A process may have any number of members. Any thread may use one, but no handler may. docs/embedding.md is the guide.
+// A process may have any number of members. Any thread may use one, but no handler may. docs/service/embedding.md is the guide.
 //
 // A member installs no signal handler, takes no setting from the environment, and changes no limit and no setting of SQLite, protobuf
 // or the allocator. It cannot avoid this:

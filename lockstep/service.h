@@ -1,4 +1,4 @@
-// lockstep/service.h: everything that a replicated service needs (docs/your-service.md).
+// lockstep/service.h: everything that a replicated service needs (docs/service/writing.md).
 //
 // A service is a gRPC service in a .proto file, and one class:
 //
@@ -153,7 +153,7 @@ class Service {
     }
   }
 
-  // The next two functions declare a migration (docs/changing-a-service.md). It begins when the cluster reaches the version `first`, and
+  // The next two functions declare a migration (docs/service/changing.md). It begins when the cluster reaches the version `first`, and
   // visits every row in paced steps. The cluster leaves that version only when it has finished. If `convert` throws, or gives two rows one
   // key, the migration stops at that row, and `lockstep doctor` names it.
   //
@@ -199,7 +199,7 @@ class Service {
   // call exempts the tasks of one name, which never end or which no later version needs.
   void upgrade_despite_tasks(std::string name) { definition_.endless_tasks.push_back(std::move(name)); }
 
-  // Retires a table, an index, timers, tasks or an outbox (docs/changing-a-service.md). From that version on no handler may use it, and the
+  // Retires a table, an index, timers, tasks or an outbox (docs/service/changing.md). From that version on no handler may use it, and the
   // leader erases its rows. A task may still be copying them, so that version waits until no task is running or has failed.
   //
   // Keep this call and the declaration until oldest_version() has reached that version. The name can never be used again.
@@ -236,7 +236,7 @@ class Service {
   void reads_may_throw() { definition_.reads_may_throw = true; }
 
   // From this version on, a write may have the header `Idempotency-Key`, and its retries then get its first response
-  // (docs/your-clients.md). Builds without this call ignore the header, so a released service needs a new version.
+  // (docs/service/clients.md). Builds without this call ignore the header, so a released service needs a new version.
   void idempotency_keys(Since first, KeyOptions options = {}) {
     definition_.keys_since = first.version;
     definition_.keys = options;

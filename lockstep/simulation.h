@@ -1,4 +1,4 @@
-// lockstep/simulation.h: tests a service under disk, network and clock faults (docs/your-simulation.md).
+// lockstep/simulation.h: tests a service under disk, network and clock faults (docs/start.md).
 //
 //   int main(int argc, char** argv) {
 //     lockstep::Simulation<Counter> simulation;

@@ -1,4 +1,4 @@
-// lockstep/test_service.h: one service in memory, for unit tests in any framework (docs/your-tests.md).
+// lockstep/test_service.h: one service in memory, for unit tests in any framework (docs/service/unit-tests.md).
 //
 //   lockstep::TestService<Queue> test;
 //   CHECK(test.call<PutResponse>("Put", R"(body: "a")"));

@@ -1,5 +1,5 @@
 // sim/plain.h: a replicated service of somebody's own, with peer::PlainServer and replica::FileMachine, in the simulator
-// (docs/your-state-machine.md).
+// (docs/service/raw-state-machine.md).
 //
 // Its author brings the state machine, what clients ask, and a judge: a second opinion on what they may be told. Members, clients, faults and what
 // is true of any state machine are here.

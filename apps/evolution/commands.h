@@ -1,4 +1,4 @@
-// apps/evolution/commands.h: the commands of a service's program for changing it and its data (docs/changing-a-service.md).
+// apps/evolution/commands.h: the commands of a service's program for changing it and its data (docs/service/changing.md).
 //
 // All references outlive the results.
 #pragma once

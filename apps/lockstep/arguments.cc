@@ -176,7 +176,7 @@ runs::Command mutate_command() {
 
 runs::Command faults_command() {
   return {"faults", "[SUMMARY...]", "check or regenerate the table of faults",
-          "Checks the table in docs/data/faults.md against the simulator's fault kinds and the planted bugs. Given files with the "
+          "Checks the table in docs/internals/data/faults.md against the simulator's fault kinds and the planted bugs. Given files with the "
           "output of `lockstep sim --json`, it first rewrites the table from them.",
           {kSourceFlag, runs::kIgnoredJsonFlag, runs::kFilesFlag},
           "faults --source .",

@@ -9,7 +9,8 @@ from pathlib import Path
 
 INCLUDE = re.compile(r'^\s*#include "([^"]+)"', re.MULTILINE)
 PATH = re.compile(r'\w+(?:/\w+)+\.h\b')
-MANUAL = ('README.md', 'docs/*.md', 'docs/operating/*.md', 'docs/reference/*.md', 'docs/simulator/*.md')
+MANUAL = ('README.md', 'docs/*.md', 'docs/service/*.md', 'docs/replace-etcd/*.md', 'docs/operating/*.md', 'docs/reference/*.md',
+          'docs/internals/*.md')
 # The installed library has no code for these: examples, programs and test fixtures.
 EXCLUDED = re.compile(r'^(apps/(examples|lockstep|lockstepd)|property_tests)/|/testing/')
 

@@ -22,8 +22,8 @@ def code_block(language: str, containing: str = '') -> str:
 
 
 def follow_tutorial(project: Path, section: str) -> None:
-    """Makes the changes that a section of docs/your-simulation.md shows to the project of `lockstep new`."""
-    text = (ROOT / 'docs/your-simulation.md').read_text(encoding='utf-8').partition(f'## {section}\n')[2].partition('\n## ')[0]
+    """Makes the changes that a section of docs/start.md shows to the project of `lockstep new`."""
+    text = (ROOT / 'docs/start.md').read_text(encoding='utf-8').partition(f'## {section}\n')[2].partition('\n## ')[0]
     for diff in re.findall(r'```diff\n(.*?)```', text, re.DOTALL):
         old, new = (''.join(line[1:] for line in diff.splitlines(keepends=True) if line[0] != sign) for sign in '+-')
         [file] = [path for path in project.glob('*.h') if old in path.read_text(encoding='utf-8')]

@@ -22,7 +22,7 @@ namespace {
 base::Status take_kinds(std::string_view names, std::vector<io::sim::FaultKind>& out) {
   for (const std::string& name : split_at_commas(names)) {
     const std::optional<io::sim::FaultKind> kind = sim::fault_named(name);
-    if (!kind) return usage_error("--without: unknown fault kind `" + name + "`; docs/data/faults.md lists the kinds");
+    if (!kind) return usage_error("--without: unknown fault kind `" + name + "`; docs/internals/data/faults.md lists the kinds");
     if (!sim::can_be_left_out(*kind)) return usage_error("--without cannot disable `" + name + "`, because it results from other faults");
     out.push_back(*kind);
   }
@@ -139,7 +139,7 @@ CommandGroup simulator_commands(const Program& program) {
         {"focused", "", "make every run a short, dense run of one or two features"},
         {"sweep", "", "aim each kind of fault at each protocol event and member; without a range of seeds, until all were tried"},
         {"guided", "", "the same as --sweep, for exactly the given seeds"},
-        {"without", "FAULT,...", "disable these kinds of faults; docs/data/faults.md lists the kinds"},
+        {"without", "FAULT,...", "disable these kinds of faults; docs/internals/data/faults.md lists the kinds"},
         {"stop-at-failure", "", "stop after the first failing run"},
         {"until-oracle", "NAME", "stop when this oracle reports a failure, or 30 CPU seconds after the first failure of another oracle"},
         {"time-limit", "SECONDS", "stop after this wall-clock time; 0 means no limit", "0"},

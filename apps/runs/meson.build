@@ -13,8 +13,8 @@ page_assets = custom_target('page_assets',
   command: [find_program('python3'), files('page/embed.py'), '@OUTPUT@', 'kHtml=' + meson.current_source_dir() / 'page/page.html',
     'kStyle=' + meson.current_source_dir() / 'page/page.css', 'kScript=' + ','.join(page_script_paths),
     'kCampaignStyle=' + meson.current_source_dir() / 'campaign/page.css',
-    'kGlossary=' + meson.project_source_root() / 'docs/glossary.md', 'kMarks=' + meson.project_source_root() / 'core/base/mark.h'],
-  depend_files: files('page/embed.py', 'page/page.html', 'page/page.css', 'campaign/page.css', '../../docs/glossary.md', '../../core/base/mark.h') + page_script_files)
+    'kGlossary=' + meson.project_source_root() / 'docs/reference/glossary.md', 'kMarks=' + meson.project_source_root() / 'core/base/mark.h'],
+  depend_files: files('page/embed.py', 'page/page.html', 'page/page.css', 'campaign/page.css', '../../docs/reference/glossary.md', '../../core/base/mark.h') + page_script_files)
 # Flags, help and the progress line, for commands that need no simulator too.
 cli_lib = static_library('lockstep_cli', 'command_table.cc', 'flags.cc', 'progress_line.cc', 'stderr_tap.cc', kwargs: judge_settings, dependencies: base_dep)
 cli_dep = declare_dependency(link_with: cli_lib, include_directories: root_inc, dependencies: base_dep)

@@ -20,7 +20,7 @@ struct ReportInput {
   const sim::Trace& trace;
   const sim::Outcome& outcome;
   const sim::Story& story;
-  std::string_view glossary;  // docs/glossary.md
+  std::string_view glossary;  // docs/reference/glossary.md
   std::string about_member = {};  // of the start of one on a copy of its files, which has no trace: what was found; else empty
   std::vector<std::string> recordings = {};  // the paths, if the story is of flight recordings; `about_member` says how each replay ended
 };

@@ -1,7 +1,7 @@
 // core/base/mark.h: the rare branches that are counted (marks.h).
 //
 // To add one: its name here, a line in mark.cc, and reached() in the branch. `lockstep sim` says which ones no seed of a batch has
-// reached (docs/simulator/usage.md). Names are in the order of the code, and may change from one version to the next.
+// reached (docs/internals/simulator.md). Names are in the order of the code, and may change from one version to the next.
 #pragma once
 
 #include <cstddef>

@@ -62,7 +62,7 @@ struct StandbyLimits {
   std::uint64_t response_bytes = 8U << 20U;  // after a larger response, the watch asks for fragments
 };
 
-// The cluster that a standby follows (docs/operating/standby.md).
+// The cluster that a standby follows (docs/replace-etcd/standby.md).
 struct StandbyConfig {
   std::vector<io::Address> source;  // client endpoints; empty: this member does not make its cluster a standby
   std::string user;                 // empty: do not log in

@@ -2,7 +2,7 @@
 //
 // A member that lost its data has forgotten its votes and acknowledged entries. Under its old ID it could elect a leader that lacks a
 // committed entry. So it is refused if any peer has seen it, and it waits until a majority of the voters, itself included, has not.
-// docs/fault-model.md describes the one case that this leaves open.
+// docs/internals/fault-model.md describes the one case that this leaves open.
 #pragma once
 
 #include <cstddef>

@@ -31,25 +31,25 @@ validation:
 nav:
   - Getting started:
       - Overview: README.md
-      - docs/tutorial.md
+      - docs/replace-etcd/tutorial.md
       - docs/operating/install.md
-      - docs/operating/migrating.md
-      - docs/operating/kubernetes.md
-      - docs/comparison.md
+      - docs/replace-etcd/migrating.md
+      - docs/replace-etcd/kubernetes.md
+      - docs/reference/comparison.md
   - Framework:
-      - docs/your-service.md
-      - docs/your-tests.md
-      - docs/your-simulation.md
-      - docs/your-clients.md
-      - docs/your-application.md
-      - docs/embedding.md
-      - docs/changing-a-service.md
+      - docs/service/writing.md
+      - docs/service/unit-tests.md
+      - docs/start.md
+      - docs/service/clients.md
+      - docs/service/application.md
+      - docs/service/embedding.md
+      - docs/service/changing.md
       - docs/operating/deploying-a-service.md
       - docs/operating/looking-inside.md
       - docs/operating/editing-rows.md
       - docs/operating/crashes.md
-      - docs/operating/sharding.md
-      - docs/your-state-machine.md
+      - docs/service/sharding.md
+      - docs/service/raw-state-machine.md
       - apps/examples/README.md
       - apps/examples/counter/README.md
   - Operating:
@@ -60,29 +60,29 @@ nav:
       - docs/operating/archive.md
       - docs/operating/monitoring.md
       - docs/operating/repair.md
-      - docs/operating/standby.md
+      - docs/replace-etcd/standby.md
       - docs/operating/troubleshooting.md
       - docs/operating/flight-recorder.md
   - Simulator:
-      - docs/simulator/usage.md
-      - docs/simulator/campaigns.md
-      - docs/simulator/oracles.md
-      - docs/your-workload.md
-      - docs/fault-model.md
-      - docs/data/faults.md
-      - docs/determinism.md
-      - docs/scoreboard.md
-      - docs/data/scoreboard.md
+      - docs/internals/simulator.md
+      - docs/service/campaigns.md
+      - docs/internals/oracles.md
+      - docs/replace-etcd/testing-clients.md
+      - docs/internals/fault-model.md
+      - docs/internals/data/faults.md
+      - docs/internals/determinism.md
+      - docs/internals/scoreboard.md
+      - docs/internals/data/scoreboard.md
   - Reference:
       - C++ API: api/index.html
       - docs/reference/service.md
       - docs/reference/simulation.md
       - docs/reference/python-client.md
       - docs/reference/cli.md
-      - docs/reference/compatibility.md
-      - docs/reference/guarantees.md
+      - docs/replace-etcd/compatibility.md
+      - docs/replace-etcd/guarantees.md
       - docs/benchmarks.md
-      - docs/glossary.md
+      - docs/reference/glossary.md
   - Internals:
       - docs/architecture.md
       - CONTRIBUTING.md

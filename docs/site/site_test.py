@@ -225,7 +225,7 @@ class Browser(unittest.TestCase):
         return [url.removeprefix(f'{self.origin}manual/') for url in sections]
 
     def test_a_search_finds_how_to_drop_a_table(self) -> None:
-        self.assertIn('docs/changing-a-service.html#retiring', self.search('drop a table')[:3])
+        self.assertIn('docs/service/changing.html#retiring', self.search('drop a table')[:3])
 
     def test_a_search_may_contain_punctuation(self) -> None:
         self.assertIn('docs/operating/repair.html', ' '.join(self.search('--self-repair=all')[:3]))

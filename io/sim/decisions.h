@@ -2,7 +2,7 @@
 //
 // Every choice that a run leaves open is `hash(seed, name)`. A name is a purpose and an identity, never a
 // running count, so taking one event out of a run leaves the other choices as they were; that is what makes
-// shrinking work (docs/determinism.md). A trace may pin single decisions by their names' hashes.
+// shrinking work (docs/internals/determinism.md). A trace may pin single decisions by their names' hashes.
 #pragma once
 
 #include <array>

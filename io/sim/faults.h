@@ -1,4 +1,4 @@
-// io/sim/faults.h: what may go wrong, how often, and how often it did (docs/fault-model.md).
+// io/sim/faults.h: what may go wrong, how often, and how often it did (docs/internals/fault-model.md).
 //
 // Rates are integers per million. A default value is a world without faults, in which latencies still vary
 // and a power loss still takes what was not synced.

@@ -8,7 +8,7 @@
 //
 // A job runs in one go, so calls may lie in the future of the world's time. A crash at `at` forgets the calls
 // that begin after it, and decides about the rest: the whole disk model is in settle() and the two crashes.
-// docs/fault-model.md says in words what they may do.
+// docs/internals/fault-model.md says in words what they may do.
 #pragma once
 
 #include <cstddef>

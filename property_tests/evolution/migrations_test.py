@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The declared migrations of apps/examples/profiles on real members, as docs/changing-a-service.md describes them.
+"""The declared migrations of apps/examples/profiles on real members, as docs/service/changing.md describes them.
 
 usage: migrations_test.py PEOPLED LOCKSTEP [TEST...]
 """
@@ -84,7 +84,7 @@ class MigrationsTest(unittest.TestCase):
 
     def test_the_manual_quotes_this_service(self) -> None:
         source = (ROOT / 'apps/examples/profiles/profiles.h').read_text(encoding='utf-8')
-        blocks = re.findall(r'```cpp\n(.*?)```', (ROOT / 'docs/changing-a-service.md').read_text(encoding='utf-8'), re.S)
+        blocks = re.findall(r'```cpp\n(.*?)```', (ROOT / 'docs/service/changing.md').read_text(encoding='utf-8'), re.S)
         self.assertTrue(blocks)
         self.assertEqual([line for line in ''.join(blocks).splitlines() if line.split('//')[0].strip() not in source], [])
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""The steps of docs/operating/kubernetes.md under a real API server: three etcd members are swapped, upgraded, swapped back and restored.
-They are also replaced by a standby, as in docs/operating/standby.md.
+"""The steps of docs/replace-etcd/kubernetes.md under a real API server: three etcd members are swapped, upgraded, swapped back and restored.
+They are also replaced by a standby, as in docs/replace-etcd/standby.md.
 
 usage: kubernetes_test.py LOCKSTEPD LOCKSTEP ETCD [MEGABYTES [SIGNAL [TEST...]]]
 

@@ -2,7 +2,7 @@
 """Runs one workload on lockstepd and on etcd 3.7.1, and compares the value of every metric on every member after each step.
 
 Values must be equal unless DIFFERENCES has a rule for them. An absent series counts as 0.
-docs/reference/compatibility.md has the same list.
+docs/replace-etcd/compatibility.md has the same list.
 
 usage: metric_values_test.py LOCKSTEPD ETCD        exits with 77 if ETCD is missing
 """

@@ -28,7 +28,7 @@ RECORDED = Path(__file__).resolve().parent / 'etcd_metrics.txt'
 PATIENCE = 60.0
 FLAGS = ['--metrics=extensive']
 
-# Differences, with the reason, as docs/reference/compatibility.md has them. There are none.
+# Differences, with the reason, as docs/replace-etcd/compatibility.md has them. There are none.
 ABSENT: dict[str, str] = {}
 DIFFERENT: dict[str, str] = {}
 # What appears only when something has gone wrong, or was asked for that this test does not ask for; etcd's source says how it looks then.

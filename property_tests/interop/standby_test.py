@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The steps of docs/operating/standby.md, with real processes.
+"""The steps of docs/replace-etcd/standby.md, with real processes.
 
 usage: standby_test.py LOCKSTEPD LOCKSTEP SOURCE [TEST...]
 
@@ -32,7 +32,7 @@ from member import ServerProcess, environment, free_port, metric, wait_until  # 
 LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDUTL = LOCKSTEP if SOURCE == LOCKSTEPD else os.path.join(os.path.dirname(SOURCE), 'etcdutl')
 SOURCE_VERSION = subprocess.run([SOURCE, '--version'], stdout=subprocess.PIPE, text=True, check=True).stdout
-MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../docs/operating/standby.md')
+MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../docs/replace-etcd/standby.md')
 
 
 def run(*command: str) -> 'subprocess.CompletedProcess[str]':

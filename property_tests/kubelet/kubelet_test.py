@@ -25,7 +25,7 @@ from node import ADDRESS, MANIFESTS, Node
 from static_pods import static_pods
 
 BUILD, FAULTY, ETCD_TOOLS = (Path(word).resolve() for word in sys.argv[1:4])
-MANUAL = Path(__file__).resolve().parents[2] / 'docs/operating/kubernetes.md'
+MANUAL = Path(__file__).resolve().parents[2] / 'docs/replace-etcd/kubernetes.md'
 ETCD_MANIFEST = f'{MANIFESTS}/etcd.yaml'
 LOCKSTEP_REPOSITORY = 'example.org/lockstep/etcd'
 INTERNAL, UNAVAILABLE = 13, 14

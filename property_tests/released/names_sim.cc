@@ -1,4 +1,4 @@
-// names_sim: what the pages for authors (docs/your-workload.md, docs/your-state-machine.md) named at 1778173 and no example of that time uses:
+// names_sim: what the pages for authors (docs/replace-etcd/testing-clients.md, docs/service/raw-state-machine.md) named at 1778173 and no example of that time uses:
 // it is still there, and does what it did.
 #include <cstdio>
 #include <memory>
@@ -25,7 +25,7 @@ namespace {
 using namespace sim::etcd;
 using std::chrono::milliseconds;
 
-// docs/your-state-machine.md: for services that outgrow the ready-made parts.
+// docs/service/raw-state-machine.md: for services that outgrow the ready-made parts.
 static_assert(std::is_base_of_v<replica::StateMachine, replica::FileMachine>);
 static_assert(std::is_class_v<peer::Member> && std::is_class_v<peer::PlainServer> && std::is_class_v<rpc::Server>);
 static_assert(std::has_virtual_destructor_v<sim::Tenant>);
@@ -58,7 +58,7 @@ bool is_codec_as_it_was() {
   return is_equal && !in.ok();
 }
 
-// docs/your-workload.md.
+// docs/replace-etcd/testing-clients.md.
 class Names final : public Application {
  public:
   explicit Names(Run& run) : run_(run) {}

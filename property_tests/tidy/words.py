@@ -39,7 +39,7 @@ WORD = re.compile(r'(?<![\w/.:$-])(?<!\{)(?:' + '|'.join(f'({words})' for words 
 CODE_SPAN = re.compile(r'^```.*?^```|`[^`\n]*`', re.DOTALL | re.MULTILINE)
 EXEMPT = ('property_tests/tidy/words.py', 'property_tests/tidy/words_test.py')
 # In these paths the word has its standard meaning: a tenant is a customer of a service.
-STANDARD_USES = {'tenant': ('docs/operating/sharding.md', 'apps/examples/sharded/')}
+STANDARD_USES = {'tenant': ('docs/service/sharding.md', 'apps/examples/sharded/')}
 
 
 def python_prose(text: str) -> Iterator[tuple[int, str]]:
@@ -64,7 +64,7 @@ def prose(source: Source, is_new: bool) -> Iterator[tuple[int, str]]:
 
 
 def check(source: Source, new: Collection[str]) -> Iterator[Finding]:
-    if source.path in EXEMPT or source.path.startswith('docs/data/'):  # generated tables name oracles without code spans
+    if source.path in EXEMPT or source.path.startswith('docs/internals/data/'):  # generated tables name oracles without code spans
         return
     for line, text in prose(source, source.path in new):
         if ' ' not in text:

@@ -14,7 +14,7 @@
 //     m1 comes back without index 7         m1 and m3 are a quorum that lacks it: beyond, see below
 //
 // There is one case in which a member may lie without knowing: what rotted is the last batch that it synced, which nothing behind it proves, and
-// it comes back as from a torn write (docs/fault-model.md). The group bears that when a quorum of the others has all of it; if not,
+// it comes back as from a torn write (docs/internals/fault-model.md). The group bears that when a quorum of the others has all of it; if not,
 // or when a vote was in that batch, the run ends there, refused.
 //
 // A run in which no disk is ever spoilt has no use for this, and nothing is kept.

@@ -1,7 +1,7 @@
 // sim/plan/catalogue.h: the fault catalogue: what each kind is, in a line, and what of a plan brings it about.
 //
 // Who asks what a kind is good for runs a batch without it: a planted mistake that is found with it, and not without, needs it
-// (docs/fault-model.md). It goes through the plan, so a trace of such a run replays as any other.
+// (docs/internals/fault-model.md). It goes through the plan, so a trace of such a run replays as any other.
 #pragma once
 
 #include <optional>

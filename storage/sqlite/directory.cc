@@ -169,7 +169,7 @@ std::uint64_t recovered_wal_bytes(Store& store) {
 
 // What is read from an uncleanly closed file may be in the page cache alone, and a sync that failed before
 // would not be told again; only what is written anew can be synced. Where there is no room for a copy the same bytes are written
-// where they stand, which takes none: a byte that does not change cannot be lost by that (docs/fault-model.md, "Writing").
+// where they stand, which takes none: a byte that does not change cannot be lost by that (docs/internals/fault-model.md, "Writing").
 base::Status rewrite_wal(Store& store, base::Marks& marks, CommitOffsets& commits) {
   const auto from = store.disk().open_page_file(store.path(kWal), io::Open::existing);
   if (!from) {

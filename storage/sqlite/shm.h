@@ -4,7 +4,7 @@
 // io/real. What both touch is here: SQLite's shared-memory index (its "-shm" file, which we keep in memory)
 // with its locks, the hashes of the frames of `-wal`, the loop's handles of the volumes, and whether a sync has
 // failed. This and the table by which the process-wide VFS finds a member's disk are the only state under a lock outside io/real
-// (docs/determinism.md names the exemption); a stress test runs it under ThreadSanitizer.
+// (docs/internals/determinism.md names the exemption); a stress test runs it under ThreadSanitizer.
 #pragma once
 
 #include <atomic>

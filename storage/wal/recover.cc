@@ -231,7 +231,7 @@ void add_closed(const Log& log, const Beginning& beginning, Segments& segments) 
 }
 
 // For a disk without room for any new file. The last segment is written again where it stands, with the same bytes: a byte that does not
-// change cannot be lost by that (docs/fault-model.md, "Writing"), and those that only the page cache knew reach the disk. So does the name
+// change cannot be lost by that (docs/internals/fault-model.md, "Writing"), and those that only the page cache knew reach the disk. So does the name
 // that a start may have given it and had no time to sync.
 base::Result<std::unique_ptr<Segments>> go_on_in_place(io::Disk& disk, const Options& options, const Judged& judged, Segments::Tail tail,
                                                        Segments::Rewritten rewritten) {

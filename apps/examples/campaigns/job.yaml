@@ -1,4 +1,4 @@
-# A campaign as a Kubernetes Indexed Job (docs/simulator/campaigns.md).
+# A campaign as a Kubernetes Indexed Job (docs/service/campaigns.md).
 #
 # Set the image, which needs your simulator and a shell, and the claim, which all pods must be able to write (ReadWriteMany). Give each
 # campaign a new SEED, and keep SHARDS equal to `completions`. A pod that is evicted continues its shard in the next pod.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Submits a campaign as a Slurm array, and a job that merges its shards (docs/simulator/campaigns.md).
+# Submits a campaign as a Slurm array, and a job that merges its shards (docs/service/campaigns.md).
 #
 # usage: slurm.sh SIMULATOR DIR SHARDS [FLAGS OF campaign...]
 #

@@ -1,4 +1,4 @@
-# The tenant of docs/your-state-machine.md.
+# The tenant of docs/service/raw-state-machine.md.
 seatsd_exe = executable('seatsd', 'seatsd.cc', implicit_include_directories: false, dependencies: [plain_server_dep, io_real_dep, without_lines])
 seats_sim_exe = executable('seats_sim', 'seats_sim.cc', cpp_args: '-DSEATS_BUILD="' + build_text + '"', implicit_include_directories: false,
   dependencies: [runs_dep, without_lines])

@@ -1,4 +1,4 @@
-// apps/examples/seats/seats.h: who sits where: a replicated service in a few lines (docs/your-state-machine.md).
+// apps/examples/seats/seats.h: who sits where: a replicated service in a few lines (docs/service/raw-state-machine.md).
 //
 //   write   take SEAT NAME    the seat is NAME's, unless it is somebody's already
 //           leave SEAT NAME   and is free again, if it was NAME's

@@ -1,4 +1,4 @@
-// apps/examples/sharded/counters.h: one of several clusters, which serves only its own tenants (docs/operating/sharding.md).
+// apps/examples/sharded/counters.h: one of several clusters, which serves only its own tenants (docs/service/sharding.md).
 #pragma once
 
 #include <cstdint>

@@ -8,4 +8,4 @@ shard_sim_exe = executable('shard_sim', 'sim_main.cc', dependencies: [sharded_de
 
 test('shard_sim', simulate, suite: 'sim', timeout: 300, args: [shard_sim_exe, '6'])
 test('sharding_page', python, suite: 'process', timeout: 300,
-  args: [files('page_test.py', '../../../docs/operating/sharding.md'), shardd_exe, lockstep_exe])
+  args: [files('page_test.py', '../../../docs/service/sharding.md'), shardd_exe, lockstep_exe])

@@ -1,5 +1,5 @@
 // lock_sim: a lock without a lease: whoever took it gives it back, and who dies with it finds out by its own name when it is back.
-// An example of processes that run until they are told to stop (docs/your-workload.md).
+// An example of processes that run until they are told to stop (docs/replace-etcd/testing-clients.md).
 //
 // A request to give it back whose end nobody knows may arrive at any later time, and must not take it from whoever holds it then, be it the
 // same process again. So it is compared by revision, not by name; and who finds that the lock is his from an earlier life writes

@@ -1,4 +1,4 @@
-# Workloads of others on our etcd, one file each (docs/your-workload.md): NAME_sim.cc becomes the simulator NAME_sim.
+# Workloads of others on our etcd, one file each (docs/replace-etcd/testing-clients.md): NAME_sim.cc becomes the simulator NAME_sim.
 workloads = ['queue', 'tickets', 'lock']
 
 workload_args = '-DWORKLOAD_BUILD="' + build_text + '"'

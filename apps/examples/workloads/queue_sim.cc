@@ -1,4 +1,4 @@
-// queue_sim: a work queue on etcd, against a simulated cluster under every fault. An example for docs/your-workload.md.
+// queue_sim: a work queue on etcd, against a simulated cluster under every fault. An example for docs/replace-etcd/testing-clients.md.
 //
 // An item that was added is handed out once: it is never lost and never handled twice, whoever dies and whatever answer is lost.
 //

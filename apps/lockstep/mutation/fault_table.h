@@ -1,4 +1,4 @@
-// apps/lockstep/mutation/fault_table.h: the table of docs/data/faults.md: each kind of fault, how often it mattered, and which planted bug it alone
+// apps/lockstep/mutation/fault_table.h: the table of docs/internals/data/faults.md: each kind of fault, how often it mattered, and which planted bug it alone
 // reveals.
 //
 // The counts are those of the batches that it was last written from; kinds, words and patches have to be those of now.

@@ -1,4 +1,4 @@
-// lockstep faults: the table of the fault catalogue in docs/data/faults.md, written from summaries of batches, or looked at.
+// lockstep faults: the table of the fault catalogue in docs/internals/data/faults.md, written from summaries of batches, or looked at.
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -10,7 +10,7 @@
 namespace lockstep {
 
 int run_faults(const Arguments& arguments) {
-  const std::filesystem::path path = std::filesystem::path(arguments.source) / "docs" / "data" / "faults.md";
+  const std::filesystem::path path = std::filesystem::path(arguments.source) / "docs/internals/data/faults.md";
   const std::vector<Bug> bugs = find_bugs(arguments.source, {});
   std::string document = read_file(path);
   if (!arguments.files.empty()) {

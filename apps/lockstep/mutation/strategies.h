@@ -12,7 +12,7 @@ struct Strategy {
   std::string_view program;   // in the build directory
   // A simulator's flags. Or a test program's command, in which $program, $seed and $seconds are set.
   std::string_view command;
-  unsigned weight;                 // follows docs/scoreboard.md
+  unsigned weight;                 // follows docs/internals/scoreboard.md
   std::string_view variable = {};  // NAME=VALUE, for a simulator that has several services, or for the command
   bool is_of_properties = false;   // it runs the property tests of a program that has unit tests too; only `mutate` uses it
 };

@@ -1,4 +1,4 @@
-// apps/runs/campaign/commands.h: the commands `campaign` and `merge` (docs/simulator/campaigns.md).
+// apps/runs/campaign/commands.h: the commands `campaign` and `merge` (docs/service/campaigns.md).
 #pragma once
 
 #include "apps/runs/command_table.h"

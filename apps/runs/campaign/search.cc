@@ -96,7 +96,7 @@ void Search::on_batch_end() {
   totals_.pairs_left = sweep_->remaining();
 }
 
-// The shares follow docs/scoreboard.md: ordinary seeds find most of the hard bugs.
+// The shares follow docs/internals/scoreboard.md: ordinary seeds find most of the hard bugs.
 std::vector<std::unique_ptr<Search>> searches_of(const Program& program, const std::vector<const sim::Scenario*>& scenarios,
                                                  Results& results) {
   std::vector<std::unique_ptr<Search>> searches;

@@ -109,7 +109,7 @@ TEST_CASE("CVE-2026-33413: an anonymous client may only log in and find out whet
       CAPTURE(method.full_name());
       if (open.count(std::string(method.full_name())) > 0) continue;
       const std::string answer = call_anonymously(test, method);
-      if (answer.find("unknown method") != std::string::npos) continue;  // docs/reference/compatibility.md names those that are missing
+      if (answer.find("unknown method") != std::string::npos) continue;  // docs/replace-etcd/compatibility.md names those that are missing
       CHECK_NE(answer.find("etcdserver: user name is empty"), std::string::npos);
       ++refused;
     }

@@ -26,7 +26,7 @@ constexpr std::string_view kGuardText =
     "lockstepd is importing etcd's data, or was interrupted. Start lockstepd: it first undoes an interrupted import.\n";
 constexpr std::string_view kMemberText =
     "lockstepd has imported etcd's data, and keeps etcd's files in before-import. This file keeps etcd from starting an empty cluster here.\n"
-    "docs/operating/migrating.md describes the way back to etcd.\n";
+    "docs/replace-etcd/migrating.md describes the way back to etcd.\n";
 
 std::string path_in(std::string_view directory, std::string_view name) { return std::string(directory).append("/").append(name); }
 

@@ -241,7 +241,7 @@ void Import::wait(const std::vector<base::MemberId>& missing) {
   // A member that does not respond may have finished its import. etcd cannot start there then, so no advice here may assume that it can.
   constexpr std::string_view kAdvice =
       "stop etcd there and start lockstepd, or read its log if it runs; if a member is lost for good, see \"A member is lost\" in "
-      "docs/operating/migrating.md";
+      "docs/replace-etcd/migrating.md";
   world_.observer.log(io::Level::warn, "waiting until all voting members run lockstepd; this member has not changed etcd's files",
                       {{"members", std::string_view(members)}, {"advice", has_other_data ? kOtherDataAdvice : kAdvice}});
 }

@@ -51,7 +51,7 @@ base::Status check_report(const EtcdDirectory& own, base::MemberId peer, const I
   if (source.member != identity.member && (!is_voter || own.log.last <= source.last)) return {};
   return refuse(
       "belongs to an earlier import, which lacks this member's data; stop it, and take it back to etcd's files "
-      "(docs/operating/migrating.md)");
+      "(docs/replace-etcd/migrating.md)");
 }
 
 using Voters = std::vector<const ImportReport*>;

@@ -1,7 +1,7 @@
 // core/node/metrics/families.h: the metric families of /metrics, grouped by subject (behaviour reference §12).
 //
 // Names, types, labels and histogram buckets are etcd's, so that its dashboards and alerts work. A family without labels is present from
-// the start, and one with labels from its first sample. docs/reference/compatibility.md lists the missing and the additional metrics.
+// the start, and one with labels from its first sample. docs/replace-etcd/compatibility.md lists the missing and the additional metrics.
 #pragma once
 
 #include "core/node/metrics/metrics_text.h"

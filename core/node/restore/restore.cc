@@ -108,7 +108,7 @@ class Restore {
       ASSERT(made->was_created);
     }
     if (base::Status named = disk_.rename(kUnfinishedLog, name); !named) return named;
-    // A name that moves is durable when both directories are (docs/fault-model.md, "Names").
+    // A name that moves is durable when both directories are (docs/internals/fault-model.md, "Names").
     base::Status synced = disk_.sync_directory(kUnfinishedRestore);
     if (synced) synced = disk_.sync_directory("");
     if (!synced) {

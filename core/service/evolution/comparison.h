@@ -1,4 +1,4 @@
-// core/service/evolution/comparison.h: the rules by which a build may differ from the stored schema (docs/changing-a-service.md).
+// core/service/evolution/comparison.h: the rules by which a build may differ from the stored schema (docs/service/changing.md).
 //
 // All functions are pure. Messages are compared by their fields' numbers, so a release may rename both. From format 2 on, the names
 // show whether a number has got another meaning.

@@ -1,4 +1,4 @@
-// sim/etcd/application/application.h: somebody else's code that talks to etcd, as a workload (docs/your-workload.md).
+// sim/etcd/application/application.h: somebody else's code that talks to etcd, as a workload (docs/replace-etcd/testing-clients.md).
 //
 // An application consists of processes, each on a machine of its own, which ask a simulated cluster while everything goes wrong. What
 // a process does is its jobs: lines that are drawn from the seed and stand in the trace, so that replay knows them and the shrinker

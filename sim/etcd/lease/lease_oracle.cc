@@ -125,7 +125,7 @@ void LeaseOracle::on_ended(std::int64_t lease, const LeaseLife& life) {
 }
 
 // The end of a lease that ran out is on its way when somebody else ends it and a new one gets its id: then that one ends, too, as it may in
-// etcd (docs/reference/guarantees.md).
+// etcd (docs/replace-etcd/guarantees.md).
 bool LeaseOracle::ends_with_the_one_before(std::int64_t lease, const LeaseLife& life) const {
   const std::vector<LeaseLife>& lives = log_.leases().lives(lease);
   const auto one_before = [&](const LeaseLife& one) {

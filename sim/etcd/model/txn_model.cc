@@ -83,7 +83,7 @@ class Evaluation {
     return why;
   }
 
-  // A put on the path keeps something of a key that an earlier delete of the path removes (docs/reference/compatibility.md).
+  // A put on the path keeps something of a key that an earlier delete of the path removes (docs/replace-etcd/compatibility.md).
   bool loses_key(const TxnRequest& txn, const Path& path, std::vector<const etcdserverpb::DeleteRangeRequest*>& deletes) const {
     for (int i = 0; i < branch(txn, path).size(); ++i) {
       const RequestOp& operation = branch(txn, path).Get(i);

@@ -1,4 +1,4 @@
-// sim/node/client/stock_library.h: selects the client library that a simulated client imitates (docs/simulator/oracles.md).
+// sim/node/client/stock_library.h: selects the client library that a simulated client imitates (docs/internals/oracles.md).
 //
 // The models follow client/v3 3.7.1 with grpc-go 1.82.1, python-etcd3 0.12.0, and etcd3 1.1.2 with @grpc/grpc-js 1.14.7. They send no
 // keepalive pings; core/rpc/ping_policy_test.cc covers those.

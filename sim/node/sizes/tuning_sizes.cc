@@ -56,7 +56,7 @@ constexpr std::array kTuningRanges = {
     TuningRange{"store_snapshot_wal_bytes_max", 8 << 20, 16 << 20, set_count<&Tuning::store_snapshot_wal_bytes_max>},
     TuningRange{"cold_row_threads", 1, 4, set_count<&Tuning::cold_row_threads>},
     TuningRange{"restart_lag_entries", 2, 64, set_count<&Tuning::restart_lag_entries>},
-    // This range is not above the 100 ms that docs/fault-model.md states.
+    // This range is not above the 100 ms that docs/internals/fault-model.md states.
     TuningRange{"log_proof_delay_ms", 1, 100, set_delay<&Tuning::log_proof_delay>},
     TuningRange{"log_retry_delay_ms", 20, 500, set_delay<&Tuning::log_retry_delay>},
     TuningRange{"store_retry_delay_ms", 20, 500, set_delay<&Tuning::store_retry_delay>},
