@@ -1,4 +1,4 @@
-# The public API of a service. core/service implements it, and apps/daemon has serve() and the client.
+# The public API of a service. core/service implements it, and apps/lib/daemon has serve() and the client.
 sessions_proto = custom_target('sessions_proto', input: 'sessions.proto', output: ['sessions.pb.cc', 'sessions.pb.h'],
   command: api_generate + [protoc, meson.project_source_root(), meson.project_build_root(), 'lockstep/sessions.proto'],
   depend_files: files('sessions.proto', '../core/api/generate.py'))

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "apps/lockstep/drive/options.h"
-#include "apps/runs/arguments.h"
+#include "apps/lib/runs/arguments.h"
 
 namespace lockstep {
 

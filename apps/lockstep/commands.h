@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/lockstep/arguments.h"
-#include "apps/runs/command_table.h"
+#include "apps/lib/runs/command_table.h"
 
 namespace lockstep {
 

@@ -4,14 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "apps/settings/release.h"
+#include "apps/lib/settings/release.h"
 #include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/snapshot/commands.h"
-#include "apps/runs/arguments.h"
-#include "apps/runs/program.h"
+#include "apps/lib/runs/arguments.h"
+#include "apps/lib/runs/program.h"
 #include "sim/etcd/disaster/disaster_scenario.h"
 #include "sim/etcd/disaster/lineage_scenario.h"
 #include "sim/etcd/discovery/newcomers.h"

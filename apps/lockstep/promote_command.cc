@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
+#include "apps/lib/settings/values.h"
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/commands.h"
-#include "apps/settings/values.h"
 #include "core/etcd/standby/promotion.h"
 #include "core/etcd/state/apply_standby.h"
 

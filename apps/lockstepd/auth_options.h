@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/lib/settings/command_line.h"
 #include "apps/lockstepd/program.h"
-#include "apps/settings/command_line.h"
 #include "core/etcd/config.h"
 
 namespace lockstepd {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "apps/settings/values.h"
+#include "apps/lib/settings/values.h"
 
 namespace lockstepd {
 namespace {

@@ -1,4 +1,4 @@
-#include "apps/settings/log_options.h"
+#include "apps/lib/settings/log_options.h"
 
 #include <doctest/doctest.h>
 

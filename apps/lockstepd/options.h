@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "apps/settings/options.h"
-#include "apps/flight/recording.h"
+#include "apps/lib/settings/options.h"
+#include "apps/lib/flight/recording.h"
 #include "apps/lockstepd/program.h"
 #include "core/base/result.h"
 #include "core/etcd/config.h"

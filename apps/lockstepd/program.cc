@@ -4,12 +4,12 @@
 #include <iterator>
 #include <utility>
 
+#include "apps/lib/settings/open_administration.h"
+#include "apps/lib/settings/release.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/feature_gates.h"
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/renamed_flags.h"
-#include "apps/settings/open_administration.h"
-#include "apps/settings/release.h"
 #include "core/etcd/auth/jwt_options.h"
 #include "core/etcd/redaction/redaction.h"
 #include "core/etcd/server/server.h"

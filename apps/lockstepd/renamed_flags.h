@@ -4,8 +4,8 @@
 #include <optional>
 #include <string_view>
 
+#include "apps/lib/settings/flags.h"
 #include "apps/lockstepd/program.h"
-#include "apps/settings/flags.h"
 
 namespace lockstepd {
 

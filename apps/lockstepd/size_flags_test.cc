@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "apps/flight/recorded_flags.h"
+#include "apps/lib/flight/recorded_flags.h"
+#include "apps/lib/settings/config_file.h"
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/program.h"
-#include "apps/settings/config_file.h"
 
 namespace lockstepd {
 namespace {

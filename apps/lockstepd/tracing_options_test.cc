@@ -1,4 +1,4 @@
-#include "apps/settings/tracing_options.h"
+#include "apps/lib/settings/tracing_options.h"
 
 #include <doctest/doctest.h>
 

@@ -12,6 +12,16 @@ SINCE = '1778173b62b665b9af97604d76c3d031e49283ae'
 NEWEST_RELEASE = 'c1a1efbd'
 # Old files that were moved, and differ too much from their originals for git to see that.
 MOVED = {
+    'apps/lib/runs/arguments.cc',
+    'apps/lib/runs/files.cc',
+    'apps/lib/runs/marks.cc',
+    'apps/lib/runs/page/data.js',
+    'apps/lib/runs/page/main.js',
+    'apps/lib/runs/page/page.html',
+    'apps/lib/runs/program.cc',
+    'apps/lib/runs/report_page.h',
+    'apps/lib/runs/sim_command.cc',
+    'apps/lib/runs/up_to_crash.cc',
     'core/etcd/kv/kv_service.h',
     'io/real/wal_thread.cc',
     'sim/etcd/sizes/sizes.h',

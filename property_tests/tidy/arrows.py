@@ -117,60 +117,60 @@ TABLE = {
     'sim/etcd/disaster': ['sim/etcd'],
     'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/quota', 'sim/etcd/metrics', 'sim/etcd/spans', 'sim/etcd/application', 'io/recording',
                           'core/etcd/redaction'],
-    'apps/settings/dns': ['io/real', 'core/node/server'],
-    'apps/settings': ['apps/settings/dns'],
-    'apps/flight': ['apps/settings', 'io/recording'],
-    'apps/directory': ['apps/settings'],
-    'apps/daemon/process': ['apps/flight'],
-    'apps/flight/replay': ['apps/flight', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
-    'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
-    'apps/daemon/handlers': ['apps/flight', 'core/service/server'],
-    'apps/daemon/dev': ['apps/settings', 'apps/runs'],  # of apps/runs, only the command table
-    'apps/daemon': ['apps/daemon/dev', 'apps/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'apps/evolution'],
-    'apps/daemon/embedded': ['apps/daemon'],
-    'apps/evolution': ['apps/archive', 'apps/dump'],
-    'apps/archive': ['apps/client', 'apps/settings', 'apps/runs', 'core/archive', 'core/service/server'],
-    'apps/dump': ['apps/client', 'apps/directory', 'apps/runs', 'core/service/server'],  # of apps/runs, only the command table
-    'apps/dump/testing': ['core/service/testing'],
-    'apps': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
-    'apps/runs': ['sim'],
-    'apps/client': ['core/service/client', 'io/real'],
-    'apps/simulation': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'sim/service'],
-    'apps/examples': ['apps/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
+    'apps/lib/settings/dns': ['io/real', 'core/node/server'],
+    'apps/lib/settings': ['apps/lib/settings/dns'],
+    'apps/lib/flight': ['apps/lib/settings', 'io/recording'],
+    'apps/lib/directory': ['apps/lib/settings'],
+    'apps/lib/daemon/process': ['apps/lib/flight'],
+    'apps/lib/flight/replay': ['apps/lib/flight', 'apps/lib/runs'],  # of apps/lib/runs, only the command table and the child's stderr
+    'apps/lib/flight/incident': ['apps/lib/flight/replay', 'sim/node'],
+    'apps/lib/daemon/handlers': ['apps/lib/flight', 'core/service/server'],
+    'apps/lib/daemon/dev': ['apps/lib/settings', 'apps/lib/runs'],  # of apps/lib/runs, only the command table
+    'apps/lib/daemon': ['apps/lib/daemon/dev', 'apps/lib/directory', 'apps/lib/daemon/handlers', 'apps/lib/daemon/process', 'apps/lib/flight/replay', 'apps/lib/evolution'],
+    'apps/lib/daemon/embedded': ['apps/lib/daemon'],
+    'apps/lib/evolution': ['apps/lib/archive', 'apps/lib/dump'],
+    'apps/lib/archive': ['apps/lib/client', 'apps/lib/settings', 'apps/lib/runs', 'core/archive', 'core/service/server'],
+    'apps/lib/dump': ['apps/lib/client', 'apps/lib/directory', 'apps/lib/runs', 'core/service/server'],  # of apps/lib/runs, only the command table
+    'apps/lib/dump/testing': ['core/service/testing'],
+    'apps': ['apps/lib/client', 'apps/lib/daemon', 'apps/lib/flight/incident', 'apps/lib/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
+    'apps/lib/runs': ['sim'],
+    'apps/lib/client': ['core/service/client', 'io/real'],
+    'apps/lib/simulation': ['apps/lib/client', 'apps/lib/daemon', 'apps/lib/flight/incident', 'sim/service'],
+    'apps/examples': ['apps/lib/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
     'apps/examples/embedded': ['lockstep'],
-    'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
-    'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server',
+    'apps/examples/workloads': ['apps/lib/runs', 'sim/etcd/application'],  # and workloads of others on ours
+    'property_tests': ['apps', 'apps/lib/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server',
                        'core/service/testing'],
 }
 
 # What a test beside its code may reach besides.
-TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'sim/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps/daemon': ['apps/daemon'], 'apps': ['core/etcd/testing', 'core/service/testing']}
+TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'sim/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps/lib/daemon': ['apps/lib/daemon'], 'apps': ['core/etcd/testing', 'core/service/testing']}
 TEST_HEADERS = ['property_tests/property.h']
 
 # Outside headers by prefix, and the folders (with everything under them) where they may stand.
 # `test` stands for every test file.
 OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
-    'rapidcheck': ['test', 'property_tests', 'apps/simulation'],
-    'cxxopts': ['apps', 'apps/settings'],
+    'rapidcheck': ['test', 'property_tests', 'apps/lib/simulation'],
+    'cxxopts': ['apps', 'apps/lib/settings'],
     'nghttp2/': ['core/rpc', 'core/node', 'core/etcd/redaction', 'property_tests'],
     'curl/': ['apps/examples'],
     'zlib.h': ['core/rpc', 'io/real'],
-    'sqlite3.h': ['storage/sqlite', 'apps/dump', 'property_tests'],
+    'sqlite3.h': ['storage/sqlite', 'apps/lib/dump', 'property_tests'],
     'xxhash.h': ['core/base'],
-    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'apps/daemon/embedded', 'property_tests'],
+    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/lib/client', 'apps/lib/daemon/embedded', 'property_tests'],
     'crypt.h': ['core/etcd'],
-    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs',
-                  'core/service', 'apps/archive', 'apps/dump', 'apps/evolution', 'apps/settings', 'apps/simulation', 'property_tests', 'test'],
+    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/lib/daemon', 'apps/lib/flight', 'apps/lib/runs',
+                  'core/service', 'apps/lib/archive', 'apps/lib/dump', 'apps/lib/evolution', 'apps/lib/settings', 'apps/lib/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'apps/archive', 'apps/client', 'apps/dump', 'apps/evolution', 'apps/simulation', 'property_tests',
-                         'apps/daemon/embedded'],
+                         'sim/service', 'apps/lib/archive', 'apps/lib/client', 'apps/lib/dump', 'apps/lib/evolution', 'apps/lib/simulation', 'property_tests',
+                         'apps/lib/daemon/embedded'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
-SYSTEM_ROOMS = ['io/real', 'apps', 'apps/archive', 'apps/client', 'apps/daemon', 'apps/dump', 'apps/flight', 'apps/runs',
-                'apps/directory', 'apps/evolution', 'apps/examples/embedded', 'apps/settings', 'apps/simulation', 'property_tests']
+SYSTEM_ROOMS = ['io/real', 'apps', 'apps/lib/archive', 'apps/lib/client', 'apps/lib/daemon', 'apps/lib/dump', 'apps/lib/flight', 'apps/lib/runs',
+                'apps/lib/directory', 'apps/lib/evolution', 'apps/examples/embedded', 'apps/lib/settings', 'apps/lib/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']
@@ -178,6 +178,7 @@ WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', '
 
 # Headers that others include from where they stood: each says where it stands now.
 FORWARDING = {
+    'apps/runs/program.h': 'apps/lib/runs',
     'sim/etcd/application.h': 'sim/etcd/application',
     'sim/etcd/kv.h': 'sim/etcd/application',
     'sim/etcd/requests.h': 'sim/etcd/application',
@@ -197,7 +198,7 @@ def room_of(path):
 
 def house_of(room):
     """Outside libraries belong to a folder with all its rooms."""
-    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'apps/daemon', 'apps/flight', 'apps/settings') if room.startswith(house + '/')), room)
+    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'apps/lib/daemon', 'apps/lib/flight', 'apps/lib/settings') if room.startswith(house + '/')), room)
 
 
 def reachable(room):

@@ -5,7 +5,7 @@ from source import Finding
 
 LIST = 'core/base/mark.h'
 NEEDS = 'core/base/mark.cc'
-ETCD_LIST = 'apps/runs/etcd_probes.h'
+ETCD_LIST = 'apps/lib/runs/etcd_probes.h'
 
 
 def check(sources):

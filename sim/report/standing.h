@@ -1,6 +1,6 @@
 // sim/report/standing.h: how everything stands when a story ends: each member, its disk and its clock, and what was going on.
 //
-// What members said is in the story, and folded here as the page of a report folds it under its cursor (apps/runs/page/state.js). Of disks
+// What members said is in the story, and folded here as the page of a report folds it under its cursor (apps/lib/runs/page/state.js). Of disks
 // and clocks only the simulator knows.
 #pragma once
 

@@ -1,7 +1,7 @@
 // apps/lockstep/archive/commands.h: the commands below `lockstep archive`.
 #pragma once
 
-#include "apps/archive/commands.h"
+#include "apps/lib/archive/commands.h"
 
 namespace lockstep {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "apps/archive/session.h"
+#include "apps/lib/archive/session.h"
+#include "apps/lib/settings/values.h"
 #include "apps/lockstep/archive/commands.h"
-#include "apps/settings/values.h"
 #include "core/archive/expiry.h"
 #include "core/base/text.h"
 

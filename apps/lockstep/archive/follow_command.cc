@@ -7,11 +7,11 @@
 #include <optional>
 #include <string>
 
-#include "apps/client/endpoint.h"
+#include "apps/lib/client/endpoint.h"
+#include "apps/lib/settings/values.h"
 #include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
-#include "apps/settings/values.h"
 #include "core/archive/archiver.h"
 #include "core/node/metrics/metrics_text.h"
 #include "core/rpc/http.h"

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/client/endpoint.h"
+#include "apps/lib/client/endpoint.h"
 #include "apps/lockstep/client/login.h"
-#include "apps/runs/flags.h"
+#include "apps/lib/runs/flags.h"
 #include "core/base/result.h"
 #include "io/network.h"
 #include "io/real/tls/settings.h"

@@ -11,7 +11,7 @@
 #include "apps/lockstep/bench/figures.h"
 #include "apps/lockstep/bench/load.h"
 #include "apps/lockstep/client/login.h"
-#include "apps/runs/progress_line.h"
+#include "apps/lib/runs/progress_line.h"
 #include "core/base/result.h"
 #include "io/histogram.h"
 #include "io/network.h"

@@ -6,10 +6,10 @@
 #include <iterator>
 #include <utility>
 
-#include "apps/client/token.h"
+#include "apps/lib/client/token.h"
+#include "apps/lib/runs/shell_word.h"
+#include "apps/lib/settings/values.h"
 #include "apps/lockstep/bench/options.h"
-#include "apps/runs/shell_word.h"
-#include "apps/settings/values.h"
 #include "core/base/text.h"
 
 namespace lockstep {

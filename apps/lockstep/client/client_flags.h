@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/lib/runs/flags.h"
 #include "apps/lockstep/client/login.h"
-#include "apps/runs/flags.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/network.h"

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "apps/lib/runs/arguments.h"
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/cluster/admin_options.h"
 #include "apps/lockstep/cluster/changes.h"
 #include "apps/lockstep/cluster/commands.h"
@@ -12,8 +14,6 @@
 #include "apps/lockstep/doctor/gather.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/runs/arguments.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

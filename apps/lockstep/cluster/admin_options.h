@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/lib/runs/arguments.h"
+#include "apps/lib/runs/flags.h"
 #include "apps/lockstep/cluster/admin_client.h"
-#include "apps/runs/arguments.h"
-#include "apps/runs/flags.h"
 
 namespace lockstep {
 

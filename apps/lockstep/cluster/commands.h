@@ -1,7 +1,7 @@
 // apps/lockstep/cluster/commands.h: the commands that show and change the members and alarms of any cluster.
 #pragma once
 
-#include "apps/runs/command_table.h"
+#include "apps/lib/runs/command_table.h"
 
 namespace lockstep {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "apps/lib/runs/shell_word.h"
+#include "apps/lib/settings/urls.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/runs/shell_word.h"
-#include "apps/settings/urls.h"
 #include "core/base/assert.h"
 
 namespace lockstep {

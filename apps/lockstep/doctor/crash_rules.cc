@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

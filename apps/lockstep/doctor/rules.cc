@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/bench/options.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/test_facts.h"
-#include "apps/runs/shell_word.h"
 #include "core/node/level_list.h"
 
 namespace lockstep {

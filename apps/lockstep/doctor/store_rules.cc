@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/client/format.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

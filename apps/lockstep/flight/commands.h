@@ -1,8 +1,8 @@
 // apps/lockstep/flight/commands.h: the table entries of the commands that read flight recordings.
 #pragma once
 
-#include "apps/runs/command_table.h"
-#include "apps/runs/program.h"
+#include "apps/lib/runs/command_table.h"
+#include "apps/lib/runs/program.h"
 
 namespace lockstep {
 

@@ -9,12 +9,12 @@
 #include <memory>
 #include <utility>
 
-#include "apps/flight/blocks.h"
-#include "apps/flight/replay/player.h"
+#include "apps/lib/flight/blocks.h"
+#include "apps/lib/flight/replay/player.h"
+#include "apps/lib/runs/arguments.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/redact_files.h"
 #include "apps/lockstepd/program.h"
-#include "apps/runs/arguments.h"
 #include "core/etcd/redaction/redaction.h"
 #include "storage/sqlite/volume_format.h"
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "apps/flight/recording.h"
+#include "apps/lib/flight/recording.h"
 #include "core/etcd/redaction/message.h"
 
 namespace lockstep {

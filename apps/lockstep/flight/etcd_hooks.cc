@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "apps/flight/incident/stage_command.h"
+#include "apps/lib/flight/incident/stage_command.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/staged_requests.h"
 #include "apps/lockstepd/options.h"

@@ -1,7 +1,7 @@
-// apps/lockstep/flight/etcd_hooks.h: what the commands on incidents (apps/flight/incident) need to know about etcd.
+// apps/lockstep/flight/etcd_hooks.h: what the commands on incidents (apps/lib/flight/incident) need to know about etcd.
 #pragma once
 
-#include "apps/flight/incident/replay_observer.h"
+#include "apps/lib/flight/incident/replay_observer.h"
 
 namespace lockstep {
 

@@ -3,8 +3,8 @@
 #include <cstdio>
 #include <variant>
 
-#include "apps/flight/incident/command_line.h"
-#include "apps/flight/replay/replay_command.h"
+#include "apps/lib/flight/incident/command_line.h"
+#include "apps/lib/flight/replay/replay_command.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstepd/program.h"
 #include "sim/report/words.h"

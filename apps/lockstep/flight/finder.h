@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/flight/incident/replay_observer.h"
+#include "apps/lib/flight/incident/replay_observer.h"
 #include "apps/lockstep/flight/etcd_hooks.h"
 
 namespace lockstep {

@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "apps/flight/incident/command_line.h"
-#include "apps/flight/recording_directory.h"
+#include "apps/lib/flight/incident/command_line.h"
+#include "apps/lib/flight/recording_directory.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/copies.h"

@@ -1,4 +1,4 @@
-#include "apps/flight/incident/incident.h"
+#include "apps/lib/flight/incident/incident.h"
 
 #include <doctest/doctest.h>
 

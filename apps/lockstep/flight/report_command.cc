@@ -1,14 +1,14 @@
 // lockstep report RECORDING...
 #include <cstdio>
 
-#include "apps/flight/incident/command_line.h"
-#include "apps/flight/incident/incident.h"
+#include "apps/lib/flight/incident/command_line.h"
+#include "apps/lib/flight/incident/incident.h"
+#include "apps/lib/runs/report_data.h"
+#include "apps/lib/runs/report_page.h"
+#include "apps/lib/settings/release.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/etcd_hooks.h"
 #include "apps/lockstepd/program.h"
-#include "apps/runs/report_data.h"
-#include "apps/runs/report_page.h"
-#include "apps/settings/release.h"
 #include "io/real/log_line.h"
 
 namespace lockstep {

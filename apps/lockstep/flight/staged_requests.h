@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "apps/flight/incident/incident_log.h"
-#include "apps/flight/incident/staged_plan.h"
+#include "apps/lib/flight/incident/incident_log.h"
+#include "apps/lib/flight/incident/staged_plan.h"
 
 namespace lockstep {
 

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/mutation/joint_search.h"
 #include "apps/lockstep/mutation/mutations.h"
@@ -22,7 +23,6 @@
 #include "apps/lockstep/mutation/scoreboard.h"
 #include "apps/lockstep/mutation/source_copy.h"
 #include "apps/lockstep/mutation/switch_search.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

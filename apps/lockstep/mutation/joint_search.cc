@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <system_error>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
-#include "apps/runs/shell_word.h"
 #include "core/base/assert.h"
 #include "core/base/hash.h"
 

@@ -16,11 +16,11 @@
 #include <utility>
 #include <vector>
 
+#include "apps/lib/runs/arguments.h"
 #include "apps/lockstep/mutation/isolation.h"
 #include "apps/lockstep/mutation/process_pool.h"
 #include "apps/lockstep/mutation/scoreboard.h"
 #include "apps/lockstep/mutation/strategies.h"
-#include "apps/runs/arguments.h"
 #include "core/base/result.h"
 
 namespace lockstep {

@@ -14,12 +14,12 @@
 #include <utility>
 #include <vector>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/mutation/mutants.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/lockstep/mutation/source_copy.h"
 #include "apps/lockstep/mutation/switch_search.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

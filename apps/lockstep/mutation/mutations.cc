@@ -295,7 +295,7 @@ struct Survey {
   ~Survey() { write(); }
 };
 inline Survey survey;
-// The simulator calls these around each run (apps/runs/isolated_run.cc).
+// The simulator calls these around each run (apps/lib/runs/isolated_run.cc).
 extern "C" [[gnu::used]] inline void lockstep_preload_begin() {
   for (bool& one : survey.has_differed) one = false;
 }

@@ -4,8 +4,8 @@
 #include <fstream>
 #include <utility>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

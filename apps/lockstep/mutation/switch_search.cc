@@ -9,8 +9,8 @@
 #include <system_error>
 #include <utility>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

@@ -6,10 +6,10 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/directory/markers.h"
-#include "apps/directory/volume_names.h"
+#include "apps/lib/directory/markers.h"
+#include "apps/lib/directory/volume_names.h"
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstepd/etcd_files.h"
-#include "apps/runs/shell_word.h"
 #include "core/etcd/restore/restore.h"
 
 namespace lockstep {

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/lib/runs/up_to_crash.h"
 #include "apps/lockstep/replay/examination.h"
 #include "apps/lockstep/replay/member_facts.h"
-#include "apps/runs/up_to_crash.h"
 #include "core/base/hash.h"
 #include "io/sim/volume.h"
 #include "sim/report/standing.h"

@@ -1,9 +1,9 @@
 #include "apps/lockstep/replay/replay_page.h"
 
-#include "apps/runs/commands.h"
-#include "apps/runs/report_data.h"
-#include "apps/runs/report_page.h"
-#include "apps/settings/release.h"
+#include "apps/lib/runs/commands.h"
+#include "apps/lib/runs/report_data.h"
+#include "apps/lib/runs/report_page.h"
+#include "apps/lib/settings/release.h"
 
 namespace lockstep {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "apps/settings/dns/host_names.h"
+#include "apps/lib/settings/dns/host_names.h"
 #include "core/node/cluster/url_addresses.h"
 #include "io/real/world.h"
 

@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <string_view>
 
-#include "apps/runs/command_table.h"
+#include "apps/lib/runs/command_table.h"
 
 namespace lockstep {
 

@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <string_view>
 
-#include "apps/client/backup_source.h"
+#include "apps/lib/client/backup_source.h"
 #include "core/api/maintenance.pb.h"
 #include "core/base/text.h"
 #include "core/etcd/restore/backup_file.h"

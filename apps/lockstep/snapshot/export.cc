@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "apps/client/part_file.h"
-#include "apps/directory/markers.h"
+#include "apps/lib/client/part_file.h"
+#include "apps/lib/directory/markers.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/member_copy.h"
 #include "apps/lockstep/snapshot/skipping_rows.h"

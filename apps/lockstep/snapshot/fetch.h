@@ -7,10 +7,10 @@
 #include <optional>
 #include <string>
 
-#include "apps/client/part_file.h"
+#include "apps/lib/client/part_file.h"
+#include "apps/lib/runs/progress_line.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/session.h"
-#include "apps/runs/progress_line.h"
 #include "core/node/backup/sha256.h"
 
 namespace lockstep {

@@ -4,11 +4,11 @@
 #include <string>
 #include <vector>
 
-#include "apps/client/backup_source.h"
+#include "apps/lib/client/backup_source.h"
+#include "apps/lib/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/commands.h"
-#include "apps/settings/values.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/service/backup/backup_file.h"
 

@@ -1,4 +1,4 @@
-#include "apps/client/part_file.h"
+#include "apps/lib/client/part_file.h"
 
 #include <doctest/doctest.h>
 #include <sys/stat.h>

@@ -8,7 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "apps/client/backup_source.h"
+#include "apps/lib/client/backup_source.h"
+#include "apps/lib/runs/progress_line.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/snapshot/advertised_check.h"
 #include "apps/lockstep/snapshot/commands.h"
@@ -16,7 +17,6 @@
 #include "apps/lockstep/snapshot/new_data_directory.h"
 #include "apps/lockstep/snapshot/pending_work.h"
 #include "apps/lockstep/snapshot/restore_options.h"
-#include "apps/runs/progress_line.h"
 #include "core/etcd/restore/checksum.h"
 #include "core/etcd/restore/restore.h"
 #include "core/etcd/server/options.h"

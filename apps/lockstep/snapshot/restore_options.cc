@@ -3,10 +3,10 @@
 #include <optional>
 #include <vector>
 
+#include "apps/lib/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstepd/options.h"
-#include "apps/settings/values.h"
 #include "core/base/utf8.h"
 
 namespace lockstep {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/runs/flags.h"
+#include "apps/lib/runs/flags.h"
 #include "core/base/result.h"
 #include "core/etcd/config.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/client/backup_source.h"
+#include "apps/lib/client/backup_source.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/commands.h"

@@ -1,0 +1,31 @@
+#include "apps/lib/client/endpoint.h"
+
+#include <string>
+#include <utility>
+
+#include "io/address.h"
+
+namespace lockstep {
+
+std::optional<io::Address> parse_address(std::string_view text, bool wants_tls) {
+  constexpr std::string_view kSecure = "https://";
+  constexpr std::string_view kPlain = "http://";
+  constexpr std::string_view kSecureSocket = "unixs://";
+  constexpr std::string_view kSocket = "unix://";
+  if (text.starts_with(kSocket) || text.starts_with(kSecureSocket)) {
+    const bool is_secure_socket = text.starts_with(kSecureSocket);
+    const std::string path(text.substr(is_secure_socket ? kSecureSocket.size() : kSocket.size()));
+    if (path.empty()) return std::nullopt;
+    return io::Address{path.find('/') == std::string::npos ? "./" + path : path, 0,
+                       is_secure_socket || wants_tls ? io::Security::clients : io::Security::none};
+  }
+  const bool is_secure = text.starts_with(kSecure) || (wants_tls && !text.starts_with(kPlain));
+  text.remove_prefix(text.starts_with(kSecure) ? kSecure.size() : text.starts_with(kPlain) ? kPlain.size() : 0);
+  if (text.ends_with('/')) text.remove_suffix(1);
+  base::Result<io::Address> address = io::parse_address(text);
+  if (address && is_secure) address->security = io::Security::clients;
+  if (!address || address->host.empty() || address->port == 0) return std::nullopt;
+  return std::move(*address);
+}
+
+}  // namespace lockstep

@@ -1,0 +1,132 @@
+// Defines the functions of lockstep::Member that block: membership, metrics and backups (lockstep/member.h).
+#include <future>
+#include <utility>
+
+#include "apps/lib/client/call_check.h"
+#include "apps/lib/client/part_file.h"
+#include "apps/lib/daemon/embedded/embedded_member.h"
+#include "core/api/cluster.pb.h"
+#include "core/api/maintenance.pb.h"
+#include "lockstep/member.h"
+
+namespace lockstep {
+
+namespace {
+
+// These requests have no sessions. The client repeats one only if the member has not served it.
+template <typename Response>
+Result<Response> administer(detail::EmbeddedMember* member, std::string path, const google::protobuf::Message& request,
+                            CallOptions options = {}) {  // NOLINT(performance-unnecessary-value-param): it is moved
+  if (member == nullptr) return detail::member_moved_from();
+  const auto promise = std::make_shared<std::promise<Result<std::string>>>();
+  std::future<Result<std::string>> future = promise->get_future();
+  const auto take = [promise](Result<std::string> bytes) { promise->set_value(std::move(bytes)); };
+  std::optional<Error> refusal =
+      member->caller().begin_call({service::ClientPool::Kind::once, std::move(path), request.SerializeAsString()}, std::move(options),
+                                  {&Response::default_instance(), false, take});
+  if (refusal) return std::move(*refusal);
+  return detail::parse_response<Response>(future.get());
+}
+
+template <typename Response>
+std::optional<Error> error_in(const Result<Response>& result) {
+  return result ? std::nullopt : std::optional(result.error());
+}
+
+Result<etcdserverpb::MemberListResponse> list_members(detail::EmbeddedMember* member, CallOptions options) {
+  etcdserverpb::MemberListRequest request;
+  request.set_linearizable(true);
+  return administer<etcdserverpb::MemberListResponse>(member, "/etcdserverpb.Cluster/MemberList", request, std::move(options));
+}
+
+Error file_error(const base::Error& error) { return client::client_error(Code::internal, "cannot save the backup: " + error.detail); }
+
+std::optional<Error> copy_backup(shell::OpenStream& stream, PartFile& file) {
+  for (etcdserverpb::SnapshotResponse part;;) {
+    const shell::OpenStream::Event event = stream.next(std::nullopt);
+    if (event.kind == shell::OpenStream::Event::Kind::end) return event.error;
+    if (!part.ParseFromString(event.message)) return detail::invalid_response(part);
+    if (const base::Status written = file.write(part.blob()); !written) return file_error(written.error());
+  }
+}
+
+}  // namespace
+
+Result<std::vector<MemberInfo>> Member::members() const {
+  const Result<etcdserverpb::MemberListResponse> list = list_members(member_.get(), {});
+  if (!list) return list.error();
+  std::vector<MemberInfo> infos;
+  for (const etcdserverpb::Member& member : list->members()) infos.push_back(detail::info_of(member));
+  return infos;
+}
+
+Result<MemberInfo> Member::add_member(const std::vector<std::string>& peer_urls, bool is_learner) const {
+  etcdserverpb::MemberAddRequest request;
+  request.mutable_peerurls()->Add(peer_urls.begin(), peer_urls.end());
+  request.set_islearner(is_learner);
+  const auto added = administer<etcdserverpb::MemberAddResponse>(member_.get(), "/etcdserverpb.Cluster/MemberAdd", request);
+  if (!added) return added.error();
+  return detail::info_of(added->member());
+}
+
+std::optional<Error> Member::promote_member(std::uint64_t id) const {
+  etcdserverpb::MemberPromoteRequest request;
+  request.set_id(id);
+  return error_in(administer<etcdserverpb::MemberPromoteResponse>(member_.get(), "/etcdserverpb.Cluster/MemberPromote", request));
+}
+
+std::optional<Error> Member::remove_member(std::uint64_t id) const {
+  etcdserverpb::MemberRemoveRequest request;
+  request.set_id(id);
+  return error_in(administer<etcdserverpb::MemberRemoveResponse>(member_.get(), "/etcdserverpb.Cluster/MemberRemove", request));
+}
+
+std::optional<Error> Member::transfer_leadership(std::uint64_t id) const {
+  etcdserverpb::MoveLeaderRequest request;
+  request.set_targetid(id);
+  return error_in(administer<etcdserverpb::MoveLeaderResponse>(member_.get(), "/etcdserverpb.Maintenance/MoveLeader", request));
+}
+
+Result<std::string> Member::metrics() const {
+  if (member_ == nullptr) return detail::member_moved_from();
+  if (std::optional<Error> error = shell::check_calling_thread()) return std::move(*error);
+  const auto promise = std::make_shared<std::promise<std::string>>();
+  std::future<std::string> future = promise->get_future();
+  const auto read = [promise](shell::LoopCalls* calls) { promise->set_value(calls != nullptr ? calls->metrics() : std::string()); };
+  if (!member_->caller().queue().post(read)) return shell::member_stopped();
+
+  const shell::Deadline deadline = shell::deadline_after(member_->caller().default_timeout());
+  if (deadline && future.wait_until(*deadline) == std::future_status::timeout) {
+    return client::client_error(Code::deadline_exceeded, "this member's loop does not respond; a handler or the disk may be stuck");
+  }
+  std::string text = future.get();
+  if (text.empty())
+    return client::client_error(Code::unavailable,
+                                "this member has no metrics while it starts or repairs itself, and after it has stopped");
+  return text;
+}
+
+std::optional<Error> Member::save_backup(const std::string& path, CallOptions options) const {
+  if (member_ != nullptr && member_->is_in_own_directory(path)) {
+    return client::bad_use("cannot save the backup in a directory of the member; choose another path than " + path);
+  }
+  // A backup has what this member has applied. A linearizable read makes that everything.
+  const Result<etcdserverpb::MemberListResponse> caught_up =
+      list_members(member_.get(), {.timeout = options.timeout, .stop = options.stop});
+  if (!caught_up) return caught_up.error();
+
+  base::Result<PartFile> file = PartFile::create(path);
+  if (!file) return file_error(file.error());
+  const auto stream =
+      member_->caller().begin_stream({.path = "/etcdserverpb.Maintenance/Snapshot", .can_resume = false}, etcdserverpb::SnapshotRequest(),
+                                     std::move(options), {&etcdserverpb::SnapshotResponse::default_instance()});
+  if (!stream) return stream.error();
+  if (std::optional<Error> error = copy_backup(**stream, *file)) {
+    (*stream)->cancel(*error);
+    return error;
+  }
+  const base::Status finished = file->finish();
+  return finished ? std::nullopt : std::optional(file_error(finished.error()));
+}
+
+}  // namespace lockstep

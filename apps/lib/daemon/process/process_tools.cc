@@ -1,0 +1,56 @@
+#include "apps/lib/daemon/process/process_tools.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <string_view>
+
+#include "io/real/log_line.h"
+#include "io/real/profile_text.h"
+#include "io/real/symbols.h"
+
+namespace shell::inline lockstep_internal {
+
+void ProcessTools::set_log_level(io::Level level) {
+  io::real::RealObserver& observer = world_.observer();
+  const io::Level before = observer.level();
+  // Lower the level for this one message, so that the change is always logged.
+  observer.set_level(std::min({before, level, io::Level::info}));
+  observer.log(io::Level::info, "log level changed", {{"from", io::real::level_text(before)}, {"to", io::real::level_text(level)}});
+  observer.set_level(level);
+}
+
+// The endpoint needs no authentication, so secrets are redacted.
+std::vector<std::string> ProcessTools::command_line() const {
+  if (is_guest_) return {program_.name()};
+  std::vector<std::string> words;
+  std::ifstream file("/proc/self/cmdline", std::ios::binary);
+  bool is_secret = false;
+  for (std::string word; std::getline(file, word, '\0');) {
+    const std::size_t equals = std::min(word.find('='), word.size());
+    const std::size_t dashes = std::min(word.find_first_not_of('-'), equals);
+    const bool names_secret = dashes > 0 && program_.is_secret(word.substr(dashes, equals - dashes));
+    if (is_secret) word = "…";
+    else if (names_secret && equals < word.size()) word.replace(equals + 1, std::string::npos, "…");
+    is_secret = names_secret && equals == word.size();
+    words.push_back(std::move(word));
+  }
+  return words;
+}
+
+std::uint64_t ProcessTools::heap_bytes() const {
+  std::uint64_t size = 0;
+  std::uint64_t resident = 0;
+  std::uint64_t shared = 0;
+  std::ifstream("/proc/self/statm") >> size >> resident >> shared;  // proc_pid_statm(5), in pages
+  return (resident - std::min(shared, resident)) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+std::string ProcessTools::end_profile(ProfileForm form) {
+  const io::real::CpuProfile profile = profiler_.end();
+  const io::real::Symbols symbols;
+  return form == ProfileForm::pprof ? pprof_bytes(profile, symbols) : folded_stacks(profile, symbols);
+}
+
+}  // namespace shell

@@ -1,0 +1,33 @@
+#include "apps/lib/daemon/process/supervisor.h"
+
+#include <chrono>
+
+#include "apps/lib/daemon/process/machine.h"
+#include "core/base/time.h"
+
+namespace shell::inline lockstep_internal {
+
+namespace {
+
+// The extension is much longer than the interval, so that a busy machine does not make systemd kill the member.
+constexpr std::string_view kExtension = "EXTEND_TIMEOUT_USEC=60000000";
+constexpr base::Duration kInterval = std::chrono::seconds(10);
+
+}  // namespace
+
+void Supervisor::on_ready() {
+  clock_.disarm(*this);
+  notify_supervisor("READY=1");
+}
+
+void Supervisor::on_stopping() {
+  clock_.disarm(*this);
+  notify_supervisor("STOPPING=1");
+}
+
+void Supervisor::on_timer() {
+  notify_supervisor(kExtension);
+  clock_.arm(*this, clock_.now() + kInterval);
+}
+
+}  // namespace shell

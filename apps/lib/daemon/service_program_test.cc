@@ -1,0 +1,154 @@
+#include "apps/lib/daemon/service_program.h"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "apps/lib/directory/data_directory_check.h"
+#include "apps/lib/directory/markers.h"
+#include "apps/lib/settings/config_file.h"
+#include "apps/lib/settings/foreign_variables.h"
+#include "apps/lib/settings/options.h"
+#include "apps/lib/settings/usage.h"
+#include "io/real/test_directory.h"
+
+namespace shell {
+namespace {
+
+using Texts = std::vector<std::string>;
+
+const ServiceProgram kQueued("queued", "jobs.Queue", 3, nullptr);
+
+Parsed<Member> member_of(const Texts& arguments) {
+  const Parsed<Settings> settings = parse_arguments(kQueued, arguments);
+  if (!settings) return tl::unexpected(settings.error());
+  return kQueued.make_member(*settings, {"10.0.0.7", 0}, false);
+}
+
+// Returns the reason that queued does not start on the directory, or an empty string.
+std::string directory_refusal(const std::string& path) {
+  const Texts arguments = {"--data-dir=" + path};
+  const auto looked = look_at_data_directory(parse_arguments(kQueued, arguments).value(), member_of(arguments).value());
+  return looked ? "" : looked.error().detail;
+}
+
+TEST_CASE("without flags a service is a single member, named after the service, without a quota") {
+  const Member member = member_of({}).value();
+  CHECK_EQ(member.options.data_directory, "default.jobs.Queue");
+  CHECK_EQ(member.config.initial_cluster_token, "jobs.Queue");
+  REQUIRE_EQ(member.config.initial_cluster.size(), 1);
+  CHECK_EQ(member.config.initial_cluster[0].peer_urls, Texts{"http://localhost:2380"});
+  CHECK_EQ(member_of({"--quota-backend-bytes=0"}).value().config.quota_backend_bytes, 0);
+  CHECK(member.options.warnings.empty());
+  CHECK(kQueued.version_text().starts_with("jobs.Queue version 3\nlockstep "));
+}
+
+TEST_CASE("a service advertises what it listens on, unless a flag says otherwise") {
+  const Member member =
+      member_of({"--listen-client-urls=https://0.0.0.0:7", "--auto-tls", "--listen-peer-urls=http://127.0.0.2:8"}).value();
+  CHECK_EQ(member.config.advertise_client_urls, Texts{"https://10.0.0.7:7"});
+  CHECK_EQ(member.config.initial_cluster[0].peer_urls, Texts{"http://127.0.0.2:8"});
+  CHECK_EQ(member_of({"--advertise-client-urls=http://a:1"}).value().config.advertise_client_urls, Texts{"http://a:1"});
+}
+
+TEST_CASE("a service has none of etcd's own flags, variables and keys") {
+  for (const std::string flag : {"--max-txn-ops=1", "--snapshot-count=1", "--experimental-max-learners=2", "--vv", "--logger=zap"}) {
+    CHECK(member_of({flag}).error().text.starts_with("flag provided but not defined"));
+  }
+  for (const Flag& flag : kQueued.flags()) {
+    CAPTURE(flag.name);
+    CHECK(flag.support == Support::used);
+    CHECK((flag.help.find("etcd") == std::string_view::npos || flag.name == "discovery-endpoints"));
+  }
+  CHECK_EQ(help_text(kQueued).find("lockstepd"), std::string::npos);
+  const Settings settings = add_environment(Settings(kQueued), Texts{"ETCD_NAME=a", "LOCKSTEP_DATA_DIR=b"}).value();
+  CHECK_EQ(settings.get("name"), "default");
+  CHECK_EQ(settings.get("data-dir"), "b");
+  CHECK(settings.warnings.empty());
+  CHECK_EQ(parse_config(kQueued, "enable-v2: true\n", "f.yml").value().warnings, Texts{"f.yml:1: unknown key enable-v2 has no effect"});
+}
+
+TEST_CASE("a service warns of etcd's variables, and founds no cluster if they say to join one") {
+  const Texts printed = {"ETCD_NAME=m4", "ETCD_INITIAL_CLUSTER_STATE=existing", "ETCD_DATA_DIR=", "ETCD_SERVICE_HOST=10.0.0.1"};
+  const auto check = [](const Settings& settings, const Texts& environment, bool has_log) {
+    const Parsed<Texts> warnings = check_foreign_variables(settings, environment, has_log);
+    return warnings ? *warnings : Texts{"refused: " + warnings.error().text};
+  };
+  const Texts name_warning = {
+      "environment variable ETCD_NAME is ignored; if it is meant for queued, write LOCKSTEP_ instead of ETCD_ in the variables' names"};
+  CHECK(check(Settings(kQueued), printed, false).at(0).starts_with("refused: ETCD_INITIAL_CLUSTER_STATE says to join a cluster"));
+  CHECK_EQ(check(Settings(kQueued), printed, true).size(), 2);
+  CHECK_EQ(check(Settings(kQueued), Texts{"ETCD_NAME=m4", "ETCD_VERSION=3.5.0"}, false), name_warning);
+  CHECK_EQ(check(parse_arguments(kQueued, Texts{"--initial-cluster-state=new"}).value(), printed, false), name_warning);
+
+  const Texts renamed = {"LOCKSTEP_NAME=m4", "LOCKSTEP_INITIAL_CLUSTER_STATE=existing"};
+  CHECK_EQ(check(add_environment(Settings(kQueued), renamed).value(), printed, false), Texts{});
+  const Texts with_file = check(parse_config(kQueued, "name: m4\n", "f.yml").value(), printed, false);
+  CHECK(with_file.at(0).find("put the settings into f.yml") != std::string::npos);
+}
+
+TEST_CASE("--admin-names needs verified client certificates") {
+  const auto refusal = [](Texts arguments) {
+    arguments.insert(arguments.begin(), "--admin-names=root");
+    const Parsed<Member> member = member_of(arguments);
+    return member ? "" : member.error().text;
+  };
+  const std::string https = "--listen-client-urls=https://127.0.0.1:7";
+  CHECK(refusal({}).ends_with("also set --client-cert-auth and --trusted-ca-file"));
+  CHECK(refusal({"--client-cert-auth", "--trusted-ca-file=ca"}).starts_with("--admin-names requires TLS"));
+  CHECK(refusal({"--client-cert-auth", "--trusted-ca-file=ca", https, "--auto-tls"}).starts_with("--admin-names requires verified"));
+  CHECK(refusal({"--admin-names=,"}).starts_with("--admin-names contains an empty name"));
+  CHECK_EQ(refusal({"--client-cert-auth", "--trusted-ca-file=ca", https, "--cert-file=a", "--key-file=b"}), "");
+}
+
+TEST_CASE("--enable-ui-rows needs named administrators, unless only this machine can connect") {
+  const auto refusal = [](Texts arguments) {
+    arguments.insert(arguments.begin(), {"--enable-ui-rows", "--advertise-client-urls=http://a:7"});
+    const Parsed<Member> member = member_of(arguments);
+    return member ? "" : member.error().text;
+  };
+  CHECK_EQ(refusal({}), "");
+  CHECK_EQ(refusal({"--listen-client-urls=http://127.0.0.1:7,http://[::1]:7"}), "");
+  CHECK(refusal({"--listen-client-urls=http://0.0.0.0:7"}).starts_with("--enable-ui-rows would show rows to every client"));
+  CHECK(refusal({"--listen-client-http-urls=http://192.0.2.1:7"}).starts_with("--enable-ui-rows would show rows to every client"));
+  CHECK_EQ(refusal({"--enable-grpc-gateway=false"}), "--enable-ui-rows requires --enable-grpc-gateway");
+  CHECK_EQ(refusal({"--listen-client-urls=https://0.0.0.0:7", "--admin-names=root", "--client-cert-auth", "--trusted-ca-file=ca",
+                    "--cert-file=a", "--key-file=b"}),
+           "");
+}
+
+TEST_CASE("every value of every flag is accepted or refused with a message") {
+  for (const Flag& flag : kQueued.flags()) {
+    for (const char* const value : {"", "0", "-1", "true", "18446744073709551615", "-2562047h", ",", "\xFC", "http://[::]:0"}) {
+      CAPTURE(flag.name);
+      const Parsed<Member> member = member_of({"--" + std::string(flag.name) + "=" + value});
+      CHECK((member || !member.error().text.empty()));
+    }
+  }
+}
+
+TEST_CASE("a service starts only on a new directory or on its own") {
+  const io::real::TestDirectory root;
+  const std::string path = root.path() + "/data";
+  std::filesystem::create_directories(path + "/member/snap");
+  CHECK(directory_refusal(path).find("belongs to etcd") != std::string::npos);
+  std::filesystem::remove_all(path + "/member");
+  CHECK_EQ(directory_refusal(path), "");
+
+  std::filesystem::create_directory(path + "/wal");
+  CHECK(directory_refusal(path).find("belongs to lockstepd") != std::string::npos);
+  const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(path);
+  REQUIRE(write_service_file(directory.value(), "jobs.Queue"));
+  CHECK_EQ(directory_refusal(path), "");
+  CHECK_FALSE(write_service_file(directory.value(), "kv.Store"));
+
+  std::ofstream(path + "/service") << "kv.Store\n";
+  CHECK(directory_refusal(path).find("belongs to the service kv.Store, but queued serves jobs.Queue") != std::string::npos);
+}
+
+}  // namespace
+}  // namespace shell

@@ -1,0 +1,23 @@
+#include "apps/lib/flight/replay/child_text.h"
+
+#include <doctest/doctest.h>
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+
+namespace shell {
+
+TEST_CASE("a child returns its whole result, or its last output if it dies") {
+  std::string large(300'000, 'x');
+  CHECK_EQ(text_from_child([&] { return large; }).value(), large);
+  const base::Result<std::string> dead = text_from_child([]() -> std::string {
+    std::signal(SIGABRT, SIG_DFL);  // otherwise doctest's handler reports a failed test
+    std::fprintf(stderr, "store.cc:17: ASSERT(is_whole)\n");
+    std::abort();
+  });
+  REQUIRE_FALSE(dead);
+  CHECK_NE(dead.error().detail.find("store.cc:17: ASSERT(is_whole)"), std::string::npos);
+}
+
+}  // namespace shell

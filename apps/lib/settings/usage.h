@@ -1,0 +1,12 @@
+// apps/lib/settings/usage.h: what --help prints.
+#pragma once
+
+#include <string>
+
+#include "apps/lib/settings/program.h"
+
+namespace shell::inline lockstep_internal {
+
+std::string help_text(const Program& program);
+
+}  // namespace shell
