@@ -21,7 +21,7 @@ class Workers final : public io::Workers {
  public:
   Workers(Life& life, io::Clock& clock) : life_(life), clock_(clock) {}
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view owner) override;
-  // It takes a millisecond each way. A simulation that needs faults wraps this world (sim/service/outside.h).
+  // It takes a millisecond each way. A simulation that needs faults wraps this world (sim/service/scenario/outside.h).
   std::unique_ptr<io::ExternalCall> call(std::function<std::string()> function, io::ExternalCallListener& listener) override;
 
   // The owners of jobs that have begun and not ended at this time: truth for oracles.

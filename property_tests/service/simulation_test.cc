@@ -12,8 +12,8 @@
 #include "jobs.pb.h"
 #include "lockstep/simulation.h"
 #include "lockstep/text.h"
-#include "sim/service/line.h"
-#include "sim/service/rows.h"
+#include "sim/service/model/line.h"
+#include "sim/service/model/rows.h"
 
 namespace {
 

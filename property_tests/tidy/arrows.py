@@ -96,7 +96,8 @@ TABLE = {
     'sim': ['core/base', 'core/raft', 'core/replica', 'core/rpc', 'core/peer',
             'storage/wal', 'storage/sqlite', 'io', 'io/sim'],
     'sim/node': ['sim', 'core/archive', 'io/recording'],
-    'sim/service': ['sim/node', 'core/service/server', 'core/service/client'],
+    'sim/service/model': ['sim/node', 'core/service/server', 'core/service/client'],
+    'sim/service': ['sim/service/model'],
     'sim/etcd': ['sim/node', 'core/etcd/server', 'storage/mvcc'],
     'sim/etcd/model': ['sim/etcd'],
     'sim/etcd/kv': ['sim/etcd/model'],
@@ -198,7 +199,7 @@ def room_of(path):
 
 def house_of(room):
     """Outside libraries belong to a folder with all its rooms."""
-    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'apps/lib/daemon', 'apps/lib/flight', 'apps/lib/settings') if room.startswith(house + '/')), room)
+    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'sim/service', 'apps/lib/daemon', 'apps/lib/flight', 'apps/lib/settings') if room.startswith(house + '/')), room)
 
 
 def reachable(room):

@@ -15,7 +15,7 @@ DRAWN = {
     'core/etcd/limits.h': ['Limits'],
     'core/service/batch_limits.h': ['Limits'],
 }
-DRAWN_IN = ('sim/node/sizes/', 'sim/etcd/sizes/', 'sim/etcd/standby/standby_scenario.cc', 'sim/service/sizes.cc')
+DRAWN_IN = ('sim/node/sizes/', 'sim/etcd/sizes/', 'sim/etcd/standby/standby_scenario.cc', 'sim/service/scenario/sizes.cc')
 
 # A member derives the fields of these structs from its configuration and its tuning.
 DERIVED = {

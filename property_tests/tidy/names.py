@@ -16,7 +16,7 @@ THREADS_ALLOWED = {'storage/sqlite/shm.cc': '', 'storage/sqlite/shm.h': '', 'sto
                    'storage/sqlite/vfs.cc': 'thread_local', 'io/recording/log.h': 'thread_local',
                    'storage/sqlite/guest.cc': 'std::atomic', 'apps/examples/embedded/main.cc': ''}  # path: the one word allowed, or all
 # The simulator throws on behalf of a user's handler.
-THROWS_ALLOWED = {'sim/service/execution.cc': 'throw'}
+THROWS_ALLOWED = {'sim/service/model/execution.cc': 'throw'}
 
 
 def _words(*words):
@@ -84,7 +84,7 @@ def check(source):
     if under(source.path, DETERMINISTIC) and room_of(source.path) != 'io/real':
         for rule in IN_BOTH_WORLDS:
             allowed = {THREADS: THREADS_ALLOWED, THROWS: THROWS_ALLOWED}.get(rule, {}).get(source.path)
-            is_simulated_sleep = rule is SLEEP_CALL and source.path == 'sim/service/action_run.h'  # lockstep::TestClient's
+            is_simulated_sleep = rule is SLEEP_CALL and source.path == 'sim/service/model/action_run.h'  # lockstep::TestClient's
             if allowed != '' and not is_simulated_sleep:
                 yield from find(source, rule, allowed)
         yield from check_hash_tables(source)

@@ -4,7 +4,7 @@
 #include "apps/lib/runs/command_table.h"
 #include "apps/lib/runs/program.h"
 #include "apps/lib/settings/program.h"
-#include "sim/service/workload.h"
+#include "sim/service/model/workload.h"
 
 namespace simulation::inline lockstep_internal {
 

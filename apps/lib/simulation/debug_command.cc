@@ -13,7 +13,7 @@
 #include "apps/lib/runs/commands.h"
 #include "apps/lib/simulation/commands.h"
 #include "sim/run.h"
-#include "sim/service/scenario.h"
+#include "sim/service/scenario/scenario.h"
 
 // A debugger finds these two by their names.
 namespace lockstep::detail {

@@ -25,9 +25,9 @@
 #include "lockstep/encoding.h"
 #include "lockstep/sessions.pb.h"
 #include "sim/alarms.h"
-#include "sim/service/action_run.h"
-#include "sim/service/draw.h"
-#include "sim/service/stream_reader.h"
+#include "sim/service/model/action_run.h"
+#include "sim/service/model/draw.h"
+#include "sim/service/model/stream_reader.h"
 
 namespace simulation::inline lockstep_internal {
 
@@ -37,7 +37,7 @@ using sim::service::ActionRun;
 
 constexpr base::Duration kStartTimeout = std::chrono::seconds(15);
 constexpr base::Duration kLastCallsTimeout = std::chrono::milliseconds(500);
-// A mix of actions may omit some (sim/service/draw.h), so a run goes through many.
+// A mix of actions may omit some (sim/service/model/draw.h), so a run goes through many.
 constexpr base::Duration kMixDuration = std::chrono::milliseconds(500);
 
 volatile std::sig_atomic_t is_interrupted = 0;

@@ -8,7 +8,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "lockstep/client.h"
-#include "sim/service/workload.h"
+#include "sim/service/model/workload.h"
 
 namespace simulation::inline lockstep_internal {
 

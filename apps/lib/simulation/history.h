@@ -15,8 +15,8 @@
 #include "core/base/time.h"
 #include "core/rpc/status.h"
 #include "core/service/command.h"
-#include "sim/service/call.h"
-#include "sim/service/workload.h"
+#include "sim/service/model/call.h"
+#include "sim/service/model/workload.h"
 
 namespace simulation::inline lockstep_internal {
 

@@ -11,8 +11,8 @@
 #include "lockstep/encoding.h"
 #include "sim/plan/plan.h"
 #include "sim/probes.h"
-#include "sim/service/action_run.h"
-#include "sim/service/oracle.h"
+#include "sim/service/model/action_run.h"
+#include "sim/service/oracles/oracle.h"
 
 namespace simulation::inline lockstep_internal {
 

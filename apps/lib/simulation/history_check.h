@@ -1,4 +1,4 @@
-// apps/lib/simulation/history_check.h: checks a real cluster's history with the oracle of simulated runs (sim/service/oracle.h).
+// apps/lib/simulation/history_check.h: checks a real cluster's history with the oracle of simulated runs (sim/service/oracles/oracle.h).
 //
 // The history does not say when each entry was committed. The checker commits an entry when `drive` saw it, or earlier if a response
 // needs it. Committing later never makes a response wrong that another choice would allow, so the check is exact.
@@ -10,7 +10,7 @@
 
 #include "apps/lib/simulation/history.h"
 #include "core/base/result.h"
-#include "sim/service/workload.h"
+#include "sim/service/model/workload.h"
 #include "sim/verdict.h"
 
 namespace simulation::inline lockstep_internal {

@@ -13,7 +13,7 @@
 #include "apps/lib/simulation/driver.h"
 #include "apps/lib/simulation/history_check.h"
 #include "sim/probes.h"
-#include "sim/service/oracle.h"
+#include "sim/service/oracles/oracle.h"
 
 namespace simulation::inline lockstep_internal {
 

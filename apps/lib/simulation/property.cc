@@ -20,9 +20,9 @@
 #include "io/sim/decisions.h"
 #include "lockstep/simulation.h"
 #include "sim/probes.h"
-#include "sim/service/draw.h"
-#include "sim/service/local_run.h"
-#include "sim/service/workload.h"
+#include "sim/service/model/draw.h"
+#include "sim/service/model/local_run.h"
+#include "sim/service/model/workload.h"
 
 namespace lockstep::detail {
 

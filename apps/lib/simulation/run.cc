@@ -14,8 +14,8 @@
 #include "apps/lib/simulation/commands.h"
 #include "apps/lib/simulation/system_watch.h"
 #include "lockstep/simulation.h"
-#include "sim/service/scenario.h"
-#include "sim/service/workload.h"
+#include "sim/service/model/workload.h"
+#include "sim/service/scenario/scenario.h"
 
 namespace lockstep::detail {
 

@@ -1,4 +1,4 @@
-// PROGRAM stage RECORDING...: converts a service's recorded requests to call lines (sim/service/line.h).
+// PROGRAM stage RECORDING...: converts a service's recorded requests to call lines (sim/service/model/line.h).
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -15,8 +15,8 @@
 #include "apps/lib/simulation/commands.h"
 #include "core/rpc/status.h"
 #include "sim/node/sizes/sizes.h"
-#include "sim/service/line.h"
-#include "sim/service/sizes.h"
+#include "sim/service/model/line.h"
+#include "sim/service/scenario/sizes.h"
 
 namespace simulation::inline lockstep_internal {
 

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <functional>
 
-#include "sim/service/execution.h"
+#include "sim/service/model/execution.h"
 
 namespace simulation::inline lockstep_internal {
 

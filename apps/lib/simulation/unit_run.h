@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "lockstep/test_service.h"
-#include "sim/service/reference.h"
+#include "sim/service/model/reference.h"
 
 namespace simulation::inline lockstep_internal {
 

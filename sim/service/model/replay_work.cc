@@ -1,0 +1,186 @@
+// The part of the replay (replay.h) that parks work which waits or has failed.
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "core/node/level_list.h"
+#include "core/service/state/deadlines.h"
+#include "sim/service/model/replay.h"
+
+namespace sim::service::inline lockstep_internal {
+
+using lockstep::detail::encode;
+
+namespace {
+
+bool has_failed(const std::string& reason) { return reason == "error" || reason == "crash"; }
+
+}  // namespace
+
+bool Replay::parks_failed_work() const { return node::Level{level_} >= node::Level::parked_work; }
+
+bool Replay::keeps_work() const { return node::Level{level_} >= node::Level::kept_work; }
+
+bool Replay::needs_operator() const {
+  const auto is_of_fill = [](const auto& crashed) { return crashed.first.starts_with('$'); };
+  const auto is_failed = [](const auto& timer) { return has_failed(timer.second.waits_for); };
+  const bool has_failed_work = !failed_.empty() || !parked_.empty() || std::ranges::any_of(timers_, is_failed);
+  return has_failed_work || !disabled().empty() || std::ranges::any_of(crashes_, is_of_fill);
+}
+
+bool Replay::has_failed_work(const std::string& handler) const {
+  const auto is_failed_timer = [&handler](const auto& one) { return one.first.first == handler && has_failed(one.second.waits_for); };
+  return std::ranges::any_of(timers_, is_failed_timer) ||
+         std::ranges::any_of(parked_, [&handler](const auto& one) { return one.first.first == handler; }) ||
+         std::ranges::any_of(failed_, [&handler](const auto& one) { return one.second.handler == handler; });
+}
+
+bool Replay::has_timer_without_space() const {
+  return std::any_of(timers_.begin(), timers_.end(), [](const auto& timer) { return timer.second.waits_for == "full"; });
+}
+
+bool Replay::still_waits(const Timer& timer, bool may_grow) const {
+  if (timer.waits_for.empty()) return false;
+  if (parks_failed_work() && dropped_.contains(timer.table)) return false;
+  if (has_failed(timer.waits_for)) return !timer.table.starts_with('$') || crashes_.contains(timer.table);
+  if (timer.waits_for == "held") return holds_work();
+  if (timer.waits_for == "full") return !may_grow;
+  if (timer.waits_for == "disabled") return is_refused(timer.table, Role::uncalled, 0);
+  if (parks_failed_work() && dropped_.contains(timer.waits_for + ".state")) return false;
+  return !find_row(reference_.tables(), timer.waits_for + ".state", "complete");
+}
+
+void Replay::park(Timer timer, std::string reason) {
+  if (!keeps_work() && !is_held_) {
+    effect_.work.push_back({WorkEvent::Kind::postponed, timer.table});
+    return change_without_handler({{timer.table, timer.key, encode(now() + std::chrono::seconds(10))}});
+  }
+  set_timer(timer.table, timer.key, std::nullopt);
+  const Change row{timer.table, timer.key, encode(timer.deadline)};
+  reference_.change({row});
+  effect_.changes.push_back(row);
+  effect_.changes.push_back({"$parked", encode(std::tuple(timer.table, reason, timer.deadline, timer.key)), std::string()});
+  if (has_failed(reason)) reference_.moment.failed.emplace(row.table, row.key);
+  timer.waits_for = std::move(reason);
+  timers_[{row.table, row.key}] = std::move(timer);
+}
+
+void Replay::set_parked(const WorkName& name, std::optional<Parked> parked) {
+  const auto key_of = [&name](const Parked& one) { return encode(std::tuple(name.first, one.reason, lockstep::Time(), name.second)); };
+  if (const auto old = parked_.extract(name)) effect_.changes.push_back({"$parked", key_of(old.mapped()), std::nullopt});
+  if (!parked) return;
+  effect_.changes.push_back({"$parked", key_of(*parked), parked->response});
+  parked_[name] = std::move(*parked);
+}
+
+void Replay::count_error(const WorkName& name, lockstep::Time deadline, std::uint64_t step) {
+  thrown_.emplace(entry_.index, step);
+  const std::uint64_t id = ::service::id_of({deadline, name.first, name.second});
+  count_crash({.kind = ::service::CommandKind::count_crash, .entry = {}, .handler = name.first, .id = id, .builds = {0, build_}},
+              Role::uncalled, 0);
+}
+
+void Replay::forget_error(const WorkName& name, lockstep::Time deadline) {
+  if (!crashes_.contains(name.first)) return;
+  if (const auto error = crashes_[name.first].extract(::service::id_of({deadline, name.first, name.second}))) {
+    for (const std::string& key : error.mapped().rows) effect_.changes.push_back({"$crashes", key, std::nullopt});
+  }
+  if (crashes_[name.first].empty()) crashes_.erase(name.first);
+}
+
+// --- hooks --------------------------------------------------------------------------------------------
+
+// No hook throws here, so each that is parked is pending.
+std::optional<Replay::WorkName> Replay::first_parked_hook() const {
+  std::optional<WorkName> first;
+  for (const auto& [name, parked] : parked_) {
+    if (::service::is_hook(name.first) && (!first || name.second < first->second)) first = name;
+  }
+  return first;
+}
+
+// Returns the reason if the hook has not succeeded.
+std::optional<std::string> Replay::try_hook(const std::string& name, std::uint64_t step) {
+  if (is_skipped(step, Role::uncalled, 0)) return "crash";
+  if (is_refused(name, Role::uncalled, 0)) return "disabled";
+  const Execution execution = reference_.run_hook(name);
+  if (execution.waits_for) return execution.waits_for;
+  note_begun_tasks(execution);
+  record_effects(execution);
+  effect_.work.push_back({WorkEvent::Kind::done, name});
+  return std::nullopt;
+}
+
+void Replay::start_hook(const std::string& name, std::uint64_t step) {
+  const std::uint64_t index = reference_.moment.index;
+  const bool must_queue = first_pending_hook() || first_parked_hook();
+  if (!parks_failed_work()) return must_queue ? set_failed(index, Failed{WorkKind::hook, name, Cause::wait}) : run_hook(name, step, index);
+
+  const std::optional<std::string> reason = must_queue ? "queued" : try_hook(name, step);
+  if (!reason) return;
+  reference_.on_work_omitted();
+  set_parked({name, encode(index - 1)}, Parked{*reason});
+}
+
+// --- the operator's commands --------------------------------------------------------------------------
+
+// Returns nullopt unless that work has failed, or is a hook.
+std::optional<std::pair<Replay::WorkName, lockstep::Time>> Replay::named_work(std::uint64_t id) const {
+  for (const auto& [name, timer] : timers_) {
+    if (has_failed(timer.waits_for) && ::service::id_of({timer.deadline, name.first, name.second}) == id)
+      return std::pair(name, timer.deadline);
+  }
+  for (const auto& [name, parked] : parked_) {
+    if (::service::id_of({{}, name.first, name.second}) == id) return std::pair(name, lockstep::Time());
+  }
+  return std::nullopt;
+}
+
+void Replay::retry_parked(std::uint64_t id) {
+  effect_.what = "run failed work again";
+  const auto work = named_work(id);
+  if (has_alarm(etcdserverpb::CORRUPT)) return;
+  const WorkName& name = work->first;
+  const lockstep::Time deadline = work->second;
+  if (::service::is_hook(name.first)) {
+    if (first_pending_hook() || first_parked_hook() != name) return;
+    const std::optional<std::string> reason = try_hook(name.first, 0);
+    if (!reason || *reason == "crash") set_parked(name, reason ? std::optional(Parked{*reason}) : std::nullopt);
+    return;
+  }
+
+  const std::optional<Timer> timer = timers_.contains(name) ? std::optional(timers_.at(name)) : std::nullopt;
+  const std::string response = timer ? "" : parked_.at(name).response;
+  const auto park_again = [&](const std::string& reason) { timer ? park(*timer, reason) : set_parked(name, Parked{reason, response}); };
+  if (is_skipped(0, Role::uncalled, 0, timer ? name.second : "")) return park_again("crash");
+
+  // The work's own error does not keep it from running.
+  const auto before = std::pair(crashes_, effect_.changes);
+  forget_error(name, deadline);
+  const bool is_disabled = is_refused(name.first, Role::uncalled, 0);
+  const Execution execution = is_disabled ? Execution()
+                              : timer     ? reference_.fire(name.first, name.second)
+                                          : reference_.take_result(name.first, name.second, response);
+  if (!is_disabled && !execution.waits_for && !execution.has_thrown) {
+    set_parked(name, std::nullopt);
+    if (begun_.contains(name)) note_begun_tasks(execution);
+    return record_effects(execution);
+  }
+  std::tie(crashes_, effect_.changes) = before;
+  if (timer) reference_.change({{name.first, name.second, encode(deadline)}});
+  if (!execution.has_thrown) return;
+  park_again("error");
+  count_error(name, deadline, 0);
+}
+
+void Replay::discard_parked(std::uint64_t id) {
+  effect_.what = "discard failed work";
+  effect_.has_other_work = true;
+  const auto work = named_work(id);
+  const WorkName& name = work->first;
+  effect_.work.push_back({WorkEvent::Kind::discarded, name.first});
+  set_parked(name, std::nullopt);
+  if (!::service::is_hook(name.first)) change_without_handler({{name.first, name.second, std::nullopt}});
+}
+
+}  // namespace sim::service

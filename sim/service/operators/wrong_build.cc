@@ -1,0 +1,186 @@
+#include "sim/service/operators/wrong_build.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <iterator>
+#include <string>
+#include <tuple>
+#include <variant>
+
+#include "core/base/hash.h"
+
+namespace sim::service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::string_view kWrongBuildKey = "a key of a wrong build";
+// The names are in the order of WrongBuild::Kind.
+constexpr std::array<const char*, WrongBuild::kKindCount> kWrongBuildNames = {"type",  "method", "skipped_step", "cleaned",
+                                                                              "write", "index",  "late_hook"};
+
+}  // namespace
+
+std::unique_ptr<WrongBuild> WrongBuild::make(Kind kind, const std::optional<::service::AppliedState>& noted, ServiceOracle& oracle,
+                                             Findings& findings) {
+  bool is_possible = oracle.replay().schema().has_value();
+  if (kind == Kind::cleaned) is_possible = is_possible && oracle.replay().version() == oracle.definition().version;
+  if (kind == Kind::late_hook) is_possible = is_possible && oracle.replay().schema()->format == ::service::SchemaFormat::with_history;
+  if (kind == Kind::write) is_possible = noted && oracle.effect_of(noted->entry.index) != nullptr && !oracle.definition().tables.empty();
+  if (kind == Kind::index) is_possible = noted && noted->has_checked_indexes != 0;
+  return is_possible ? std::make_unique<WrongBuild>(kind, noted.value_or(::service::AppliedState()), oracle, findings) : nullptr;
+}
+
+const io::World& WrongBuild::wrap(const io::World& machine) {
+  if (kind_ != Kind::write && !limits_) return machine;
+  machine_ = &machine;
+  io::Observer& observer = *this;
+  return world_.emplace(io::World{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, observer});
+}
+
+void WrongBuild::change(Definition& definition, const io::World& world) {
+  const std::uint32_t newest = oracle_.definition().version;
+  switch (kind_) {
+    case Kind::type:
+      for (lockstep::detail::TableDefinition& table : definition.tables) {
+        const ::service::StoredTable* const stored = schema_->find(table.name);
+        if (stored == nullptr || !stored->is_plain()) continue;
+        table.key_shape = lockstep::detail::shape_of<std::tuple<bool, std::chrono::weeks, bool>>;
+        must_refuse_ = true;
+      }
+      if (must_refuse_) definition.version = newest + 1;
+      break;
+    case Kind::method: {
+      const auto is_needed = [this](const auto& method) {
+        return schema_->writes.contains(method.name) && method.until > 1 + schema_->version;
+      };
+      must_refuse_ = std::erase_if(definition.methods, is_needed) > 0;
+      if (!must_refuse_) break;
+      definition.version = newest + 1;
+      ++oracle_.counts()["builds_without_methods"];
+      break;
+    }
+    case Kind::skipped_step:
+      definition.oldest_version = definition.version = newest + 1;
+      must_refuse_ = true;
+      break;
+    case Kind::cleaned: definition.oldest_version = definition.version; break;
+    case Kind::write: break;
+    case Kind::late_hook:
+      definition.hooks.push_back({"on_version(1,of_another_branch)", 1, [](lockstep::Write& /*at*/) {}});
+      must_refuse_ = true;
+      break;
+    case Kind::index:
+      own_definition_ = &definition;
+      // Within a handler it would be the kind `write`. A wrong index would hide a wrong copy, so a service with copies keeps its indexes.
+      for (lockstep::detail::IndexDefinition& index : definition.indexes) {
+        if (!definition.migrations.empty()) break;
+        index.prefix_of = [this, &definition, right = index.prefix_of](std::string_view value) -> std::optional<std::string> {
+          if (definition.rows != nullptr || (wrong_row_ && value != wrong_row_->value)) return right(value);
+          must_refuse_ = true;
+          return "wrong";
+        };
+      }
+      for (lockstep::detail::MigrationDefinition& copy : definition.migrations) {
+        copy.functions.front() = [this, &definition, right = copy.functions.front()](std::string_view key, std::string_view value,
+                                                                                     auto order, auto& rows) {
+          if (definition.rows != nullptr) return right(key, value, order, rows);
+          must_refuse_ = true;
+          rows.emplace_back(kWrongBuildKey, "");
+          return true;
+        };
+      }
+      break;
+  }
+  for (lockstep::detail::Method& method : definition.methods) {
+    if (!method.is_write) continue;
+    method.handler = [this, &definition, &hook = world.random.replay_hook(), right = method.handler](
+                         lockstep::Write& at, const google::protobuf::Message& request, std::string& out) {
+      on_write(definition, at, hook);
+      return right(at, request, out);
+    };
+  }
+}
+
+void WrongBuild::choose_wrong_row(base::LogIndex stored) {
+  const Definition& definition = *own_definition_;
+  std::optional<Tables> tables = oracle_.rows_at(stored);
+  if (!tables || !definition.migrations.empty()) return;
+  for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
+    const std::string& name = definition.tables[index.table].name;
+    const std::string& state = definition.tables[index.state].name;
+    const Table& rows = (*tables)[name];
+    if (rows.empty() || !find_row(*tables, state, "complete")) continue;
+    const auto row = std::next(rows.begin(), static_cast<std::ptrdiff_t>(base::mix64(stored.value(), 0) % rows.size()));
+    wrong_row_ = WrongRow{name, state, row->first, row->second, stored};
+    return;
+  }
+}
+
+// The member has compared one of the states since its start. So each of them must have the row, in a table that is compared whole.
+bool WrongBuild::must_find_wrong_row() const {
+  constexpr std::size_t kLengthBytesMax = 8;  // a stored row also has its table's name, its key, and their lengths
+  if (!wrong_row_ || has_replaced_store_) return false;
+  const std::size_t row_bytes = wrong_row_->table.size() + wrong_row_->key.size() + wrong_row_->value.size() + kLengthBytesMax;
+  if (row_bytes > limits_->sampled_row_bytes_max) return false;
+  Table rows = (*oracle_.rows_at(wrong_row_->stored))[wrong_row_->table];
+  for (base::LogIndex index = wrong_row_->stored.next(); oracle_.effect_of(index) != nullptr; index = index.next()) {
+    for (const Change& change : oracle_.effect_of(index)->changes) {
+      if (change.table == wrong_row_->index_state || (change.table == wrong_row_->table && change.key == wrong_row_->key)) return false;
+      if (change.table == wrong_row_->table) rows[change.key];
+    }
+  }
+  const auto drops_index = [this](const lockstep::detail::Drop& drop) {
+    return drop.name == ::service::declared_name(wrong_row_->index_state);
+  };
+  return rows.size() <= limits_->sampled_keys && std::ranges::none_of(oracle_.definition().drops, drops_index);
+}
+
+void WrongBuild::on_write(const Definition& definition, const lockstep::Write& at, io::ReplayHook& hook) {
+  if (at.version < definition.oldest_version) findings_.safety(kName, "a member runs a call below the oldest version of its build");
+  if (hook.verdict(at.index > last_wrong_write_)) return;
+  // The state hash covers a row that comes and goes, and no later handler stumbles over it.
+  definition.rows->put(0, kWrongBuildKey, {});
+  definition.rows->erase(0, kWrongBuildKey);
+}
+
+bool WrongBuild::on_change(std::string_view key) {
+  is_replaying_wrongly_ = is_replaying_wrongly_ || key == kWrongBuildKey;
+  return !is_replaying_wrongly_;
+}
+
+void WrongBuild::on_event(const io::Event& event) {
+  const auto* const recovered = std::get_if<io::Recovered>(&event);
+  if (kind_ == Kind::index) {
+    if (recovered != nullptr && !wrong_row_) choose_wrong_row(recovered->store.applied);
+    has_replaced_store_ = has_replaced_store_ || std::holds_alternative<io::Installed>(event);
+    return machine_->observer.on_event(event);
+  }
+  if (recovered != nullptr && recovered->store.generation == noted_.generation && recovered->last.index >= noted_.entry.index) {
+    last_wrong_write_ = oracle_.effect_of(noted_.entry.index)->write_count;
+  }
+  const auto* const applied = std::get_if<io::Applied>(&event);
+  if (std::holds_alternative<io::Installed>(event)) {
+    last_wrong_write_ = 0;
+    is_replaying_wrongly_ = false;
+  }
+  if (applied == nullptr || !is_replaying_wrongly_) return machine_->observer.on_event(event);
+  findings_.exempt(Exemption::wrong_replay_hidden);
+  if (applied->id.index >= noted_.entry.index) findings_.safety(kName, "a member goes on after a replay that has given another state");
+}
+
+void WrongBuild::on_ready() {
+  if (must_refuse_ || must_find_wrong_row())
+    findings_.safety(kName, std::string("a member serves with a wrong build (") + kWrongBuildNames[static_cast<std::size_t>(kind_)] + ")");
+}
+
+bool WrongBuild::on_refused(const base::Error& error) {
+  if (error.code != base::Code::invalid || error.detail.find("this build") == std::string::npos) return false;
+  if (!must_refuse_ && !is_replaying_wrongly_ && kind_ != Kind::cleaned) return false;
+  ++oracle_.counts()["wrong_builds_refused"];
+  ++oracle_.counts()[std::string("wrong_builds_refused_") + kWrongBuildNames[static_cast<std::size_t>(kind_)]];
+  return true;
+}
+
+}  // namespace sim::service

@@ -1,0 +1,59 @@
+// sim/service/oracles/inspection.h: opens the store of a stopped member, and compares its rows with the reference's.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/service/state/header.h"
+#include "io/sim/node.h"
+#include "sim/oracles/left_store.h"
+#include "sim/service/model/rows.h"
+#include "sim/service/oracles/oracle.h"
+#include "sim/tenant.h"
+#include "sim/verdict.h"
+
+namespace sim::service::inline lockstep_internal {
+
+// Collects the rows of a store or a backup. As in the reference, rows of sessions have no values.
+class StoredTables final : public sqlite::RowVisitor {
+ public:
+  void on_row(const sqlite::RowView& row) override;
+
+  const Tables& rows() const { return rows_; }
+  const std::optional<::service::Header>& header() const { return header_; }
+  // Returns the end of a sentence about the store; empty if it has exactly these rows, and no more superseded ones than the
+  // feature level allows.
+  std::string difference(const Definition& definition, const Tables& expected, bool allows_several_garbage_rows) const;
+
+ private:
+  Tables rows_;
+  std::map<std::pair<std::string, std::string>, int> row_counts_;  // including garbage
+  std::optional<::service::Header> header_;
+  bool has_malformed_row_ = false;
+};
+
+// Reports ready to the host once it has checked the rows.
+class Inspection final : public io::sim::Program, private LeftStoreListener {
+ public:
+  static constexpr std::string_view kName = "store";
+
+  Inspection(io::sim::Node& node, const ServiceOracle& oracle, Findings& findings, MemberHost& host)
+      : member_(node.name()), oracle_(oracle), findings_(findings), host_(host), store_(node.world(), tables_, *this) {}
+
+ private:
+  void on_store_read(base::Status status) override;
+  // Returns an empty string if the rows equal those of the reference.
+  std::string difference() const;
+
+  const std::string member_;
+  const ServiceOracle& oracle_;
+  Findings& findings_;
+  MemberHost& host_;
+  StoredTables tables_;
+  LeftStore store_;
+};
+
+}  // namespace sim::service
