@@ -51,6 +51,7 @@ test('bank_preload', python, args: [files('preload/sim_preload_test.py'), bank_s
 
 # The contract of io/*.h, once for each world.
 subdir('worlds')
+subdir('properties/node')
 
 # The programs that tests compare with. A test that needs one is always registered, and runs through needs.sh, so that it counts as skipped
 # where the program is missing. ./test --full unpacks Debian's etcd 3.4; --nightly also builds etcd 3.7, and unpacks Prometheus.

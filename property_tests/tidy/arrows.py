@@ -141,7 +141,7 @@ TABLE = {
     'apps/examples/embedded': ['lockstep'],
     'apps/examples/workloads': ['apps/lib/runs', 'sim/etcd/application'],  # and workloads of others on ours
     'property_tests': ['apps', 'apps/lib/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server',
-                       'core/service/testing'],
+                       'core/service/testing', 'core/etcd/testing'],
 }
 
 # What a test beside its code may reach besides.

@@ -52,11 +52,11 @@ std::vector<std::string> nearest_tests_of(const fs::path& build, const std::stri
   return {};
 }
 
-// The tests of core/node that need a whole member lie with its two applications.
+// The tests of core/node that need a whole member use one of its two applications.
 std::vector<std::string> unit_tests_of(const fs::path& build, const std::string& folder) {
   std::vector<std::string> tests = nearest_tests_of(build, folder);
   if (!folder.starts_with("core/node")) return tests;
-  for (const char* const application : {"core/service", "core/etcd"}) {
+  for (const char* const application : {"property_tests/properties/node", "core/service", "core/etcd"}) {
     const std::vector<std::string> more = nearest_tests_of(build, application);
     tests.insert(tests.end(), more.begin(), more.end());
   }
