@@ -14,7 +14,7 @@ from builds import Test
 
 # A unity file includes its sources in angle brackets, by their absolute paths.
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
-IMPORT = re.compile(r'^\s*(?:from|import) (\w+)', re.MULTILINE)
+IMPORT = re.compile(r'^\s*(?:from ([\w.]+) import (\w+(?:, \w+)*)?|import ([\w.]+))', re.MULTILINE)
 FILE_NAME = re.compile(r'[\w.-]+\.\w+')
 CPP_SUFFIXES = ('.h', '.cc', '.cpp', '.inc')
 BUILD_FILES = ('meson.build', 'meson_options.txt')
@@ -79,15 +79,23 @@ class Dependencies:
                 waiting += self._references[path]
         return found
 
+    def _imported(self, script: str, folder: str) -> list[str]:
+        """A module lies beside the script, or is named from the root. `from a import b` may name the module `a.b`."""
+        modules: list[str] = []
+        for source, names, plain in IMPORT.findall(script):
+            modules += [plain] if plain else [source, *(f'{source}.{name}' for name in names.split(', '))]
+        stems = [os.path.join(base, module.lstrip('.').replace('.', '/')) for module in modules for base in (folder, '')]
+        return [path for stem in stems for path in (f'{stem}.py', f'{stem}/__init__.py') if path in self._files]
+
     def _read_references(self, path: str) -> list[str]:
         file = self._root / path
         if not path.endswith((*CPP_SUFFIXES, '.py')) or not file.is_file():
             return []
         text = file.read_text(encoding='utf-8', errors='replace')
         if path.endswith('.py'):
-            # Scripts extend their module path and build file names at run time, so any file of that name counts.
-            names = {f'{module}.py' for module in IMPORT.findall(text)} | set(FILE_NAME.findall(text))
-            return [other for name in names for other in self._by_name.get(name, [])]
+            # Scripts build file names at run time, so any file of that name counts.
+            named = [other for name in set(FILE_NAME.findall(text)) for other in self._by_name.get(name, [])]
+            return named + self._imported(text, os.path.dirname(path))
         candidates = (os.path.relpath(folder / name, self._root) for name in INCLUDE.findall(text) for folder in (self._root, file.parent))
         # A unity file may include a generated source, which includes files of the tree.
         return [other for other in candidates if other in self._files or (other.endswith('.cc') and (self._root / other).is_file())]

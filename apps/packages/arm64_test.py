@@ -13,8 +13,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'property_tests/interop'))
-from member import Member  # noqa: E402
+from property_tests.interop.member import Member
 
 NATIVE, ARM64 = (Path(path).resolve() for path in sys.argv[1:3])
 PREFIXES: dict[Path, list[str]] = {NATIVE: [], ARM64: ['qemu-aarch64', '-L', str(ARM64 / 'sysroot')]}

@@ -12,12 +12,12 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from apps.packages.fresh_root import FreshRoot
+from apps.packages.licences import COMPILED_IN, package_of
+from apps.packages.make_image import make_root
+from property_tests.interop.mounts import enter_namespace
+
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parents[1] / 'property_tests/interop')]
-from fresh_root import FreshRoot  # noqa: E402
-from licences import COMPILED_IN, package_of  # noqa: E402
-from make_image import make_root  # noqa: E402
-from mounts import enter_namespace  # noqa: E402
 
 PROGRAMS = [Path(program).resolve() for program in sys.argv[1:3]]
 

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import from_help
+from apps.packages import from_help
 
 LOCKSTEP, LOCKSTEPD = (str(Path(path).resolve()) for path in sys.argv[1:])
 HERE = Path(__file__).resolve().parent

@@ -16,9 +16,9 @@ import unittest
 import urllib.request
 from pathlib import Path
 
+from property_tests.interop.member import ServerProcess, free_port, wait_until
+
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / 'property_tests/interop'))
-from member import ServerProcess, free_port, wait_until  # noqa: E402
 
 # What kubeadm 1.34 writes to manifests/etcd.yaml, with other addresses.
 KUBEADM_COMMAND = """etcd --advertise-client-urls=https://localhost:{client} --cert-file={pki}/server.crt --client-cert-auth=true

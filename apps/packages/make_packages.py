@@ -11,10 +11,10 @@ import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from commit import commit
-from debian_depends import abi_of_headers, libraries_of_services, shared_libraries
-from licences import COMPILED_IN, copy_licences
-from tarball import make_tarball
+from apps.packages.commit import commit
+from apps.packages.debian_depends import abi_of_headers, libraries_of_services, shared_libraries
+from apps.packages.licences import COMPILED_IN, copy_licences
+from apps.packages.tarball import make_tarball
 
 HERE = Path(__file__).parent
 MAINTAINER = 'The Lockstep authors <lockstep@localhost>'

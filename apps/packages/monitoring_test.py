@@ -12,9 +12,9 @@ import unittest
 import urllib.request
 from pathlib import Path
 
+from property_tests.interop.member import Member, ServerProcess, free_port, retry
+
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent.parent / 'property_tests/interop'))
-from member import Member, ServerProcess, free_port, retry  # noqa: E402
 
 LOCKSTEPD, PROMETHEUS = sys.argv[1:3]
 PROMTOOL = Path(PROMETHEUS).with_name('promtool')

@@ -18,9 +18,9 @@ import unittest
 import urllib.request
 from pathlib import Path
 
+from property_tests.interop.member import ServerProcess, free_port
+
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / 'property_tests/interop'))
-from member import ServerProcess, free_port  # noqa: E402
 
 BUILD, VERSION = Path(sys.argv[1]).resolve(), sys.argv[2]
 

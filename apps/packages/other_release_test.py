@@ -8,11 +8,11 @@ import sys
 import unittest
 from pathlib import Path
 
+from apps.packages.fresh_root import DebianRoot, skip_without_debootstrap
+from property_tests.interop.member import Member
+from property_tests.interop.mounts import enter_namespace
+
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / 'property_tests/interop'))
-from fresh_root import DebianRoot, skip_without_debootstrap  # noqa: E402
-from member import Member  # noqa: E402
-from mounts import enter_namespace  # noqa: E402
 
 BUILD, VERSION = Path(sys.argv[1]).resolve(), sys.argv[2]
 

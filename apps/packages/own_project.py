@@ -2,15 +2,13 @@
 import json
 import re
 import subprocess
-import sys
 import unittest
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-from member import ServerProcess, free_port  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.member import ServerProcess, free_port
 
 TIMEOUT_SECONDS = 60
 

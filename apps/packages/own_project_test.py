@@ -14,7 +14,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from own_project import check_new_project
+from apps.packages.own_project import check_new_project
 
 BUILD, PREFIX = sys.argv[1:]
 

@@ -19,14 +19,14 @@ from pathlib import Path
 
 import grpc
 
+from apps.packages.framework_headers import named_headers
+from apps.packages.fresh_root import FreshRoot
+from apps.packages.own_project import check_new_project, code_block, copy_seats, follow_tutorial, start_members
+from property_tests import ROOT
+from property_tests.interop.member import ServerProcess, free_port
+from property_tests.interop.mounts import enter_namespace
+
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
-sys.path[:0] = [str(HERE), str(ROOT / 'property_tests/interop')]
-from framework_headers import named_headers  # noqa: E402
-from fresh_root import FreshRoot  # noqa: E402
-from member import ServerProcess, free_port  # noqa: E402
-from mounts import enter_namespace  # noqa: E402
-from own_project import check_new_project, code_block, copy_seats, follow_tutorial, start_members  # noqa: E402
 
 BUILD, VERSION = Path(sys.argv[1]), sys.argv[2]
 PACKAGES = BUILD / 'packages'

@@ -10,9 +10,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'property_tests/tidy'))
-from source import bare_code  # noqa: E402
+from property_tests import ROOT
+from property_tests.tidy.source import bare_code
 
 HEADERS = sorted(ROOT.glob('lockstep/*.h'))
 PUBLIC = ''.join(f'#include <lockstep/{path.name}>\n' for path in HEADERS)

@@ -16,11 +16,10 @@ from pathlib import Path
 
 import grpc
 
-from own_project import check_new_project, code_block, copy_seats
+from apps.packages.own_project import check_new_project, code_block, copy_seats
+from property_tests.interop import member
 
 ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:3])
-sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-import member  # noqa: E402
 
 # With an empty compiler cache, one build uses half an hour of CPU time on a slow machine.
 member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 3600

@@ -9,16 +9,14 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import unittest
 import urllib.request
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-from fresh_root import DebianRoot, skip_without_debootstrap  # noqa: E402
-from member import ServerProcess, free_port  # noqa: E402
-from mounts import enter_namespace  # noqa: E402
+from apps.packages.fresh_root import DebianRoot, skip_without_debootstrap
+from property_tests import ROOT
+from property_tests.interop.member import ServerProcess, free_port
+from property_tests.interop.mounts import enter_namespace
 
 CHECKOUT = '/srv/lockstep'
 HOME = '/srv/user'

@@ -5,8 +5,8 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from commit import commit
-from licences import COMPILED_IN, copy_licences, owner_of, source_of
+from apps.packages.commit import commit
+from apps.packages.licences import COMPILED_IN, copy_licences, owner_of, source_of
 
 SOURCE = Path(__file__).resolve().parents[2]
 NOTICE = '''\

@@ -6,7 +6,6 @@ import functools
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
@@ -16,11 +15,11 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote, urljoin, urlsplit
 
+from property_tests import ROOT
+from property_tests.browser import chromium
+from property_tests.interop.member import wait_until
+
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
-sys.path[:0] = [str(ROOT / 'property_tests' / folder) for folder in ('browser', 'interop')]
-import chromium  # noqa: E402
-from member import wait_until  # noqa: E402
 
 SCRATCH = tempfile.TemporaryDirectory()
 # GitHub Pages also serves a project's site below a prefix.

@@ -10,11 +10,11 @@ import sys
 import unittest
 from pathlib import Path
 
-from archive_rig import Archiver, ServerProcess, command, now_text, requests_of, wait_until
-from etcd_case import LOCKSTEP, LOCKSTEPD, ArchiveCase, state_of
-from etcdctl import etcdctl, retry_etcdctl
-from forms import slow
-from member import Member
+from property_tests.archive.archive_rig import Archiver, ServerProcess, command, now_text, requests_of, wait_until
+from property_tests.archive.etcd_case import LOCKSTEP, LOCKSTEPD, ArchiveCase, state_of
+from property_tests.interop.etcdctl import etcdctl, retry_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member
 
 
 class AccidentsTest(ArchiveCase):
@@ -37,7 +37,7 @@ class AccidentsTest(ArchiveCase):
         self.assertRegex(self.restore('--latest', '--history=1'), '(?s)also has --history 2.*revision 2.*from history 1')
         self.assertIn(', revision 2.', self.restore('--time', quiet_time))
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_history_that_began_with_an_older_disk_is_not_taken_for_the_latest(self) -> None:
         cluster = self.start(1)
         archiver = self.follow(cluster.endpoints)
@@ -91,7 +91,7 @@ class AccidentsTest(ArchiveCase):
         self.assertEqual(archiver.process.wait(60), 1)
         self.assertIn('moved, removed or replaced', archiver.process.output())
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_standby_without_its_first_copy_gives_no_empty_backup(self) -> None:
         with Member(LOCKSTEPD, str(self.folder / 'source')) as source:
             pass
@@ -130,7 +130,7 @@ class AccidentsTest(ArchiveCase):
         found = wait_until(lambda: requests_of(LOCKSTEP, self.archive, '--prefix=a'), 'the deletion')
         self.assertEqual(found[-1]['request'], 'revision 3 delete "a"')
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_member_whose_majority_has_gone_back_exits_with_advice(self) -> None:
         # The pauses must cause no election, or both sides could have the same terms.
         cluster = self.start(3, '--self-repair=off', '--election-timeout=4000')

@@ -12,8 +12,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from archive_rig import Archiver, ServiceCluster, applied_index, command
-from etcdctl import etcdctl
+from property_tests.archive.archive_rig import Archiver, ServiceCluster, applied_index, command
+from property_tests.interop.etcdctl import etcdctl
 
 LOCKSTEPD, LOCKSTEP = (os.path.abspath(f'{sys.argv[1]}/apps/{name}/{name}') for name in ('lockstepd', 'lockstep'))
 SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 8

@@ -1,15 +1,13 @@
 """Runs a real archiver and the commands that read its archive, for the tests and the benchmark in this folder."""
 import json
 import subprocess
-import sys
 import time
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'service'))
-from rig import OPENER, ServiceCluster, environment, wait_until  # noqa: E402
-from member import ServerProcess, free_port, retry  # noqa: E402
+from property_tests.interop.member import ServerProcess, free_port, retry
+from property_tests.service.rig import OPENER, ServiceCluster, environment, wait_until
 
 __all__ = ['Archiver', 'ServerProcess', 'ServiceCluster', 'applied_index', 'command', 'free_port', 'now_text', 'requests_of', 'retry',
            'wait_until']

@@ -9,9 +9,9 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from archive_rig import Archiver, ServiceCluster, command
-from member import Member
-from rig import OPENER
+from property_tests.archive.archive_rig import Archiver, ServiceCluster, command
+from property_tests.interop.member import Member
+from property_tests.service.rig import OPENER
 
 LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
 

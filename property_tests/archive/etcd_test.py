@@ -15,11 +15,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from archive_rig import Archiver, command, free_port, now_text, requests_of, wait_until
-from etcd_case import LOCKSTEP, LOCKSTEPD, ArchiveCase, call, encoded, state_of
-from etcdctl import etcdctl, retry_etcdctl
-from forms import slow
-from member import Member
+from property_tests.archive.archive_rig import Archiver, command, free_port, now_text, requests_of, wait_until
+from property_tests.archive.etcd_case import LOCKSTEP, LOCKSTEPD, ArchiveCase, call, encoded, state_of
+from property_tests.interop.etcdctl import etcdctl, retry_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member
 
 POINTS = int(sys.argv[3])
 
@@ -184,7 +184,7 @@ class OperatorTest(ArchiveCase):
         self.assertIn(', revision 1002.', self.restore('--latest'))
         self.assertIn(', revision 3.', self.restore('--latest', '--history', 1))
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_gap_is_recorded(self) -> None:
         url = self.start(1).client_url('m0')
         archiver = self.follow(url)

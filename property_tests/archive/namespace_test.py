@@ -16,11 +16,11 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from archive_rig import Archiver, ServerProcess, ServiceCluster, command, requests_of, retry, wait_until
-from certificates import Authority
+from property_tests import ROOT
+from property_tests.archive.archive_rig import Archiver, ServerProcess, ServiceCluster, command, requests_of, retry, wait_until
+from property_tests.interop.certificates import Authority
 
 LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
-ROOT = Path(__file__).resolve().parents[2]
 TIMEOUT = 180
 S3 = {'RCLONE_CONFIG_S3_TYPE': 's3', 'RCLONE_CONFIG_S3_PROVIDER': 'SeaweedFS', 'RCLONE_CONFIG_S3_ENDPOINT': 'http://127.0.0.1:8333',
       'RCLONE_CONFIG_S3_ACCESS_KEY_ID': 'key', 'RCLONE_CONFIG_S3_SECRET_ACCESS_KEY': 'secret', 'AWS_CA_BUNDLE': '', 'NO_PROXY': '*'}

@@ -12,10 +12,10 @@ import time
 import unittest
 from pathlib import Path
 
-from archive_rig import Archiver, ServiceCluster, applied_index, command, requests_of, retry, wait_until
-from bare_grpc import Connection
-from certificates import Authority
-from forms import slow
+from property_tests.archive.archive_rig import Archiver, ServiceCluster, applied_index, command, requests_of, retry, wait_until
+from property_tests.interop.certificates import Authority
+from property_tests.interop.forms import slow
+from property_tests.service.bare_grpc import Connection
 
 FAULTY, LOCKSTEP = sys.argv[1:3]
 POINTS, REQUESTS = map(int, sys.argv[3:5])
@@ -72,7 +72,7 @@ class ServiceTest(unittest.TestCase):
         cluster, archiver = self.start(1)
         cluster.kill('m0')
         plain_command = cluster.command
-        cluster.command = lambda name: ['env', 'FAULTY_BUGS=null', FAULTY, *plain_command(name)[1:]]
+        cluster.command = lambda name: ['env', 'FAULTY_BUGS=null', FAULTY, *plain_command(name)[1:]]  # type: ignore[assignment]
         cluster.start_all()
         command(*cluster.curl('m0', '/faulty.Rows/Put', {'key': 'null'}), code=52)
         cluster.processes['m0'].wait()
@@ -85,12 +85,13 @@ class ServiceTest(unittest.TestCase):
         """Returns a cluster whose first member has another row than the others, and the endpoints of those."""
         cluster = ServiceCluster(FAULTY, str(self.folder), 3, flags=('--enable-log-api', *flags))
         plain_command = cluster.command
-        cluster.command = lambda name: ['env', f'FAULTY_BUGS={"changed" if name == "m0" else ""}', *plain_command(name)]
+        bugs = {'m0': 'changed'}
+        cluster.command = lambda name: ['env', f'FAULTY_BUGS={bugs.get(name, "")}', *plain_command(name)]  # type: ignore[assignment]
         self.enterContext(cluster).wait_until_ready()
         cluster.post('m1', '/faulty.Rows/Put', {'key': 'random', 'value': 'sound'})
         return cluster, cluster.client_url('m1')
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_the_archiver_replaces_the_base_of_a_member_that_repairs_itself(self) -> None:
         cluster, sound = self.diverge()
         archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.endpoints))
@@ -99,7 +100,7 @@ class ServiceTest(unittest.TestCase):
         archiver.finish()
         self.assertEqual(self.restored_dump('--latest')[1], self.dump('--endpoints', sound)[1])
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_corrupt_member_gives_a_backup_only_to_an_operator_who_insists(self) -> None:
         cluster, _ = self.diverge('--self-repair=off')
         wait_until(lambda: 'CORRUPT' in str(cluster.post('m0', '/faulty.Rows/Get', {})), 'the alarm')
@@ -148,7 +149,7 @@ class ServiceTest(unittest.TestCase):
                          [('ann', 'Put', '(11 bytes)')])
         self.assertIn('called by ann', command(FAULTY, 'simulator', 'archive', 'bisect', self.archive, code=3))
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_rehearse_and_bisect_name_the_request(self) -> None:
         cluster, archiver = self.start(1)
         connection = Connection(cluster.client_ports['m0'])

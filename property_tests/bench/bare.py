@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable, Sequence
 from multiprocessing.connection import Connection as Connector
 
-from servers import field, framed
+from property_tests.bench.servers import field, framed
 
 Pairs = list[tuple[float, float]]
 

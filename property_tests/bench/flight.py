@@ -15,11 +15,10 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from cluster import Cluster  # noqa: E402
-from etcdctl import wait_for  # noqa: E402
-from instructions import per_request  # noqa: E402
-from member import Member, metric  # noqa: E402
+from property_tests.bench.instructions import per_request
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import wait_for
+from property_tests.interop.member import Member, metric
 
 SIDES = [['--flight-recorder-bytes', size] for size in ('0', '4000000000')]
 RENEWS = ['--flight-recorder-bytes=64MiB', '--flight-recorder-renew', '--flight-recorder-renew-interval=0s']
@@ -27,6 +26,7 @@ CLUSTER_PUTS = 50_000
 
 
 def put(member: Member, clients: int, count: int, *flags: str) -> Any:
+    assert member.process is not None
     done = subprocess.run([LOCKSTEP, 'bench', 'put', '--endpoint', member.client_url, '--pid', str(member.process.pid), '--json',
                            '--clients', str(clients), '--operations', str(count), *flags], capture_output=True, text=True, check=True)
     return json.loads(done.stdout)['targets'][0]['median']

@@ -10,8 +10,7 @@ import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from member import Member  # noqa: E402
+from property_tests.interop.member import Member
 
 WARM_UP_PER_CLIENT = 20  # requests that `lockstep bench` sends first
 CHECKPOINT_SECONDS = 7

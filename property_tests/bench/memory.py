@@ -11,7 +11,6 @@ import argparse
 import base64
 import contextlib
 import gzip
-import os
 import resource
 import socket
 import ssl
@@ -21,9 +20,8 @@ import tempfile
 import time
 from typing import Callable, NamedTuple
 
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
-from member import ServerProcess, free_port, wait_until  # noqa: E402
-from servers import field, framed  # noqa: E402
+from property_tests.bench.servers import field, framed
+from property_tests.interop.member import ServerProcess, free_port, wait_until
 
 MIB = 1 << 20
 VALUE = b'v' * 1_000_000

@@ -16,14 +16,14 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any
 
-import paired
-import table
-from pairs import bench
-from servers import Server
+from property_tests import ROOT
+from property_tests.bench import paired, table
+from property_tests.bench.pairs import bench
+from property_tests.bench.servers import Server
 
 HERE = Path(__file__).resolve().parent
-PAGE = HERE.parents[1] / 'docs/benchmarks.md'
-COMPARE = HERE.parents[1] / 'apps/examples/bench/compare.py'
+PAGE = ROOT / 'docs/benchmarks.md'
+COMPARE = ROOT / 'apps/examples/bench/compare.py'
 PAIRS = 3
 OPERATIONS_SCALE = 0.3  # the share of the operation counts in table.py
 COLUMNS = ['CPU per request', 'throughput', 'p50', 'p99']

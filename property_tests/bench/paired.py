@@ -22,8 +22,7 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from servers import Server, field, framed  # noqa: E402
+from property_tests.bench.servers import Server, field, framed
 
 KEY = b'key-0001'
 PUT = framed(field(1, KEY) + field(2, b'v' * 256))

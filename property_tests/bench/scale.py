@@ -27,9 +27,8 @@ from typing import Any
 import grpc
 from etcd3 import etcdrpc
 
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
-from member import retry, wait_until  # noqa: E402
-from servers import Server  # noqa: E402
+from property_tests.bench.servers import Server
+from property_tests.interop.member import retry, wait_until
 
 MIB = 1 << 20
 PAGE_KEYS = 500

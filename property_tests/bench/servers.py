@@ -8,9 +8,8 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'interop'))
-from etcdctl import etcdctl  # noqa: E402
-from member import ServerProcess, free_port, wait_until  # noqa: E402
+from property_tests.interop.etcdctl import etcdctl
+from property_tests.interop.member import ServerProcess, free_port, wait_until
 
 TICKS = os.sysconf('SC_CLK_TCK')
 

@@ -15,17 +15,15 @@ import json
 import math
 import os
 import signal
-import sys
 import tempfile
 import time
 from collections.abc import Callable
 from typing import IO, Any
 
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
-from bare import Connection, Others, percentile, watch_request  # noqa: E402
-from etcdctl import etcdctl  # noqa: E402
-from member import retry  # noqa: E402
-from servers import Server, field  # noqa: E402
+from property_tests.bench.bare import Connection, Others, percentile, watch_request
+from property_tests.bench.servers import Server, field
+from property_tests.interop.etcdctl import etcdctl
+from property_tests.interop.member import retry
 
 KV, LEASE, MAINTENANCE = '/etcdserverpb.KV/', '/etcdserverpb.Lease/', '/etcdserverpb.Maintenance/'
 FIRST, END = b'0', b':'  # the range of all keys but those of the small puts

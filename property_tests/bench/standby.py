@@ -16,10 +16,9 @@ from pathlib import Path
 
 import etcd3
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'interop'))
-from cluster import Cluster  # noqa: E402
-from etcdctl import leader_of, wait_for  # noqa: E402
-from member import metric, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import leader_of, wait_for
+from property_tests.interop.member import metric, wait_until
 
 LOCKSTEP, LOCKSTEPD, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
 RATE, SECONDS, PAIRS = (*map(int, sys.argv[4:]), *(5000, 20, 3)[len(sys.argv[4:]):])
@@ -32,7 +31,9 @@ def cpu_seconds(cluster: Cluster) -> float:
 
 def measure(stack: contextlib.ExitStack, has_standby: bool) -> str:
     def start(program: str, *flags: str) -> Cluster:
-        return stack.enter_context(Cluster(program, stack.enter_context(tempfile.TemporaryDirectory()), 3, flags=flags))
+        cluster = Cluster(program, stack.enter_context(tempfile.TemporaryDirectory()), 3, flags=flags)
+        stack.enter_context(cluster)
+        return cluster
 
     source = start(SOURCE)
     wait_for(source)

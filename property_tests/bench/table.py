@@ -6,11 +6,8 @@ usage: table.py LOCKSTEP LOCKSTEPD [--etcd /usr/bin/etcd] [--pairs 5] [--only pu
 Prints one Markdown row per load and number of clients: ours / etcd's, median of the pairs, and the medians behind them.
 Not part of any test; docs/benchmarks.md says what the figures mean.
 """
-import os
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from pairs import bench, cell, head, parser, row  # noqa: E402
+from property_tests.bench.pairs import bench, cell, head, parser, row
 
 # (title, arguments, operations for 1, 100 and 1000 clients)
 LOADS = [

@@ -16,7 +16,7 @@ import time
 import unittest
 from unittest import mock
 
-import chromium
+from property_tests.browser import chromium
 
 BYTES_MAX = 5 << 20
 SECONDS_MAX = 120

@@ -17,9 +17,8 @@ from typing import Any
 import grpc
 from etcd3 import etcdrpc
 
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
-import chromium  # noqa: E402
-from member import Member, free_port, wait_until  # noqa: E402
+from property_tests.browser import chromium
+from property_tests.interop.member import Member, free_port, wait_until
 
 SERVER = sys.argv[1]
 TIMEOUT_SECONDS = 60

@@ -12,9 +12,8 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'interop'))
-from forms import slow  # noqa: E402
-from member import wait_until  # noqa: E402
+from property_tests.interop.forms import slow
+from property_tests.interop.member import wait_until
 
 SIMULATOR = Path(sys.argv.pop(1)).resolve()
 ALWAYS = '30000'
@@ -46,7 +45,7 @@ class CampaignTest(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_handler_that_never_returns_fails_sim_with_a_trace_and_a_report(self) -> None:
         output = self.run_simulator('sim', '--scenario', 'single', '--seeds', '1..1000', '--time-limit', '1', '--hang-limit', '2',
                                     code=1, ENDLESS_BUG=ALWAYS)

@@ -15,9 +15,10 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
-from supervised import FAILED_PRECONDITION, FAULTY, INTERNAL, LOCKSTEP, RESOURCE_EXHAUSTED, CrashTest, SupervisedCluster, another_build
-from forms import slow
-from rig import run, wait_until
+from property_tests.crashes.supervised import (FAILED_PRECONDITION, FAULTY, INTERNAL, LOCKSTEP, RESOURCE_EXHAUSTED, CrashTest,
+                                               SupervisedCluster, another_build)
+from property_tests.interop.forms import slow
+from property_tests.service.rig import run, wait_until
 
 
 class NamingTest(CrashTest):
@@ -36,7 +37,7 @@ class NamingTest(CrashTest):
                 self.assertIn(cause, line['error'])
                 self.assertEqual(len(cluster.records('m0')), 1)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_handler_that_runs_for_seconds_is_named_and_is_no_crash_without_a_limit(self) -> None:
         with SupervisedCluster(self.directory, 1) as cluster:
             cluster.wait_until_all_serve()
@@ -58,7 +59,7 @@ class NamingTest(CrashTest):
         text = run('prlimit', '--core=0', FAULTY, 'property', FAULTY_BUGS='null').stderr
         self.assertRegex(text, r'Faulty::put.* at faulty\+0x(.|\n)*the handler Put has crashed.*\n.*RC_PARAMS=seed=')
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_replay_tells_nondeterminism_from_another_build(self) -> None:
         with SupervisedCluster(self.directory, 1, '--flight-recorder-bytes', '100MiB') as cluster:
             cluster.bugs['m0'] = 'random'
@@ -147,7 +148,7 @@ class OperatorTest(CrashTest):
         self.assert_equal_state(cluster, a='before', null='')
         self.assertEqual(cluster.fatal_lines('m2'), [])
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_new_build_that_crashes_in_a_replay_is_rolled_back(self) -> None:
         cluster = self.cluster(3, bugs=dict.fromkeys(['m0', 'm1', 'm2'], ''))
         new_build = another_build(self.directory)

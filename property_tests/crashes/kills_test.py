@@ -14,9 +14,11 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import grpc
-from supervised import FAILED_PRECONDITION, CrashTest, SupervisedCluster
-from forms import slow
-from rig import ROOT, messages_of, run, wait_until
+
+from property_tests import ROOT
+from property_tests.crashes.supervised import FAILED_PRECONDITION, CrashTest, SupervisedCluster
+from property_tests.interop.forms import slow
+from property_tests.service.rig import messages_of, run, wait_until
 
 KILLS = int(sys.argv[3])
 Row = messages_of(ROOT / 'property_tests/crashes/faulty.proto').Row
@@ -76,7 +78,7 @@ class KillsTest(CrashTest):
         self.assertEqual(cluster.call_until_answered('Get', {'value': 'sudden'})['code'], FAILED_PRECONDITION)
         self.assertGreaterEqual(len(cluster.ends), 3)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_kills_in_a_row_disable_no_quick_read(self) -> None:
         cluster = self.cluster(1)
         for _ in range(24):
@@ -92,14 +94,14 @@ class KillsTest(CrashTest):
         self.assertNotIn('/m0/crashes/', Path(f'/proc/{cluster.processes["m0"].pid}/maps').read_text(encoding='utf-8'))
         self.assertTrue(Path(self.directory, 'm0/crashes/running-1').exists())
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_read_that_allocates_without_end_is_refused(self) -> None:
         cluster = self.cluster(1)
         cluster.memory_limit = 2 * cluster.memory('m0') + (100 << 20)
         self.assertEqual(cluster.call_until_answered('Get', {'value': 'greed'})['code'], FAILED_PRECONDITION)
         self.assert_equal_state(cluster, a='')
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_of_deliveries_that_run_together_only_the_one_that_kills_is_held_back(self) -> None:
         cluster = self.cluster(1, bugs={'m0': 'doomed patient'})
         for key in ('patient', 'patient', 'doomed'):
@@ -109,7 +111,7 @@ class KillsTest(CrashTest):
         wait_until(lambda: cluster.metric('m0', 'lockstep_service_table_rows{table="sends"}') == 1, 'the other deliveries')
         self.assertEqual(cluster.crashes()['handlers'], [{'handler': 'sends', 'crashes': 2, 'disabled': False, 'refused_requests': 1}])
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_random_kills_under_load_block_no_member(self) -> None:
         # These members spend most of their time in handlers.
         cluster = self.cluster(3, *FAST_ELECTIONS, bugs=dict.fromkeys(['m0', 'm1', 'm2'], 'slow'))
@@ -124,7 +126,7 @@ class KillsTest(CrashTest):
         self.assertEqual(cluster.count_logged('"deaths-there":3'), 0)
         self.assertEqual(cluster.crashes(), {'blocked': [], 'handlers': [], 'skipped': []})
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_stops_during_a_long_delivery_do_not_count_against_it(self) -> None:
         cluster = self.cluster(1)
         cluster.call('m0', 'Send', {'key': 'hang'})

@@ -8,8 +8,8 @@ import signal
 import sys
 import unittest
 
-from supervised import CrashTest
-from rig import run, wait_until
+from property_tests.crashes.supervised import CrashTest
+from property_tests.service.rig import run, wait_until
 
 
 class LibrariesTest(CrashTest):

@@ -13,9 +13,10 @@ from pathlib import Path
 from unittest import mock
 
 import grpc
-from supervised import FAULTY, CrashTest, SupervisedCluster
-from member import ServerProcess, free_port, retry
-from rig import OPENER
+
+from property_tests.crashes.supervised import FAULTY, CrashTest, SupervisedCluster
+from property_tests.interop.member import ServerProcess, free_port, retry
+from property_tests.service.rig import OPENER
 
 NGINX, HAPROXY = sys.argv[3:5]
 

@@ -13,8 +13,8 @@ from typing import Any
 
 import grpc
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'service'))
-from rig import ROOT, ServiceCluster, messages_of, run, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.service.rig import ServiceCluster, messages_of, run, wait_until
 
 FAULTY, LOCKSTEP = (str(Path(word).resolve()) for word in sys.argv[1:3])
 CHECKS = messages_of(ROOT / 'core/api/checks.proto')
@@ -31,7 +31,7 @@ def another_build(directory: str) -> str:
     return str(path)
 
 
-class SupervisedCluster(ServiceCluster):  # type: ignore[misc]
+class SupervisedCluster(ServiceCluster):
     """Starts a member again as soon as it ends, unless the test has taken it down. It kills one that exceeds `memory_limit`."""
 
     def __init__(self, directory: str, size: int, *flags: str) -> None:

@@ -13,12 +13,10 @@ from typing import Any
 
 import grpc
 
-from supervised import LOCKSTEP, CrashTest, SupervisedCluster
-from forms import slow
-from rig import ROOT, messages_of, run, wait_until
-
-sys.path.insert(0, str(ROOT / 'apps/python'))
-from lockstep_client import Client, Error  # noqa: E402
+from apps.python.lockstep_client import Client, Error
+from property_tests.crashes.supervised import LOCKSTEP, CrashTest, SupervisedCluster
+from property_tests.interop.forms import slow
+from property_tests.service.rig import messages_of, run, wait_until
 
 Row = messages_of(Path(__file__).with_name('faulty.proto')).Row
 
@@ -52,7 +50,7 @@ class FailedWorkTest(CrashTest):
         self.assertEqual(value_of(cluster, 'null'), 'fired')
         self.assertEqual(cluster.tool('crashes', 'retry-work', str(failed['id'])).returncode, 1)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_retry_that_crashes_is_not_sent_again(self) -> None:
         cluster = self.cluster(1)
         cluster.call('m0', 'Remind', {'key': 'null'})
@@ -65,7 +63,7 @@ class FailedWorkTest(CrashTest):
         self.assertEqual(cluster.tool('crashes', 'discard-work', str(failed['id']), '--accept-data-loss').returncode, 0)
         self.assertNotIn('failed', cluster.crashes())
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_work_that_fails_again_stays_until_it_is_discarded(self) -> None:
         cluster = self.cluster(1, bugs={'m0': 'throw'})
         for key in 'ab':
@@ -79,7 +77,7 @@ class FailedWorkTest(CrashTest):
             self.assertEqual(cluster.tool('crashes', 'discard-work', flag, '--accept-data-loss').returncode, 0)
             self.assertEqual(len(cluster.crashes().get('failed', [])), left)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_doctor_and_the_list_give_an_outboxs_last_error(self) -> None:
         cluster = self.cluster(3, bugs=dict.fromkeys(['m0', 'm1', 'm2'], 'refusal'))
         cluster.call_until_answered('Send', {'key': 'a'})
@@ -106,7 +104,7 @@ class RestoreTest(CrashTest):
         cluster.wait_until_all_serve()
         return str(done.stderr)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_pending_work_runs_unless_it_is_held(self) -> None:
         cluster = self.cluster(1, bugs={'m0': 'refusal'})
         cluster.call('m0', 'Send', {'key': 'request'})
@@ -127,7 +125,7 @@ class RestoreTest(CrashTest):
         self.assertEqual(done.returncode, 128)
         self.assertIn('remove --hold', done.stderr)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_python_stream_resumes_after_a_restart_but_not_after_a_restore(self) -> None:
         cluster = self.cluster(1)
         cluster.call('m0', 'Put', {'key': 'a', 'value': 'old'})
@@ -147,11 +145,11 @@ class RestoreTest(CrashTest):
 class DamageTest(CrashTest):
     """A damaged row that is read under `noexcept` ends the process once, and is no crash of the handler."""
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_in_a_read(self) -> None:
         self.read_damaged_row('Get', 'MARK' * 500)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_in_the_log(self) -> None:
         self.read_damaged_row('Remind', 'fired')
 
@@ -164,7 +162,7 @@ class DamageTest(CrashTest):
             put = channel.unary_unary('/faulty.Rows/Put', Row.SerializeToString)
             for number in range(70):
                 row = Row(key=str(number), value=value if number == 60 else 'x' * 1_000_000)
-                wait_until(lambda row=row: put.future(row, timeout=20).code() == grpc.StatusCode.OK, 'a put')
+                wait_until(lambda: put.future(row, timeout=20).code() == grpc.StatusCode.OK, 'a put')
         with cluster.lock:
             cluster.down.add('m2')
             cluster.processes['m2'].terminate()

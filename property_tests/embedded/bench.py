@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from hosts import Host, cluster_settings
+from property_tests.embedded.hosts import Host, cluster_settings
 
 SECONDS = 1
 

@@ -1,12 +1,10 @@
 """Processes of host.cc."""
 import queue
 import subprocess
-import sys
 import threading
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'interop'))
-from member import free_port  # noqa: E402
+from property_tests.interop.member import free_port
 
 TIMEOUT_SECONDS = 180
 

@@ -11,11 +11,9 @@ import unittest
 from collections import Counter
 from pathlib import Path
 
-from hosts import TIMEOUT_SECONDS, Host, cluster_settings
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'interop'))
-from forms import IS_SHORT  # noqa: E402
-from member import READY, ServerProcess, wait_until  # noqa: E402
+from property_tests.embedded.hosts import TIMEOUT_SECONDS, Host, cluster_settings
+from property_tests.interop.forms import IS_SHORT
+from property_tests.interop.member import READY, ServerProcess, wait_until
 
 PROGRAM, SERVE_MAIN = sys.argv[1:3]
 QUICK_ELECTIONS = {'heartbeat-interval': '30', 'election-timeout': '300'}

@@ -13,7 +13,7 @@ import unittest
 from contextlib import closing
 from pathlib import Path
 
-from profiles_cluster import LOCKSTEP, ProfilesCluster, run, wait_until
+from property_tests.evolution.profiles_cluster import LOCKSTEP, ProfilesCluster, run, wait_until
 
 KINDSD, CATALOG = (str(Path(argument).resolve()) for argument in sys.argv[3:5])
 
@@ -110,7 +110,7 @@ class EditTest(unittest.TestCase):
         value = base64.b64encode(b'\x0a\x03odd\x4a\x01t' + made).decode()
         self.apply(json.dumps({'table': 'items', 'key': ['odd', 1], 'raw_value': value}))
         path = cluster.folder / 'tables.db'
-        for flags in ((), ('--sqlite', path)):
+        for flags in ((), ('--sqlite', str(path))):
             self.assertRegex(run(KINDSD, 'dump', '--endpoints', cluster.endpoints, '--table=items', *flags).stderr,
                              f'JSON cannot show 1 row of "items" .*"odd".* its field made has {2**41} seconds')
         with closing(sqlite3.connect(path)) as database:

@@ -10,7 +10,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from profiles_cluster import ProfilesCluster, Row, wait_until
+from property_tests.evolution.profiles_cluster import ProfilesCluster, Row, wait_until
 
 ROWS = int(sys.argv[3])
 HOUR = 3600

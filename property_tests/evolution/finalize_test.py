@@ -9,7 +9,7 @@ import tempfile
 import unittest
 from typing import Any
 
-from profiles_cluster import LOCKSTEP, ProfilesCluster, run, wait_until
+from property_tests.evolution.profiles_cluster import LOCKSTEP, ProfilesCluster, run, wait_until
 
 
 class FinalizeTest(unittest.TestCase):

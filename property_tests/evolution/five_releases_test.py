@@ -13,8 +13,9 @@ import unittest
 from pathlib import Path
 
 import grpc
-from profiles_cluster import ProfilesCluster, Row, run, wait_until
-from forms import slow
+
+from property_tests.evolution.profiles_cluster import ProfilesCluster, Row, run, wait_until
+from property_tests.interop.forms import slow
 
 HERE = Path(__file__).resolve().parent
 
@@ -55,7 +56,7 @@ class ReleasesTest(unittest.TestCase):
         wait_until(lambda: 'code' not in cluster.call('Load', position=1000, value='first'), 'the first rows')
         return cluster
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_five_releases_under_load(self) -> None:
         cluster = self.start(3)
         cluster.call('Send', count=1)

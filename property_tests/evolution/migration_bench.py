@@ -15,8 +15,9 @@ import time
 from pathlib import Path
 
 import grpc
-from people_cluster import PeopleCluster, people
-from profiles_cluster import wait_until
+
+from property_tests.evolution.people_cluster import PeopleCluster, people
+from property_tests.evolution.profiles_cluster import wait_until
 
 ROWS, MEMBERS = int(sys.argv[3]), int(sys.argv[4])
 HOUR = 3600

@@ -9,8 +9,9 @@ import sys
 import tempfile
 import unittest
 
-from people_cluster import PeopleCluster
-from profiles_cluster import LOCKSTEP, ROOT, run, wait_until
+from property_tests import ROOT
+from property_tests.evolution.people_cluster import PeopleCluster
+from property_tests.evolution.profiles_cluster import LOCKSTEP, run, wait_until
 
 
 class MigrationsTest(unittest.TestCase):

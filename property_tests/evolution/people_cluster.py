@@ -1,7 +1,8 @@
 """Real members that run the releases of apps/examples/profiles. The programs PEOPLED and LOCKSTEP are the first two arguments."""
 from typing import Any
 
-from profiles_cluster import LOCKSTEP, ROOT, ProfilesCluster, messages_of, run
+from property_tests import ROOT
+from property_tests.evolution.profiles_cluster import LOCKSTEP, ProfilesCluster, messages_of, run
 
 __all__ = ['PeopleCluster', 'people']
 people = messages_of(ROOT / 'apps/examples/profiles/profiles.proto')

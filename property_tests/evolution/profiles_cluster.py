@@ -5,15 +5,15 @@ import sys
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'service'))
-from rig import ROOT, ServiceCluster, messages_of, run, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.service.rig import ServiceCluster, messages_of, run, wait_until
 
 __all__ = ['LOCKSTEP', 'ROOT', 'Row', 'ProfilesCluster', 'messages_of', 'run', 'wait_until']
 PROFILESD, LOCKSTEP = (Path(argument).resolve() for argument in sys.argv[1:3])
 Row = messages_of(ROOT / 'core/service/features.proto').Row
 
 
-class ProfilesCluster(ServiceCluster):  # type: ignore[misc]
+class ProfilesCluster(ServiceCluster):
     def __init__(self, directory: str, size: int, *flags: str) -> None:
         super().__init__('', directory, size, flags=['--heartbeat-interval=30', '--election-timeout=300', *flags])
         self.folder = Path(directory)

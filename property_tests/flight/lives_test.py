@@ -20,18 +20,18 @@ import unittest
 from collections.abc import Iterator
 from pathlib import Path
 
-from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RECORDS, TROUBLES, Cluster, FlightTest, bench, listed, lockstep, replayed
-
-import mounts
-from etcdctl import start_etcdctl
-from forms import slow
-from member import wait_until
+from property_tests.flight.rig import (LOCKSTEP, LOCKSTEPD, PATIENCE, RECORDS, TROUBLES, Cluster, FlightTest, bench, listed, lockstep,
+                                       replayed)
+from property_tests.interop import mounts
+from property_tests.interop.etcdctl import start_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import wait_until
 
 KINDS = ['kill -9', 'SIGSTOP', 'full disk', 'descriptors', 'failing syncs', 'overload']
 SMALL = 'm2'  # has a file system of its own, and records elsewhere
 
 
-class Troubled(Cluster):  # type: ignore[misc]
+class Troubled(Cluster):
     def __init__(self, directory: Path, chance: random.Random) -> None:
         super().__init__(LOCKSTEPD, str(directory), 3, flags=[*RECORDS, '--heartbeat-interval', '30', '--election-timeout', '300',
                                                               '--auto-compaction-mode', 'periodic', '--auto-compaction-retention', '1s'])
@@ -126,7 +126,7 @@ class Lives(FlightTest):
             bench(member.client_port, 'put', 100)
         self.assertIn('its disk is nearly full', self.assert_done('replay', self.current, code=2))
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_every_life_replays(self) -> None:
         chance = random.Random(SEED)
         may_mount = mounts.IN_NAMESPACE in os.environ

@@ -7,11 +7,9 @@ import sys
 import unittest
 from pathlib import Path
 
-from rig import LOCKSTEPD, PATIENCE, RECORDS, Cluster, FlightTest, etcdctl, leader_of, lockstep, wait_for
-from member import wait_until
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'browser'))
-import chromium  # noqa: E402
+from property_tests.browser import chromium
+from property_tests.flight.rig import LOCKSTEPD, PATIENCE, RECORDS, Cluster, FlightTest, etcdctl, leader_of, lockstep, wait_for
+from property_tests.interop.member import wait_until
 
 
 def has_recorded(data: Path, command: str) -> bool:

@@ -13,11 +13,10 @@ import sys
 import unittest
 from pathlib import Path
 
-from rig import PATIENCE, FlightTest, bench, crash, etcdctl, http, listed, replayed
-
-from certificates import Authority
-from forms import slow
-from member import wait_until
+from property_tests.flight.rig import PATIENCE, FlightTest, bench, crash, etcdctl, http, listed, replayed
+from property_tests.interop.certificates import Authority
+from property_tests.interop.forms import slow
+from property_tests.interop.member import wait_until
 
 
 class Replays(FlightTest):
@@ -78,7 +77,7 @@ class Replays(FlightTest):
 
 
 class Crashes(FlightTest):
-    @slow  # type: ignore[misc]
+    @slow
     def test_each_kind_of_crash_comes_again_and_a_mended_build_says_that_it_does_not(self) -> None:
         for key, ending, words in (('/planted/on-the-loop', signal.SIGABRT, r'the same assertion, turn \d+: .*core/rpc/.*ASSERT'),
                                    ('/planted/in-a-job', signal.SIGABRT, r'the same assertion, turn \d+: .*storage/sqlite/.*ASSERT'),
@@ -91,7 +90,7 @@ class Crashes(FlightTest):
                 self.assertIn('without the recorded crash', self.assert_done('replay', self.current, code=1))
                 shutil.rmtree(self.data)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_crash_is_set_aside_exported_staged_and_shrunk(self) -> None:
         with self.member() as member:
             bench(member.client_port, 'put', 1000)
@@ -151,7 +150,7 @@ class Crashes(FlightTest):
 
 
 class TheMemberComesFirst(FlightTest):
-    @slow  # type: ignore[misc]
+    @slow
     def test_the_member_continues_when_the_recording_is_full(self) -> None:
         with self.member('--flight-recorder-bytes', '1048576') as member:
             self.assert_done('flight', 'save', self.data, '-o', self.scratch / 'saved')
@@ -164,7 +163,7 @@ class TheMemberComesFirst(FlightTest):
         self.assert_replays(self.current, 'cut')
         self.assert_replays(self.scratch / 'saved', 'saved')
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_the_member_continues_when_the_disk_of_the_recording_hangs(self) -> None:
         with self.member(is_planted=True) as member:
             (self.scratch / 'tape-hangs').touch()

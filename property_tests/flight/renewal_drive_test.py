@@ -12,10 +12,9 @@ import sys
 import unittest
 from pathlib import Path
 
-from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RENEWS, Cluster, FlightTest, renewals, wait_for
-
-from cluster import Drive
-from member import wait_until
+from property_tests.flight.rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RENEWS, Cluster, FlightTest, renewals, wait_for
+from property_tests.interop.cluster import Drive
+from property_tests.interop.member import wait_until
 
 MODULE, SECONDS = Path(sys.argv[4]), int(sys.argv[5])
 

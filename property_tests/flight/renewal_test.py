@@ -14,13 +14,12 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from rig import (LOCKSTEPD, PATIENCE, RENEWS, TROUBLES, Cluster, FlightTest, Member, bench, crash, etcdctl, http, leader_of, listed,
-                 renewals, wait_for)
-
-from certificates import Authority
-from etcdctl import start_watch
-from forms import slow
-from member import free_port, metric, wait_until
+from property_tests.flight.rig import (LOCKSTEPD, PATIENCE, RENEWS, TROUBLES, Cluster, FlightTest, Member, bench, crash, etcdctl, http,
+                                       leader_of, listed, renewals, wait_for)
+from property_tests.interop.certificates import Authority
+from property_tests.interop.etcdctl import start_watch
+from property_tests.interop.forms import slow
+from property_tests.interop.member import free_port, metric, wait_until
 
 ALONE = [*RENEWS, '--flight-recorder-renew-without-quorum']
 SMALL = '--flight-recorder-bytes=4MiB'
@@ -76,6 +75,7 @@ class OneMember(FlightTest):
                     renew(member.client_url)
                     etcdctl(member.client_url, 'put', 'a', value)
                     self.assertEqual(events.take(3), ['PUT', 'a', value])
+                assert member.process is not None
                 self.assertEqual(Path(f'/proc/{member.process.pid}/comm').read_text(), 'lockstepd\n')
                 self.assertEqual(unix.stat().st_ino, inode)
                 self.assertIn('name="LeaseCheckpoint",stage="ALPHA"} 1', http(member.client_url + '/metrics'))
@@ -104,7 +104,7 @@ class OneMember(FlightTest):
                 etcdctl(member.client_url, 'put', 'a', 'b')
                 self.assertEqual(renewals(member.client_url), 0)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_it_waits_while_it_could_not_start_again(self) -> None:
         certificate, key = Authority(str(self.scratch)).issue('server')
         member = self.member(SMALL, *ALONE, '--cert-file', certificate, '--key-file', key)
@@ -174,7 +174,7 @@ class LateCrash(FlightTest):
 
 
 class ThreeMembers(FlightTest):
-    @slow  # type: ignore[misc]
+    @slow
     def test_the_leader_renews_only_when_all_others_are_back(self) -> None:
         with Cluster(LOCKSTEPD, str(self.scratch), 3, flags=[SMALL, *RENEWS]) as cluster:
             wait_for(cluster)

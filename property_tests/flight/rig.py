@@ -11,10 +11,9 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, leader_of, wait_for  # noqa: E402
-from member import Member, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, leader_of, wait_for
+from property_tests.interop.member import Member, wait_until
 
 __all__ = ['Cluster', 'Member', 'etcdctl', 'leader_of', 'wait_for']
 
@@ -57,13 +56,16 @@ def http(url: str, body: str | None = None, token: str = '', method: str | None 
 
 def crash(member: Member, key: str, value: str = 'v') -> int:
     """Returns how the process ended."""
+    process = member.process
+    assert process is not None
+
     def has_ended() -> bool:
         with contextlib.suppress(AssertionError):
             etcdctl(member.client_url, '--command-timeout=1s', 'put', key, value)
-        return member.process.poll() is not None
+        return process.poll() is not None
 
     wait_until(has_ended, 'the crash', PATIENCE)
-    return int(member.process.returncode)
+    return int(process.returncode)
 
 
 def renewals(url: str) -> int:

@@ -15,8 +15,8 @@ import etcd3
 import grpc
 from etcd3 import etcdrpc
 
-from rig import LOCKSTEPD, PATIENCE, RECORDS, Cluster, FlightTest, bench, etcdctl, http, wait_for
-from member import wait_until
+from property_tests.flight.rig import LOCKSTEPD, PATIENCE, RECORDS, Cluster, FlightTest, bench, etcdctl, http, wait_for
+from property_tests.interop.member import wait_until
 
 PASSWORDS = ['root-Zq81-secret', 'ann-Wm52-secret', 'changed-Kd07-secret', 'wrong-Pv66-secret', 'json-Hy39-secret']
 ROOT = f'root:{PASSWORDS[0]}'

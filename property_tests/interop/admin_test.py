@@ -19,13 +19,12 @@ from typing import Any
 
 import etcd3.etcdrpc as rpc
 import grpc
-from certificates import Authority
-from cluster import Cluster
-from forms import only_if, slow
-from member import WAIT_SECONDS_MAX, ServerProcess, environment, free_port, retry, wait_until
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'apps/examples/orders'))
-from demo import make_token  # noqa: E402
+from apps.examples.orders.demo import make_token
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.forms import only_if, slow
+from property_tests.interop.member import WAIT_SECONDS_MAX, ServerProcess, environment, free_port, retry, wait_until
 
 LOCKSTEP, SERVER = (Path(path).absolute() for path in sys.argv[1:3])
 IS_SERVICE = SERVER.name in ('bankd', 'ordersd')

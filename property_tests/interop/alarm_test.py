@@ -13,9 +13,8 @@ from pathlib import Path
 
 import etcd3
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from etcdctl import run_etcdctl  # noqa: E402
-from member import Member, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
+from property_tests.interop.etcdctl import run_etcdctl
+from property_tests.interop.member import Member, wait_until
 
 PROGRAM = str(Path(sys.argv[1]).resolve())
 

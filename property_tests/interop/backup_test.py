@@ -16,11 +16,10 @@ from typing import Any
 import grpc
 from etcd3.etcdrpc import rpc_pb2, rpc_pb2_grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, etcdctl, wait_for  # noqa: E402
-from member import Member, environment, retry  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import PATIENCE, etcdctl, wait_for
+from property_tests.interop.member import Member, environment, retry
 
 LOCKSTEPD, LOCKSTEP, TOOLS = (os.path.abspath(path) for path in sys.argv[1:4])
 OLD_ETCDCTL, NEW_ETCDCTL = shutil.which('etcdctl'), os.path.join(TOOLS, 'etcdctl')

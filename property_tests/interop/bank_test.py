@@ -25,8 +25,8 @@ import urllib.request
 
 import grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, environment, free_port, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.member import Member, environment, free_port, wait_until
 
 BANKD, BANK = (os.path.abspath(program) for program in sys.argv[1:3])
 ROUNDS = int(sys.argv[3]) if len(sys.argv) > 3 else 6
@@ -35,7 +35,6 @@ ACCOUNTS = ['alice', 'bob', 'carol', 'dave']
 DEPOSIT = 100
 TELLERS = 6
 PATIENCE_SECONDS = 60
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..')
 
 with tempfile.TemporaryDirectory() as generated:
     for proto_path, proto in ('apps/examples/bank', 'bank.proto'), ('lockstep', 'sessions.proto'):

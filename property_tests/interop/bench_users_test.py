@@ -11,11 +11,10 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster, Drive  # noqa: E402
-from etcdctl import run_etcdctl  # noqa: E402
-from forms import slow  # noqa: E402
-from member import retry  # noqa: E402
+from property_tests.interop.cluster import Cluster, Drive
+from property_tests.interop.etcdctl import run_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import retry
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 ETCDCTL = os.path.abspath(sys.argv[3]) if len(sys.argv) > 3 else 'etcdctl'

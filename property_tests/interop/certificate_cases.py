@@ -3,8 +3,8 @@ import random
 from collections.abc import Callable
 from typing import Any
 
-from x509_builder import (BMP, IA5, NULL, PRINTABLE, T61, UNIVERSAL, Certificate, Extension, basic, constraints, general_name, integer,
-                          key_usage, names, oid, policies, seq, tlv, usage)
+from property_tests.interop.x509_builder import (BMP, IA5, NULL, PRINTABLE, T61, UNIVERSAL, Certificate, Extension, basic, constraints,
+                                                 general_name, integer, key_usage, names, oid, policies, seq, tlv, usage)
 
 # The roles of the side that presents the chain: a client, a peer that calls, and a peer that is dialled.
 ROLES = ('client', 'caller', 'dialled')

@@ -20,12 +20,11 @@ import unittest
 from collections.abc import Iterator
 from unittest import mock
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificate_cases import HERE, ROLES, Case, authority, fixed_cases, random_cases  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from forms import only_if, slow  # noqa: E402
-from member import wait_until  # noqa: E402
-from x509_builder import Certificate, bundle, crl, key_der, key_usage, names, oid, pem, seq, tlv  # noqa: E402
+from property_tests.interop.certificate_cases import HERE, ROLES, Case, authority, fixed_cases, random_cases
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.forms import only_if, slow
+from property_tests.interop.member import wait_until
+from property_tests.interop.x509_builder import Certificate, bundle, crl, key_der, key_usage, names, oid, pem, seq, tlv
 
 PROGRAMS = [os.path.abspath(path) for path in sys.argv[1:3]]
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else 1

@@ -13,10 +13,9 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from etcdctl import run_etcdctl  # noqa: E402
-from member import wait_until  # noqa: E402  # pylint: disable=wrong-import-position
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import run_etcdctl
+from property_tests.interop.member import wait_until
 
 PROGRAM, ETCDCTL = (str(Path(argument).resolve()) for argument in sys.argv[1:3])
 VALUE = 'a value that is easily found in a file'

@@ -11,9 +11,8 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import etcdctl, etcdctl_error  # noqa: E402
-from member import Member  # noqa: E402
+from property_tests.interop.etcdctl import etcdctl, etcdctl_error
+from property_tests.interop.member import Member
 
 PROGRAM = os.path.abspath(sys.argv[1])
 

@@ -4,8 +4,8 @@ import signal
 import subprocess
 import time
 
-from member import READY, WAIT_SECONDS_MAX, ServerProcess, free_port, metric, wait_until
-from proxy import Proxy
+from property_tests.interop.member import READY, WAIT_SECONDS_MAX, ServerProcess, free_port, metric, wait_until
+from property_tests.interop.proxy import Proxy
 
 
 class Cluster:

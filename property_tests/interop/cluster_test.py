@@ -19,10 +19,9 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster, Drive  # noqa: E402
-from forms import IS_SHORT  # noqa: E402
-from proxy import HOLD, PASS  # noqa: E402
+from property_tests.interop.cluster import Cluster, Drive
+from property_tests.interop.forms import IS_SHORT
+from property_tests.interop.proxy import HOLD, PASS
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 SECONDS = float(sys.argv[3]) if len(sys.argv) > 3 else 30

@@ -13,16 +13,14 @@ import sys
 import tempfile
 import unittest
 import urllib.request
-from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import start_etcdctl  # noqa: E402
-from forms import slow  # noqa: E402
-from member import Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.etcdctl import start_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member, ServerProcess, environment, free_port, wait_until
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SECONDS_MAX = 60
-ROOT = Path(__file__).resolve().parents[2]
 VERSION = (ROOT / 'VERSION').read_text(encoding='utf-8').strip()
 COMMIT = '[0-9a-f]{8}(-dirty)?' if (ROOT / '.git').exists() else r'\w+'
 

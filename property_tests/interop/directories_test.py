@@ -13,11 +13,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from etcdctl import etcdctl  # noqa: E402
-from forms import slow  # noqa: E402
-from member import START_SECONDS_MAX, Member, environment, free_port  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.etcdctl import etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import START_SECONDS_MAX, Member, environment, free_port
 
 LOCKSTEPD, LOCKSTEP, BACKUP, *ETCDS = (os.path.abspath(path) for path in sys.argv[1:])
 ETCD_WAL = '0000000000000000-0000000000000000.wal'

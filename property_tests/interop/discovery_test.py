@@ -11,12 +11,11 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, etcdctl, retry_etcdctl, wait_for  # noqa: E402
-from forms import only_if  # noqa: E402
-from member import Member, ServerProcess, environment, free_port  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import PATIENCE, etcdctl, retry_etcdctl, wait_for
+from property_tests.interop.forms import only_if
+from property_tests.interop.member import Member, ServerProcess, environment, free_port
 
 LOCKSTEPD = os.path.abspath(sys.argv[1])
 REGISTRIES = [os.path.abspath(path) for path in sys.argv[1:3]]

@@ -14,12 +14,11 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, etcdctl, wait_for  # noqa: E402
-from member import wait_until  # noqa: E402
-from nameserver import NameServer, be_the_only_one, enter_network  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import PATIENCE, etcdctl, wait_for
+from property_tests.interop.member import wait_until
+from property_tests.interop.nameserver import NameServer, be_the_only_one, enter_network
 
 PROGRAMS = [os.path.abspath(path) for path in sys.argv[1:3]]
 DOMAIN = 'cluster.test'

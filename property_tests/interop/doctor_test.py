@@ -19,13 +19,12 @@ from typing import Any
 import etcd3.etcdrpc as rpc
 import grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, retry_etcdctl, wait_for  # noqa: E402
-from forms import only_if  # noqa: E402
-from member import environment, free_port, retry, wait_until  # noqa: E402
-from mounts import IN_NAMESPACE, enter_namespace, mounted  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, retry_etcdctl, wait_for
+from property_tests.interop.forms import only_if
+from property_tests.interop.member import environment, free_port, retry, wait_until
+from property_tests.interop.mounts import IN_NAMESPACE, enter_namespace, mounted
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 IS_SHORT = 'few' in sys.argv[3:]

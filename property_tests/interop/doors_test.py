@@ -15,10 +15,9 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from etcdctl import etcdctl  # noqa: E402
-from member import Member, environment, free_port  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.etcdctl import etcdctl
+from property_tests.interop.member import Member, environment, free_port
 
 SECONDS_MAX = 30
 LOCKSTEPD = os.path.abspath(sys.argv[1])

@@ -13,9 +13,8 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster, Drive  # noqa: E402
-from forms import slow  # noqa: E402
+from property_tests.interop.cluster import Cluster, Drive
+from property_tests.interop.forms import slow
 
 LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:3])
 ETCD = os.path.abspath(sys.argv[3]) if len(sys.argv) > 3 else None

@@ -5,7 +5,7 @@ import subprocess
 import threading
 from pathlib import Path
 
-from member import environment, retry
+from property_tests.interop.member import environment, retry
 
 PATIENCE = 30  # seconds, for what takes a moment
 

@@ -15,8 +15,7 @@ import urllib.error
 import urllib.request
 from typing import Any
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member  # noqa: E402
+from property_tests.interop.member import Member
 
 SECONDS_MAX = 30
 SERVERS = [os.path.abspath(path) for path in sys.argv[1:3]]

@@ -15,9 +15,8 @@ import unittest
 import grpc
 from etcd3.etcdrpc import rpc_pb2, rpc_pb2_grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from forms import IS_SHORT  # noqa: E402
-from member import Member  # noqa: E402
+from property_tests.interop.forms import IS_SHORT
+from property_tests.interop.member import Member
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ETCD = sys.argv[2] if len(sys.argv) > 2 else shutil.which('etcd')

@@ -18,11 +18,10 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, retry_etcdctl, run_etcdctl, wait_for  # noqa: E402
-from forms import slow  # noqa: E402
-from member import environment, free_port, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, retry_etcdctl, run_etcdctl, wait_for
+from property_tests.interop.forms import slow
+from property_tests.interop.member import environment, free_port, wait_until
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDUTL = shutil.which('etcdutl', path=os.path.dirname(ETCD)) or 'etcdctl'

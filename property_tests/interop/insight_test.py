@@ -22,9 +22,8 @@ from typing import Any, Iterator
 import grpc
 from etcd3 import etcdrpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from forms import slow  # noqa: E402
-from member import Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member, ServerProcess, environment, free_port, wait_until
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SECONDS_MAX = 30

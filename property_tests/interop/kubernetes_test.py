@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The steps of docs/replace-etcd/kubernetes.md under a real API server: three etcd members are swapped, upgraded, swapped back and restored.
+"""The steps of docs/replace-etcd/kubernetes.md under a real API server: it swaps three etcd members, upgrades, swaps back and restores.
 They are also replaced by a standby, as in docs/replace-etcd/standby.md.
 
 usage: kubernetes_test.py LOCKSTEPD LOCKSTEP ETCD [MEGABYTES [SIGNAL [TEST...]]]
@@ -24,9 +24,8 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import etcdctl  # noqa: E402
-from member import ServerProcess, environment, metric, wait_until  # noqa: E402
+from property_tests.interop.etcdctl import etcdctl
+from property_tests.interop.member import ServerProcess, environment, metric, wait_until
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDCTL, ETCDUTL = (os.path.join(os.path.dirname(ETCD), name) for name in ('etcdctl', 'etcdutl'))

@@ -9,11 +9,10 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import Lines, etcdctl, etcdctl_error, leader_of, start_etcdctl, start_watch, wait_for  # noqa: E402
-from forms import slow  # noqa: E402
-from member import Member  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import Lines, etcdctl, etcdctl_error, leader_of, start_etcdctl, start_watch, wait_for
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
@@ -75,8 +74,7 @@ class Python(unittest.TestCase):
     # Says a word when something has happened, and waits for a line before it goes on.
     PROGRAM = '''
 import sys, etcd3
-sys.path.insert(0, sys.argv.pop(1))
-from member import retry
+from property_tests.interop.member import retry
 def until(call):
     return retry(call, 'a leader', etcd3.exceptions.Etcd3Exception, interval=0)
 
@@ -101,7 +99,7 @@ say('released', lock.release(), waiting.acquire(timeout=5), lock.is_acquired())
             wait_for(cluster)
             leader = leader_of(cluster)
             ports = [str(cluster.client_ports[name]) for name in cluster.names if name != leader]
-            with Lines(sys.executable, '-c', self.PROGRAM, os.path.dirname(os.path.abspath(__file__)), *ports) as client, \
+            with Lines(sys.executable, '-c', self.PROGRAM, *ports) as client, \
                  start_watch(cluster.endpoints, '--prefix', 'leased/', '--rev', '1') as told:
                 self.assertEqual(client.take(1), ['holds True'])
                 cluster.kill(leader)  # at once: the lease is a short one

@@ -11,10 +11,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cluster import Cluster
-from etcdctl import etcdctl, retry_etcdctl
-from forms import slow
-from member import READY, WAIT_SECONDS_MAX
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, retry_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import READY, WAIT_SECONDS_MAX
 
 LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
 FLAGS = ['--election-timeout', '500', '--heartbeat-interval', '50', '--strict-reconfig-check=false']

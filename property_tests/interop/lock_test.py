@@ -14,12 +14,11 @@ import unittest
 
 import grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import PATIENCE, etcdctl, start_etcdctl, start_watch  # noqa: E402
-from member import Member  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.etcdctl import PATIENCE, etcdctl, start_etcdctl, start_watch
+from property_tests.interop.member import Member
 
 PROGRAM = os.path.abspath(sys.argv[1])
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 
 def messages(folder, *names):

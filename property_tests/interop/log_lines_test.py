@@ -13,7 +13,8 @@ import unittest
 from pathlib import Path
 
 import grpc
-from member import START_SECONDS_MAX, Member, environment
+
+from property_tests.interop.member import START_SECONDS_MAX, Member, environment
 
 
 class LogLinesTest(unittest.TestCase):

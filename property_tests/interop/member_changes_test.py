@@ -14,9 +14,8 @@ import time
 import unittest
 import urllib.request
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import etcdctl, etcdctl_error  # noqa: E402
-from member import Member, ServerProcess, environment  # noqa: E402
+from property_tests.interop.etcdctl import etcdctl, etcdctl_error
+from property_tests.interop.member import Member, ServerProcess, environment
 
 PROGRAM = os.path.abspath(sys.argv[1])
 HEALTHY_SECONDS = 6  # connections must have stood for five before a voter is added or removed

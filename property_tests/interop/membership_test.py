@@ -16,10 +16,9 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster, Drive  # noqa: E402
-from etcdctl import etcdctl, etcdctl_error, retry_etcdctl  # noqa: E402
-from member import free_port, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster, Drive
+from property_tests.interop.etcdctl import etcdctl, etcdctl_error, retry_etcdctl
+from property_tests.interop.member import free_port, wait_until
 
 LOCKSTEP, PROGRAM = (os.path.abspath(path) for path in sys.argv[1:3])
 SECONDS = int(sys.argv[3]) if len(sys.argv) > 3 else 35

@@ -15,10 +15,10 @@ import unittest
 from collections.abc import Callable
 from typing import NamedTuple
 
-from cluster import Cluster
-from member import retry
-from metric_shapes import Family, parse
-from metric_workload import FLAGS, TIMEOUT, Workload
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.member import retry
+from property_tests.interop.metric_shapes import Family, parse
+from property_tests.interop.metric_workload import FLAGS, TIMEOUT, Workload
 
 Check = Callable[[float, float], bool]  # compares our value with etcd's
 

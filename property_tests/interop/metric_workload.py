@@ -9,10 +9,11 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import grpc
-from cluster import Cluster
 from etcd3 import etcdrpc as pb
-from member import wait_until
-from metric_shapes import parse
+
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.member import wait_until
+from property_tests.interop.metric_shapes import parse
 
 TIMEOUT = 60.0
 # The long election timeout keeps one leader on a busy machine. Without the strict check, members may change at once.

@@ -18,11 +18,10 @@ from pathlib import Path
 import grpc
 from etcd3 import etcdrpc
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from forms import only_if  # noqa: E402  # pylint: disable=wrong-import-position
-from member import Member, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
-from metric_shapes import parse, shapes  # noqa: E402  # pylint: disable=wrong-import-position
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.forms import only_if
+from property_tests.interop.member import Member, wait_until
+from property_tests.interop.metric_shapes import parse, shapes
 
 RECORDED = Path(__file__).resolve().parent / 'etcd_metrics.txt'
 PATIENCE = 60.0

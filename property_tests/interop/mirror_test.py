@@ -8,9 +8,8 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import etcdctl, start_etcdctl, start_watch  # noqa: E402
-from member import Member  # noqa: E402
+from property_tests.interop.etcdctl import etcdctl, start_etcdctl, start_watch
+from property_tests.interop.member import Member
 
 OURS = os.path.abspath(sys.argv[1])
 ETCD = os.path.abspath(sys.argv[2]) if len(sys.argv) > 2 else None

@@ -13,10 +13,9 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, etcdctl, leader_of, wait_for  # noqa: E402
-from member import free_port, retry, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import PATIENCE, etcdctl, leader_of, wait_for
+from property_tests.interop.member import free_port, retry, wait_until
 
 LOCKSTEPD = os.path.abspath(sys.argv[1])
 MOVED = 'm2'

@@ -11,10 +11,9 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import Lines, leader_of, wait_for  # noqa: E402
-from member import wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import Lines, leader_of, wait_for
+from property_tests.interop.member import wait_until
 
 SERVER = os.path.abspath(sys.argv[1])
 TTL_SECONDS = 4

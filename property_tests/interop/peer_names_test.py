@@ -10,10 +10,9 @@ import subprocess
 import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificate_test import OWN, PROGRAMS, ServerTest, responds  # noqa: E402
-from nameserver import NameServer, be_the_only_one, enter_network  # noqa: E402
-from x509_builder import names  # noqa: E402
+from property_tests.interop.certificate_test import OWN, PROGRAMS, ServerTest, responds
+from property_tests.interop.nameserver import NameServer, be_the_only_one, enter_network
+from property_tests.interop.x509_builder import names
 
 HOSTS = b'''127.0.0.1 localhost
 127.0.0.2 node a.alias.test # a.comment.test

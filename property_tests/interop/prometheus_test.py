@@ -17,10 +17,9 @@ from collections.abc import Callable
 
 import etcd3
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, etcdctl, leader_of, start_watch, wait_for  # noqa: E402
-from member import ServerProcess, free_port, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import PATIENCE, etcdctl, leader_of, start_watch, wait_for
+from property_tests.interop.member import ServerProcess, free_port, wait_until
 
 LOCKSTEPD, PROMETHEUS = (os.path.abspath(path) for path in sys.argv[1:3])
 

@@ -12,10 +12,9 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, retry_etcdctl, start_watch, wait_for  # noqa: E402
-from member import ServerProcess, free_port, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, retry_etcdctl, start_watch, wait_for
+from property_tests.interop.member import ServerProcess, free_port, wait_until
 
 LOCKSTEPD, PAGE = (os.path.abspath(path) for path in sys.argv[1:3])
 ETCD = os.path.abspath(sys.argv[3]) if len(sys.argv) > 3 else None

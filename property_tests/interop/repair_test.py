@@ -26,10 +26,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from cluster import Cluster, Drive  # noqa: E402  # pylint: disable=wrong-import-position
-from forms import slow  # noqa: E402
-from member import wait_until  # noqa: E402  # pylint: disable=wrong-import-position
+from property_tests.interop.cluster import Cluster, Drive
+from property_tests.interop.forms import slow
+from property_tests.interop.member import wait_until
 
 LOCKSTEPD, LOCKSTEP = (str(Path(argument).resolve()) for argument in sys.argv[1:3])
 CORRUPTIONS, WIPES, SEED, MEGABYTES = [int(number) for number in sys.argv[3:]] + [2, 1, 1, 0][len(sys.argv) - 3:]

@@ -14,13 +14,13 @@ from typing import Any
 
 import etcd3
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, wait_for  # noqa: E402
-from member import Member, environment  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, wait_for
+from property_tests.interop.member import Member, environment
 
 LOCKSTEPD, LOCKSTEP = (os.path.abspath(path) for path in sys.argv[1:3])
-SAMPLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../traces/formats')
+SAMPLES = str(ROOT / 'traces/formats')
 PATIENCE = 120
 
 

@@ -14,8 +14,7 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster, Drive  # noqa: E402
+from property_tests.interop.cluster import Cluster, Drive
 
 LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:3])
 SECONDS = 14

@@ -16,11 +16,10 @@ import time
 import unittest
 from collections.abc import Iterator
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, start_watch, wait_for  # noqa: E402
-from forms import slow  # noqa: E402
-from member import Member, environment  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, start_watch, wait_for
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member, environment
 
 LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:3])
 VECTORS = os.path.dirname(os.path.abspath(sys.argv[3]))

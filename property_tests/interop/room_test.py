@@ -9,10 +9,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from etcdctl import etcdctl, run_etcdctl, wait_for  # noqa: E402  # pylint: disable=wrong-import-position
-from member import Member, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, run_etcdctl, wait_for
+from property_tests.interop.member import Member, wait_until
 
 PROGRAM = str(Path(sys.argv[1]).resolve())
 PAGE = 4096

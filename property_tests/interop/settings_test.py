@@ -17,10 +17,9 @@ import tempfile
 import unittest
 from collections.abc import Iterator, Mapping
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from forms import only_if  # noqa: E402
-from member import READY, ServerProcess, environment, free_port  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.forms import only_if
+from property_tests.interop.member import READY, ServerProcess, environment, free_port
 
 IS_ETCD = len(sys.argv) > 2
 PROGRAM = os.path.abspath(sys.argv[2 if IS_ETCD else 1])

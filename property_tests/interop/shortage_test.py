@@ -16,12 +16,11 @@ import tempfile
 import unittest
 from typing import Any, List, Optional, Tuple
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import leader_of, wait_for  # noqa: E402
-from forms import slow  # noqa: E402
-from member import Member, environment, free_port, wait_until  # noqa: E402
-from mounts import IN_NAMESPACE, enter_namespace, fill, mounted  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import leader_of, wait_for
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member, environment, free_port, wait_until
+from property_tests.interop.mounts import IN_NAMESPACE, enter_namespace, fill, mounted
 
 PROGRAM = os.path.abspath(sys.argv[1])
 MEGABYTES = int(sys.argv[2]) if len(sys.argv) > 2 else 32

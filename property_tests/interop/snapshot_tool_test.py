@@ -14,10 +14,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from etcdctl import etcdctl, run_etcdctl  # noqa: E402
-from member import START_SECONDS_MAX, Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.etcdctl import etcdctl, run_etcdctl
+from property_tests.interop.member import START_SECONDS_MAX, Member, ServerProcess, environment, free_port, wait_until
 
 LOCKSTEPD, LOCKSTEP = (os.path.abspath(path) for path in sys.argv[1:3])
 

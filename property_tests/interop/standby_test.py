@@ -22,17 +22,17 @@ from typing import Any
 import etcd3.etcdrpc as rpc
 import grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, leader_of, retry_etcdctl, start_etcdctl, start_watch  # noqa: E402
-from forms import only_if, slow  # noqa: E402
-from member import ServerProcess, environment, free_port, metric, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, leader_of, retry_etcdctl, start_etcdctl, start_watch
+from property_tests.interop.forms import only_if, slow
+from property_tests.interop.member import ServerProcess, environment, free_port, metric, wait_until
 
 LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDUTL = LOCKSTEP if SOURCE == LOCKSTEPD else os.path.join(os.path.dirname(SOURCE), 'etcdutl')
 SOURCE_VERSION = subprocess.run([SOURCE, '--version'], stdout=subprocess.PIPE, text=True, check=True).stdout
-MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../docs/replace-etcd/standby.md')
+MANUAL = str(ROOT / 'docs/replace-etcd/standby.md')
 
 
 def run(*command: str) -> 'subprocess.CompletedProcess[str]':

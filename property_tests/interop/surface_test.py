@@ -18,9 +18,8 @@ import urllib.error
 import urllib.request
 from collections.abc import Iterator
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from member import Member, environment  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.member import Member, environment
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TABLE = os.path.join(HERE, 'surface.txt')

@@ -15,9 +15,8 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster, Drive  # noqa: E402
-from member import metric, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster, Drive
+from property_tests.interop.member import metric, wait_until
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
 SWAPS = int(sys.argv[4])

@@ -14,12 +14,11 @@ import unittest
 import etcd3
 import grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, etcdctl_error, retry_etcdctl  # noqa: E402
-from forms import slow  # noqa: E402
-from member import wait_until  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl, etcdctl_error, retry_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import wait_until
 
 PROGRAM = os.path.abspath(sys.argv[1])
 HTTPS = ('https', 'https')

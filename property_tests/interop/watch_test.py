@@ -9,10 +9,9 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster  # noqa: E402
-from etcdctl import Lines, etcdctl, leader_of, start_watch, wait_for  # noqa: E402
-from member import Member, metric, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import Lines, etcdctl, leader_of, start_watch, wait_for
+from property_tests.interop.member import Member, metric, wait_until
 
 PROGRAM = os.path.abspath(sys.argv[1])
 

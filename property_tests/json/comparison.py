@@ -21,8 +21,8 @@ from google.protobuf import descriptor_pb2, descriptor_pool, json_format, messag
 # These register the types that the messages import.
 from google.protobuf import any_pb2, duration_pb2, empty_pb2, field_mask_pb2, struct_pb2, timestamp_pb2, wrappers_pb2  # noqa: F401
 
-from bodies import RELEASED_MASKS, WELL_KNOWN, Bodies, Descriptor
-from lenient import standard_json, standard_message
+from property_tests.json.bodies import RELEASED_MASKS, WELL_KNOWN, Bodies, Descriptor
+from property_tests.json.lenient import standard_json, standard_message
 
 TYPES = ['json_test.Fields'] * 14 + ['json_test.Old'] * 2 + [WELL_KNOWN + name for name in ('Any', 'Value', 'Timestamp', 'Duration')]
 POOL = descriptor_pool.Default()

@@ -9,8 +9,10 @@ import sys
 import tempfile
 from pathlib import Path
 
+from property_tests import ROOT
+
 HERE = Path(__file__).resolve().parent
-PROTOS = HERE.parents[1] / 'core/node/gateway'
+PROTOS = ROOT / 'core/node/gateway'
 
 
 def main(folder: Path, pipe: str, protoc: str, *more: str) -> int:

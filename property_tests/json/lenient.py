@@ -5,7 +5,7 @@ from typing import Any
 
 from google.protobuf import json_format, message_factory
 
-from bodies import BOOL, DOUBLE, ENUM, FLOAT, WELL_KNOWN, Descriptor, Field
+from property_tests.json.bodies import BOOL, DOUBLE, ENUM, FLOAT, WELL_KNOWN, Descriptor, Field
 
 TOKEN = re.compile(r'''"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[\w$+.-]+|[^ \t\r\n]''', re.DOTALL)
 FLOAT_MAX = float.fromhex('0x1.fffffep127')

@@ -7,6 +7,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from property_tests import ROOT
+
 HERE = Path(__file__).resolve().parent
 KERNEL_METAPACKAGE = 'linux-image-cloud-amd64'
 GUEST_PACKAGES = ('busybox-static', 'containerd', 'runc', 'containernetworking-plugins')
@@ -75,7 +77,7 @@ def add_lockstep(build: Path, root: Path) -> None:
     # A separate folder leaves the image in the build directory alone.
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, 'apps').symlink_to(build / 'apps')
-        archive = run(sys.executable, HERE.parents[1] / 'apps/packages/make_image.py', 'archive', folder, 'x86_64', '/', 'strip')
+        archive = run(sys.executable, ROOT / 'apps/packages/make_image.py', 'archive', folder, 'x86_64', '/', 'strip')
         copy(Path(archive), root / 'images/lockstep.tar')
         for path in ('usr/local/bin/lockstepd', 'usr/local/bin/lockstep'):
             install(Path(folder, 'image-root', path), root, path)

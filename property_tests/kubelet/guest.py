@@ -2,13 +2,11 @@
 import base64
 import shlex
 import socket
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'interop'))
-from member import ServerProcess  # noqa: E402
+from property_tests.interop.member import ServerProcess
 
 QEMU = 'qemu-system-x86_64'
 TIMEOUT_SECONDS = 600

@@ -19,13 +19,14 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from disk import ETCD_TAG, HOST_PROGRAMS, DownloadError, download_packages, make_disk, run
-from guest import QEMU, boot
-from node import ADDRESS, MANIFESTS, Node
-from static_pods import static_pods
+from property_tests import ROOT
+from property_tests.kubelet.disk import ETCD_TAG, HOST_PROGRAMS, DownloadError, download_packages, make_disk, run
+from property_tests.kubelet.guest import QEMU, boot
+from property_tests.kubelet.node import ADDRESS, MANIFESTS, Node
+from property_tests.kubelet.static_pods import static_pods
 
 BUILD, FAULTY, ETCD_TOOLS = (Path(word).resolve() for word in sys.argv[1:4])
-MANUAL = Path(__file__).resolve().parents[2] / 'docs/replace-etcd/kubernetes.md'
+MANUAL = ROOT / 'docs/replace-etcd/kubernetes.md'
 ETCD_MANIFEST = f'{MANIFESTS}/etcd.yaml'
 LOCKSTEP_REPOSITORY = 'example.org/lockstep/etcd'
 INTERNAL, UNAVAILABLE = 13, 14

@@ -1,15 +1,11 @@
 """A Kubernetes node in the guest: containerd, and a kubelet that runs static pods without an API server."""
 import json
-import sys
 from collections.abc import Callable
 from ipaddress import IPv4Address, IPv4Network
-from pathlib import Path
 from typing import Any
 
-from guest import TIMEOUT_SECONDS, Guest
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'interop'))
-from member import wait_until  # noqa: E402
+from property_tests.interop.member import wait_until
+from property_tests.kubelet.guest import TIMEOUT_SECONDS, Guest
 
 NAME = 'cp1'
 # These addresses exist only in the guest. The node has the one that the manual's commands use.

@@ -2,12 +2,10 @@
 """Tests of clang_tidy.py: a new file is read with the flags of its target, and only what is said of new files counts."""
 import json
 import os
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from clang_tidy import Target, check, read_targets, target_of, together  # noqa: E402
+from clang_tidy import Target, check, read_targets, target_of, together
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..')
 

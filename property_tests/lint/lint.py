@@ -24,6 +24,7 @@ LINE_LENGTH = 140
 # Those of Debian 12. Other versions have other rules, which must not fail a correct tree.
 LINTER_VERSIONS = {'flake8': '5.0', 'mypy': '1.0'}
 RELEASED_COPY = re.compile(r'property_tests/released/[0-9a-f]{7,40}/')  # these never change
+PACKAGE = re.compile(r'apps/|property_tests/(?!lint/|tidy/)')  # these import modules by their paths from the root
 TEXTS = ('.build', '.cc', '.css', '.h', '.html', '.js', '.json', '.md', '.mjs', '.proto', '.py', '.sh', '.txt')
 
 
@@ -80,15 +81,15 @@ def check_python(root: str, paths: list[str]) -> list[str]:
 
 
 def check_types(root: str, paths: list[str]) -> list[str]:
-    """Folder by folder: a program's neighbours are its modules, and another folder may have some of the same names."""
+    """Those of PACKAGE in one run. Elsewhere a script's neighbours are its modules, and another folder may have some of the same names."""
     command = [*python_module('mypy'), '--strict', '--allow-untyped-calls', '--ignore-missing-imports', '--follow-imports=silent',
                '--disable-error-code=import',  # --ignore-missing-imports does not cover protobuf, for which mypy knows of stubs
-               '--config-file=', '--no-error-summary', f'--cache-dir={os.path.join(root, "build", "mypy")}']
-    findings = []
-    for folder in sorted({os.path.dirname(path) for path in paths}):
-        names = [os.path.basename(path) for path in paths if os.path.dirname(path) == folder]
-        findings += [f'in {folder}: {said}' for said in run(command + names, os.path.join(root, folder))]
-    return findings
+               '--explicit-package-bases', '--config-file=', '--no-error-summary', f'--cache-dir={os.path.join(root, "build", "mypy")}']
+    by_folder: dict[str, list[str]] = {}
+    for path in paths:
+        folder = os.curdir if PACKAGE.match(path) else os.path.dirname(path)
+        by_folder.setdefault(folder, []).append(os.path.relpath(path, folder or os.curdir))
+    return [f'in {folder}: {said}' for folder, names in by_folder.items() for said in run(command + names, os.path.join(root, folder))]
 
 
 def missing_linters() -> list[str]:

@@ -6,9 +6,8 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lint import SKIPPED, missing_linters  # noqa: E402
-from new_files import NoHistory, changed_files, new_files  # noqa: E402
+from lint import SKIPPED, missing_linters
+from new_files import NoHistory, changed_files, new_files
 
 PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'lint.py')
 ROOT = os.path.join(os.path.dirname(PROGRAM), '..', '..')

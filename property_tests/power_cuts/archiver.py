@@ -7,11 +7,11 @@ import http.client
 import re
 import shutil
 
-from kernel import run
-from member import free_port, metric
-from members import Node
-from rig import IN_RECOVERY, Command, DataLoss, Rig
-from writer import Writer, write_history
+from property_tests.interop.member import free_port, metric
+from property_tests.power_cuts.kernel import run
+from property_tests.power_cuts.members import Node
+from property_tests.power_cuts.rig import IN_RECOVERY, Command, DataLoss, Rig
+from property_tests.power_cuts.writer import Writer, write_history
 
 TARGETS = {
     'cuts at the open log file': r'/log-[\d-]+\.part$',

@@ -16,7 +16,7 @@ from collections import defaultdict
 from multiprocessing.connection import Connection, Pipe
 from pathlib import Path
 
-from disk import BLOCK_BYTES, DISK_BYTES, SECTOR_BYTES, WRITE_BYTES_MAX, Disk
+from property_tests.power_cuts.disk import BLOCK_BYTES, DISK_BYTES, SECTOR_BYTES, WRITE_BYTES_MAX, Disk
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 ROOT_NODE = 1

@@ -4,10 +4,10 @@ import json
 import shutil
 import unittest
 
-from etcdctl import etcdctl
-from members import Members, Node
-from rig import IN_RECOVERY, DataLoss, Rig
-from writer import Writer, write_history
+from property_tests.interop.etcdctl import etcdctl
+from property_tests.power_cuts.members import Members, Node
+from property_tests.power_cuts.rig import IN_RECOVERY, DataLoss, Rig
+from property_tests.power_cuts.writer import Writer, write_history
 
 IN_IMPORT = 'cuts that left an unfinished import'
 

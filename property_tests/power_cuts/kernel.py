@@ -6,8 +6,8 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
-from disk_server import LIBC
-from member import WAIT_SECONDS_MAX, environment, wait_until
+from property_tests.interop.member import WAIT_SECONDS_MAX, environment, wait_until
+from property_tests.power_cuts.disk_server import LIBC
 
 # A new disk contains zeros, and does not support discards.
 MKFS_FLAGS = {

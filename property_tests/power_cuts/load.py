@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
-from members import Members, Node, Rejected, Unavailable, encoded
-from rig import IN_RECOVERY, DataLoss, Rig
-from writer import Writer
+from property_tests.power_cuts.members import Members, Node, Rejected, Unavailable, encoded
+from property_tests.power_cuts.rig import IN_RECOVERY, DataLoss, Rig
+from property_tests.power_cuts.writer import Writer
 
 IN_FIRST_START = 'cuts in a first start'
 AFTER_TRUNCATION = 'cuts after a truncation of the WAL'

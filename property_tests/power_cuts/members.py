@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from kernel import run
-from member import READY, WAIT_SECONDS_MAX
-from rig import IN_RECOVERY, Command, DataLoss, PowerIsOff, Rig
+from property_tests.interop.member import READY, WAIT_SECONDS_MAX
+from property_tests.power_cuts.kernel import run
+from property_tests.power_cuts.rig import IN_RECOVERY, Command, DataLoss, PowerIsOff, Rig
 
 # The released data has these names and ports, and each peer port is one higher. They are free in the test's network namespace.
 CLIENT_PORTS = {'a': 31379, 'b': 32379, 'c': 33379}

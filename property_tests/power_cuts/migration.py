@@ -6,15 +6,14 @@ volume and raises the version of the store (docs/formats/store.md).
 import json
 import lzma
 import re
-from pathlib import Path
 
-from kernel import run
-from member import metric
-from members import Members, Node
-from rig import IN_RECOVERY, Rig
-from writer import Writer
+from property_tests import ROOT
+from property_tests.interop.member import metric
+from property_tests.power_cuts.kernel import run
+from property_tests.power_cuts.members import Members, Node
+from property_tests.power_cuts.rig import IN_RECOVERY, Rig
+from property_tests.power_cuts.writer import Writer
 
-ROOT = Path(__file__).resolve().parents[2]
 NEWEST_LEVEL = max(map(int, re.findall(r'= (\d+),', (ROOT / 'core/node/level_list.h').read_text(encoding='utf-8'))))
 VERSION_WITH_VOLUMES = 3
 BEFORE_LEVEL = 'cuts before all members had the new level'

@@ -11,10 +11,10 @@ from collections import defaultdict
 from contextlib import suppress
 from typing import Any
 
-from demo import make_token
-from kernel import run
-from members import Members, Unavailable
-from rig import IN_RECOVERY, DataLoss, Rig
+from apps.examples.orders.demo import make_token
+from property_tests.power_cuts.kernel import run
+from property_tests.power_cuts.members import Members, Unavailable
+from property_tests.power_cuts.rig import IN_RECOVERY, DataLoss, Rig
 
 IN_ORDERS = 'cuts among orders'
 REPEATED = 'repeated deliveries'

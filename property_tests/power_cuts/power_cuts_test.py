@@ -15,17 +15,15 @@ from contextlib import contextmanager
 from functools import cache, partial
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / 'interop'))
-sys.path.append(str(Path(__file__).resolve().parents[2] / 'apps/examples/orders'))
-from archiver import cut_archiver  # noqa: E402
-from etcd_import import cut_imports  # noqa: E402
-from kernel import MKFS_FLAGS, CommandFailed  # noqa: E402
-from load import cut_first_starts, cut_under_load  # noqa: E402
-from migration import cut_migrations  # noqa: E402
-from nameserver import enter_network  # noqa: E402
-from outbox import cut_outbox  # noqa: E402
-from restore import cut_restores  # noqa: E402
-from rig import DataLoss, ProcessFailed, Programs, Rig  # noqa: E402
+from property_tests.interop.nameserver import enter_network
+from property_tests.power_cuts.archiver import cut_archiver
+from property_tests.power_cuts.etcd_import import cut_imports
+from property_tests.power_cuts.kernel import MKFS_FLAGS, CommandFailed
+from property_tests.power_cuts.load import cut_first_starts, cut_under_load
+from property_tests.power_cuts.migration import cut_migrations
+from property_tests.power_cuts.outbox import cut_outbox
+from property_tests.power_cuts.restore import cut_restores
+from property_tests.power_cuts.rig import DataLoss, ProcessFailed, Programs, Rig
 
 SCENARIOS: dict[str, Callable[[Rig], None]] = {
     'first_start': cut_first_starts,

@@ -3,11 +3,11 @@
 A restore that has reported success must be complete. An interrupted one is complete too, or has stored nothing, or leaves a directory
 that a member refuses. A member must never serve a part of the backup.
 """
-from kernel import run
-from member import READY
-from members import Members, Node
-from rig import IN_RECOVERY, Command, DataLoss, Rig
-from writer import write_history
+from property_tests.interop.member import READY
+from property_tests.power_cuts.kernel import run
+from property_tests.power_cuts.members import Members, Node
+from property_tests.power_cuts.rig import IN_RECOVERY, Command, DataLoss, Rig
+from property_tests.power_cuts.writer import write_history
 
 IN_RESTORE = 'cuts that left an unfinished restore'
 

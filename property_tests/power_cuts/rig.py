@@ -20,9 +20,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from disk_server import DiskServer
-from kernel import FileSystem, awaited_files, run
-from member import LOG_TAIL_LENGTH, ServerProcess, wait_until
+from property_tests.interop.member import LOG_TAIL_LENGTH, ServerProcess, wait_until
+from property_tests.power_cuts.disk_server import DiskServer
+from property_tests.power_cuts.kernel import FileSystem, awaited_files, run
 
 Command = Sequence[str | Path]
 IN_RECOVERY = 'cuts in a recovery'

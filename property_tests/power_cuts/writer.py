@@ -2,8 +2,8 @@
 import random
 from typing import NamedTuple
 
-from members import Node, Unavailable, encoded
-from rig import DataLoss, Rig
+from property_tests.power_cuts.members import Node, Unavailable, encoded
+from property_tests.power_cuts.rig import DataLoss, Rig
 
 KEY_COUNT = 24
 SMALL_VALUE_BYTES = 400  # Such a value stays in SQLite, and one of 512 bytes or more goes into a volume.

@@ -15,12 +15,10 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'apps/examples/orders'))
-from demo import Payments  # noqa: E402
-from etcdctl import etcdctl  # noqa: E402
-from member import Member, ServerProcess, wait_until  # noqa: E402
-from nameserver import enter_network  # noqa: E402
+from apps.examples.orders.demo import Payments
+from property_tests.interop.etcdctl import etcdctl
+from property_tests.interop.member import Member, ServerProcess, wait_until
+from property_tests.interop.nameserver import enter_network
 
 DATA, LOCKSTEPD, LOCKSTEP, QUEUED, COUNTERD, ORDERSD = (Path(path).resolve() for path in sys.argv[1:])
 # The client ports of a, b and c. Each peer port is one higher, and is stored in the data.

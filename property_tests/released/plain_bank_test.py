@@ -3,23 +3,21 @@
 
 usage: plain_bank_test.py BANKD BANK [ROUNDS [SEED]]
 """
-import os
 import sys
 import unittest
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'interop'))
-import bank_test  # noqa: E402
+from property_tests.interop import bank_test
 
 
-class PlainMember(bank_test.BankMember):  # type: ignore[misc]
+class PlainMember(bank_test.BankMember):
     def command(self) -> list[str]:
         peers = ','.join(f'{n}=127.0.0.1:{port}' for n, port in enumerate(self.ports, 1))
         return [bank_test.BANKD, '--id', str(self.number), '--listen', f'127.0.0.1:{self.client_port}', '--peers', peers,
                 '--data-dir', self.data_directory]
 
 
-class PlainTeller(bank_test.Teller):  # type: ignore[misc]
+class PlainTeller(bank_test.Teller):
     def text(self, channels: Any, method: str, request: str) -> str:
         return str(self.ask(channels, f'/bank.Bank/{method}', request.encode()).decode())
 
@@ -33,7 +31,7 @@ class PlainTeller(bank_test.Teller):  # type: ignore[misc]
         return self.text(channels, 'Read', '')
 
 
-class PlainBank(bank_test.Bank):  # type: ignore[misc]
+class PlainBank(bank_test.Bank):
     member_type, teller_type = PlainMember, PlainTeller
     stopped_code = 0
     overdrawn = 'bank: no: alice has 70, which is less than 71\n'

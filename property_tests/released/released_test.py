@@ -16,13 +16,13 @@ from pathlib import Path
 
 import grpc
 
+from apps.examples.orders.demo import Payments, make_token
+from apps.packages import make_packages
+from property_tests import ROOT
+from property_tests.interop.forms import IS_SHORT
+from property_tests.interop.member import Member, ServerProcess, free_port
+
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path[:0] = [str(ROOT / folder) for folder in ('apps/packages', 'apps/examples/orders', 'property_tests/interop')]
-import make_packages  # noqa: E402
-from demo import Payments, make_token  # noqa: E402
-from forms import IS_SHORT  # noqa: E402
-from member import Member, ServerProcess, free_port  # noqa: E402
 
 BUILD, VERSION, COMPILER = sys.argv[1:4]
 RELEASES = ('1778173', 'a10446b', 'bbeee1ff', 'd22e892d', 'c1a1efbd')
@@ -107,7 +107,7 @@ class Released(unittest.TestCase):
 
     def check_seats(self, program: str) -> None:
         address = f'127.0.0.1:{free_port()}'
-        command = [self.project / program, '1', address, f'1=127.0.0.1:{free_port()}', self.project / 'seats.data']
+        command: list[str | Path] = [self.project / program, '1', address, f'1=127.0.0.1:{free_port()}', self.project / 'seats.data']
         self.enterContext(ServerProcess(command)).wait_for_log()
         with grpc.insecure_channel(address) as channel:
             channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', timeout=TIMEOUT_SECONDS)
@@ -144,7 +144,7 @@ class LowLevel(Released):
         # The bank's unit tests use these files of the tree, which no package has.
         (self.project / 'property_tests').mkdir()
         for name in ('property.h', 'test_main.cc'):
-            shutil.copy(HERE.parent / name, self.project / 'property_tests')
+            shutil.copy(ROOT / 'property_tests' / name, self.project / 'property_tests')
         self.build_and_check('meson', 'setup', 'build')
         self.check_seats('build/seatsd')
         self.output(sys.executable, HERE / 'plain_bank_test.py', self.project / 'build/bankd', self.project / 'build/bank', '3')

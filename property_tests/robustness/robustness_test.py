@@ -14,9 +14,9 @@ import unittest
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+from property_tests.interop.certificates import Authority
+
 SOURCE = Path(__file__).resolve().parent
-sys.path.insert(0, str(SOURCE.parent / 'interop'))
-from certificates import Authority  # noqa: E402
 
 TRAFFICS = ('EtcdPut', 'EtcdPutDeleteLease', 'EtcdDelete', 'Kubernetes', 'KubernetesCreateDelete', 'LargeValues')
 FAULTS = ('Kill', 'MemberReplace', 'Blackhole', 'BlackholeLong', 'Delay', 'Drop',

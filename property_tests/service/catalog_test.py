@@ -13,13 +13,11 @@ import sys
 import tempfile
 import unittest
 import urllib.request
-from pathlib import Path
 
 import grpc
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'interop'))
-from cluster import Cluster  # noqa: E402
-from member import WAIT_SECONDS_MAX, metric, wait_until  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.member import WAIT_SECONDS_MAX, metric, wait_until
 
 OLD, NEW = sys.argv[1:3]
 Metadata = list[tuple[str, str]]

@@ -19,13 +19,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from kubelet import GATEWAY, Kubelet
-from rig import ROOT, run, wait_until
-
-sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-from certificates import Authority  # noqa: E402
-from member import Member, ServerProcess, retry  # noqa: E402
-from nameserver import enter_network  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.certificates import Authority
+from property_tests.interop.member import Member, ServerProcess, retry
+from property_tests.interop.nameserver import enter_network
+from property_tests.service.kubelet import GATEWAY, Kubelet
+from property_tests.service.rig import run, wait_until
 
 LOCKSTEP, LOCKSTEPD, QUEUED = (os.path.abspath(path) for path in sys.argv[1:4])
 NAMESPACE = 'shop'

@@ -12,9 +12,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from rig import run, wait_until
-from forms import slow
-from member import ServerProcess
+from property_tests.interop.forms import slow
+from property_tests.interop.member import ServerProcess
+from property_tests.service.rig import run, wait_until
 
 COUNTERD, LOCKSTEPD = (Path(path).resolve() for path in sys.argv[1:3])
 
@@ -32,7 +32,7 @@ class DevTest(unittest.TestCase):
 
     def start(self, program: Path, *arguments: str | Path, **variables: str) -> None:
         log = self.enterContext(tempfile.NamedTemporaryFile())
-        command = [program, 'dev', '--port=0', *arguments]
+        command = [str(program), 'dev', '--port=0', *arguments]
         self.dev = self.enterContext(ServerProcess(command, log.name, variables={'TMPDIR': str(self.folder), **variables}))
         self.dev.wait_for_log('Ctrl-C')
 
@@ -53,7 +53,7 @@ class DevTest(unittest.TestCase):
         self.assertEqual([is_running(pid) for pid in self.pids()], [False] * 4)
         self.assertEqual(list(self.folder.iterdir()), [])
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_directory_keeps_its_data_and_members_die_with_their_parent(self) -> None:
         for count in (1, 2):
             self.start(COUNTERD, '--data-dir', self.folder / 'a b', '--', '--log-level', 'error')
@@ -61,7 +61,7 @@ class DevTest(unittest.TestCase):
             self.dev.stop(signal.SIGKILL)
             wait_until(lambda: not any(map(is_running, self.pids())), 'the end of the members')
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_lockstepd_ignores_the_variables_of_a_real_member(self) -> None:
         self.start(LOCKSTEPD, ETCD_DATA_DIR=str(self.folder / 'real'), ETCD_CONFIG_FILE=str(self.folder / 'real.yml'))
         self.assertEqual(self.first_call(), 'OK')

@@ -16,11 +16,10 @@ from typing import Any
 
 import grpc
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from member import environment, metric, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.member import environment, metric, wait_until
 
 QUEUED, JOBS_SIM, PLANTED_SIM, QUEUED_2, QUEUE_2_SIM, LOCKSTEP = sys.argv[1:7]
 GOLDEN = ROOT / 'traces/formats/service-history-v1.jsonl'

@@ -13,8 +13,8 @@ import sys
 import time
 from pathlib import Path
 
-from features_bench import FEATURESD, ROWS, connect, other_writes, row, started
-from rig import ServiceCluster, environment
+from property_tests.service.features_bench import FEATURESD, ROWS, connect, other_writes, row, started
+from property_tests.service.rig import ServiceCluster, environment
 
 ROWS_PER_CALL = 1000
 CALLS_AT_ONCE = 8

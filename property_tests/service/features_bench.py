@@ -15,8 +15,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from bare_grpc import Connection
-from rig import ROOT, ServiceCluster, messages_of, wait_until
+from property_tests import ROOT
+from property_tests.service.bare_grpc import Connection
+from property_tests.service.rig import ServiceCluster, messages_of, wait_until
 
 BUILD = Path(sys.argv[1])
 FEATURESD, LOCKSTEPD = BUILD / 'property_tests/service/featuresd', BUILD / 'apps/lockstepd/lockstepd'

@@ -10,8 +10,8 @@ import sys
 import tempfile
 import unittest
 
-from rig import ServiceCluster, run, wait_until
-from forms import slow
+from property_tests.interop.forms import slow
+from property_tests.service.rig import ServiceCluster, run, wait_until
 
 FEATURESD, CLIENT = sys.argv[1:3]
 
@@ -27,7 +27,7 @@ class FeaturesTest(unittest.TestCase):
     def put(self, name: str, key: str, value: str) -> None:
         self.assertNotIn('code', self.cluster.post(name, '/features.Rows/Put', {'key': key, 'value': value, 'owner': 'ann'}))
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_the_client_resumes_a_stream_and_reads_without_a_quorum(self) -> None:
         cluster = self.start(3)
         leader = cluster.leader()

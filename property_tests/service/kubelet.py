@@ -12,14 +12,12 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'interop'))
-from member import ServerProcess  # noqa: E402
+from property_tests.interop.member import ServerProcess
 
 GATEWAY = '10.9.0.1'
 HOST_NUMBERS = itertools.count(2)

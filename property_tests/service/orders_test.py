@@ -17,10 +17,10 @@ from pathlib import Path
 from typing import Any
 
 import grpc
-from rig import ROOT, ServiceCluster, messages_of, run, wait_until
 
-sys.path.insert(0, str(ROOT / 'apps/examples/orders'))
-from demo import PaymentHandler, Payments, make_token  # noqa: E402
+from apps.examples.orders.demo import PaymentHandler, Payments, make_token
+from property_tests import ROOT
+from property_tests.service.rig import ServiceCluster, messages_of, run, wait_until
 
 ORDERSD, LOCKSTEP = sys.argv[1:3]
 SECRET = b'the secret of this test, which signs its tokens'
@@ -28,12 +28,12 @@ API_KEY = 'sk-payments-41d9'
 shop: Any = messages_of(ROOT / 'apps/examples/orders/orders.proto')
 
 
-class QuietHandler(PaymentHandler):  # type: ignore[misc]
+class QuietHandler(PaymentHandler):
     def log_message(self, *_: object) -> None:
         pass
 
 
-class HeldPayments(Payments):  # type: ignore[misc]
+class HeldPayments(Payments):
     """While `responds` is clear, it charges, but keeps the response back."""
 
     def __init__(self) -> None:

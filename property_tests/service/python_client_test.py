@@ -19,13 +19,13 @@ from unittest import mock
 
 from grpc import StatusCode
 from lockstep_client import Client, Error, _stream_reader
-from rig import ROOT, ServiceCluster, messages_of, run, wait_until
 
-sys.path.insert(0, str(ROOT / 'apps/examples/orders'))
-from certificates import Authority  # noqa: E402
-from demo import Payments, make_token  # noqa: E402
-from forms import slow  # noqa: E402
-from member import Member  # noqa: E402
+from apps.examples.orders.demo import Payments, make_token
+from property_tests import ROOT
+from property_tests.interop.certificates import Authority
+from property_tests.interop.forms import slow
+from property_tests.interop.member import Member
+from property_tests.service.rig import ServiceCluster, messages_of, run, wait_until
 
 FEATURESD, ORDERSD = sys.argv[1:3]
 Row: Any = messages_of(ROOT / 'core/service/features.proto').Row
@@ -52,7 +52,7 @@ class PythonClientTest(unittest.TestCase):
         self.assertEqual(raised.exception.code(), code, raised.exception)
         self.assertRegex(raised.exception.details(), text)
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_each_write_takes_effect_once_through_five_leader_kills(self) -> None:
         cluster = self.start(3)
         acknowledged: list[list[str]] = [[] for _ in range(9)]

@@ -16,8 +16,10 @@ from unittest import mock
 import grpc
 from grpc import StatusCode
 from lockstep_client import Client, Error, _caller, _connection, _failover, _stream_reader
-from rig import ROOT, messages_of, wait_until
-from certificates import Authority
+
+from property_tests import ROOT
+from property_tests.interop.certificates import Authority
+from property_tests.service.rig import messages_of, wait_until
 
 features: Any = messages_of(ROOT / 'core/service/features.proto')
 sessions: Any = messages_of(ROOT / 'lockstep/sessions.proto')

@@ -21,13 +21,12 @@ from typing import Any
 import grpc
 from google.protobuf.wrappers_pb2 import StringValue  # type: ignore[import]
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl_error, retry_etcdctl  # noqa: E402
-from forms import slow  # noqa: E402
-from member import environment, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.certificates import Authority
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import etcdctl_error, retry_etcdctl
+from property_tests.interop.forms import slow
+from property_tests.interop.member import environment, wait_until
 
 QUEUED, QUEUED_2, LOCKSTEP = sys.argv[1:4]
 with tempfile.TemporaryDirectory() as generated:
@@ -180,7 +179,7 @@ class QueueTest(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stderr)
         self.start()
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_backup_and_restore_then_a_fourth_member_and_a_wiped_one(self) -> None:
         self.prepare(1)
         self.start()
@@ -224,7 +223,7 @@ class QueueTest(unittest.TestCase):
         self.assertEqual(sorted((take.body, take.attempt) for take in takes), [('first', 2), ('second', 1)])
         self.assertEqual(self.size('m0'), (0, 2))
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_rolling_upgrade_adds_a_method(self) -> None:
         self.prepare(3)
         self.start()
@@ -243,7 +242,7 @@ class QueueTest(unittest.TestCase):
         self.assertEqual(self.cluster.processes['m0'].wait(60), 1)
         self.assertIn('has version 2 of jobs.Queue, but this build has only version 1', self.cluster.last_words('m0'))
 
-    @slow  # type: ignore[misc]
+    @slow
     def test_a_crash_is_replayed_from_a_renewed_recording(self) -> None:
         self.prepare(3, '--flight-recorder-bytes=4MiB', '--flight-recorder-renew', '--flight-recorder-renew-interval=0s', program=QUEUED_2)
         self.start()

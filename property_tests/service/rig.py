@@ -11,10 +11,9 @@ from typing import Any
 
 import grpc
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-from cluster import Cluster  # noqa: E402
-from member import environment, wait_until  # noqa: E402
+from property_tests import ROOT
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.member import environment, wait_until
 
 __all__ = ['ROOT', 'ServiceCluster', 'environment', 'messages_of', 'run', 'wait_until']
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -31,7 +30,7 @@ def run(*command: str | Path, **variables: str) -> subprocess.CompletedProcess[s
     return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, env=environment() | variables)
 
 
-class ServiceCluster(Cluster):  # type: ignore[misc]
+class ServiceCluster(Cluster):
     def start_all(self, *names: str) -> None:
         for name in names or self.names:
             self.start(name)

@@ -16,11 +16,10 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
-from rig import ROOT, ServiceCluster, wait_until
-
-sys.path.insert(0, str(ROOT / 'property_tests/browser'))
-import chromium  # noqa: E402
-from member import ServerProcess, free_port  # noqa: E402
+from property_tests import ROOT
+from property_tests.browser import chromium
+from property_tests.interop.member import ServerProcess, free_port
+from property_tests.service.rig import ServiceCluster, wait_until
 
 COUNTERD = sys.argv[1]
 EXAMPLE = ROOT / 'apps/examples/counter'
@@ -121,7 +120,7 @@ class FailoverTest(unittest.TestCase):
     def test_browser(self) -> None:
         port = free_port()
         self.start_cluster(f'--cors=http://127.0.0.1:{port}')
-        serve = [sys.executable, '-um', 'http.server', '--bind', '127.0.0.1', '--directory', EXAMPLE / 'browser', str(port)]
+        serve = [sys.executable, '-um', 'http.server', '--bind', '127.0.0.1', '--directory', str(EXAMPLE / 'browser'), str(port)]
         self.enterContext(ServerProcess(serve, self.directory / 'site.log')).wait_for_log('Serving HTTP')
         browser = self.enterContext(chromium.Chromium())
         url = f'http://127.0.0.1:{port}/?endpoints={self.cluster.endpoints}'

@@ -12,11 +12,10 @@ import unittest
 from pathlib import Path
 
 import grpc
-from rig import ROOT, ServiceCluster, wait_until
 
-sys.path.insert(0, str(ROOT / 'property_tests/browser'))
-import chromium  # noqa: E402
-from member import ServerProcess, free_port  # noqa: E402
+from property_tests.browser import chromium
+from property_tests.interop.member import ServerProcess, free_port
+from property_tests.service.rig import ServiceCluster, wait_until
 
 COUNTERD = sys.argv[1]
 INCREMENT = '/counter.Counters/Increment'

@@ -1,12 +1,9 @@
 #!/usr/bin/python3
 """Tests of citations.py: what leads nowhere is found, and what other books are cited for is not."""
-import os
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import citations  # noqa: E402
-from source import Source  # noqa: E402
+import citations
+from source import Source
 
 CONTRACT = [
     Source('docs/etcd/watch.md', '# Watch\n\n## 4. Watch\n\n### 4.1 Create request\n\n### 4.2 Cancel and progress\n'),

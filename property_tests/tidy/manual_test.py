@@ -53,7 +53,8 @@ class Manual(unittest.TestCase):
 
     def test_the_scoreboard_counts_the_planted_bugs(self) -> None:
         count = len(list(ROOT.glob('sim/bugs/*.patch')))
-        self.assertTrue(f'{count} planted bugs' in one_line(read(ROOT / 'docs/internals/scoreboard.md')), f'sim/bugs has {count} planted bugs')
+        page = one_line(read(ROOT / 'docs/internals/scoreboard.md'))
+        self.assertTrue(f'{count} planted bugs' in page, f'sim/bugs has {count} planted bugs')
 
     def test_an_upload_makes_no_request_for_each_old_file(self) -> None:
         uploads = re.findall(r'rclone \w+ /var/lib/lockstep-archive .*', read(ROOT / 'docs/operating/archive.md'))

@@ -9,11 +9,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import headers  # noqa: E402
-from arrows import TABLE, reachable  # noqa: E402
-from source import Source, bare_code  # noqa: E402
-from tidy import findings_of  # noqa: E402
+import headers
+from arrows import TABLE, reachable
+from source import Source, bare_code
+from tidy import findings_of
 
 
 def findings(path, text, others=()):

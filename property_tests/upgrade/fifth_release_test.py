@@ -12,13 +12,13 @@ import threading
 import unittest
 from pathlib import Path
 
+from property_tests.archive.archive_rig import Archiver, command, wait_until
+from property_tests.crashes.supervised import FAULTY, LOCKSTEP, CrashTest, SupervisedCluster
+from property_tests.interop.etcdctl import run_etcdctl
+from property_tests.interop.member import Member, metric
+from property_tests.upgrade.releases import Writer, build_released
+
 SOURCE = Path(sys.argv[3]).resolve()
-sys.path[:0] = [str(SOURCE / 'property_tests/archive'), str(SOURCE / 'property_tests/crashes')]
-from archive_rig import Archiver, command, wait_until  # noqa: E402
-from etcdctl import run_etcdctl  # noqa: E402
-from member import Member, metric  # noqa: E402
-from releases import Writer, build_released  # noqa: E402
-from supervised import FAULTY, LOCKSTEP, CrashTest, SupervisedCluster  # noqa: E402
 
 RELEASE = 'c1a1efbd'
 RELEASED_LEVEL = 19
@@ -30,7 +30,7 @@ def released(target: str) -> Path:
     return Path(build_released(SOURCE, RELEASE, Path(BUILDS.name), target))
 
 
-class MixedCluster(SupervisedCluster):  # type: ignore[misc]
+class MixedCluster(SupervisedCluster):
     def __init__(self, directory: str, program: Path) -> None:
         super().__init__(directory, 3, '--enable-log-api')
         self.programs = dict.fromkeys(self.names, str(program))
@@ -54,7 +54,7 @@ class MixedCluster(SupervisedCluster):  # type: ignore[misc]
         return str(self.call_until_answered('Get', {'key': key}).get('value', ''))
 
 
-class FifthReleaseTest(CrashTest):  # type: ignore[misc]
+class FifthReleaseTest(CrashTest):
     def archive(self, tool: Path, name: str, cluster: MixedCluster) -> Archiver:
         archiver = self.enterContext(Archiver(str(tool), Path(self.directory, name), cluster.endpoints, '--file-time=1s'))
         archiver.catch_up()
@@ -88,7 +88,7 @@ class FifthReleaseTest(CrashTest):  # type: ignore[misc]
         first_archiver = self.archive(old_tool, 'first', cluster)
         for count, key in enumerate(['null', 'trap'], 1):
             cluster.call_until_answered('Remind', {'key': key})
-            wait_until(lambda count=count: len(cluster.crashes().get('failed', [])) == count, 'the failed timer')
+            wait_until(lambda: len(cluster.crashes().get('failed', [])) == count, 'the failed timer')
             cluster.wait_until_all_serve()
         cluster.call_until_answered('Remind', {'key': 'parked'})
         cluster.call_until_answered('Send', {'key': 'request'})
@@ -159,7 +159,8 @@ class FifthReleaseTest(CrashTest):  # type: ignore[misc]
                 cluster.deploy(name, program)
             # A new leader polls the members at once.
             cluster.deploy(cluster.leader(), program)
-            wait_until(lambda count=len(written): len(written) > count + 50, 'more writes')
+            count = len(written)
+            wait_until(lambda: len(written) > count + 50, 'more writes')
             self.assertEqual(cluster.levels(), {RELEASED_LEVEL})
 
         command(LOCKSTEP, 'upgrade', 'finalize', '--endpoints', cluster.endpoints)
@@ -173,10 +174,11 @@ class FifthReleaseTest(CrashTest):  # type: ignore[misc]
         member = Member(old, str(Path(self.directory, 'data')))
         writer = Writer(member.client_url)
         self.addCleanup(writer.stop)
-        for program, flags in (old, []), (new, [MANUAL]), (old, []), (new, [MANUAL]):
-            member.program, member.flags = program, flags
+        for program in old, new, old, new:
+            member.program, member.flags = program, [MANUAL] if program == new else []
             with member:
-                wait_until(lambda count=len(writer.acknowledged): len(writer.acknowledged) > count + 20, 'more writes')
+                count = len(writer.acknowledged)
+                wait_until(lambda: len(writer.acknowledged) > count + 20, 'more writes')
                 self.assertEqual(metric(member.client_url, 'lockstep_feature_level'), RELEASED_LEVEL)
 
         with member:

@@ -19,14 +19,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, ClassVar
 
+from apps.examples.orders.demo import Payments, make_token
+from property_tests.archive.archive_rig import Archiver, command, wait_until
+from property_tests.interop.cluster import Cluster
+from property_tests.service.rig import OPENER
+from property_tests.upgrade.releases import build_released
+from property_tests.upgrade.rolling import upgrade, upgrade_while_driven, wait_for_entries, wait_for_schema
+
 SOURCE, LOCKSTEPD, LOCKSTEP, QUEUED, JOBS_SIM, ORDERSD = (Path(argument).resolve() for argument in sys.argv[1:7])
-sys.path[:0] = [str(SOURCE / 'property_tests/archive'), str(SOURCE / 'apps/examples/orders')]
-from archive_rig import Archiver, command, wait_until  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from demo import Payments, make_token  # noqa: E402
-from releases import build_released  # noqa: E402
-from rig import OPENER  # noqa: E402
-from rolling import upgrade, upgrade_while_driven, wait_for_entries, wait_for_schema  # noqa: E402
 
 RELEASE = 'd22e892d'
 RELEASED_LEVEL = 15

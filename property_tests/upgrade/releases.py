@@ -5,7 +5,7 @@ import threading
 import unittest
 from pathlib import Path
 
-from etcdctl import run_etcdctl
+from property_tests.interop.etcdctl import run_etcdctl
 
 
 def build_released(source: Path, commit: str, folder: Path, target: str = 'apps/lockstepd/lockstepd') -> Path:

@@ -4,8 +4,8 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
-from cluster import Cluster, Drive
-from member import WAIT_SECONDS_MAX, metric, wait_until
+from property_tests.interop.cluster import Cluster, Drive
+from property_tests.interop.member import WAIT_SECONDS_MAX, metric, wait_until
 
 ENTRIES_PER_STEP = 500
 

@@ -17,11 +17,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, ClassVar
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from etcdctl import retry_etcdctl, run_etcdctl  # noqa: E402
-from member import wait_until  # noqa: E402
-from releases import Writer, build_released  # noqa: E402  # pylint: disable=wrong-import-position
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import retry_etcdctl, run_etcdctl
+from property_tests.interop.member import wait_until
+from property_tests.upgrade.releases import Writer, build_released
 
 SOURCE, LOCKSTEPD = (Path(argument).resolve() for argument in sys.argv[1:3])
 TIMEOUT = 60.0

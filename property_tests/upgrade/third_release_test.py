@@ -17,12 +17,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, ClassVar
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from cluster import Cluster  # noqa: E402
-from etcdctl import retry_etcdctl  # noqa: E402
-from member import READY, WAIT_SECONDS_MAX, retry, wait_until  # noqa: E402
-from releases import build_released  # noqa: E402
-from rolling import upgrade_while_driven, wait_for_schema  # noqa: E402
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import retry_etcdctl
+from property_tests.interop.member import READY, WAIT_SECONDS_MAX, retry, wait_until
+from property_tests.upgrade.releases import build_released
+from property_tests.upgrade.rolling import upgrade_while_driven, wait_for_schema
 
 SOURCE, LOCKSTEPD, QUEUED, LOCKSTEP, JOBS_SIM = (Path(argument).resolve() for argument in sys.argv[1:6])
 RELEASED_LEVEL = 10

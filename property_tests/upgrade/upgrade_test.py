@@ -18,12 +18,11 @@ import unittest
 from pathlib import Path
 from typing import ClassVar
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from etcdctl import leader_of, run_etcdctl  # noqa: E402  # pylint: disable=wrong-import-position
-from member import Member, environment, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
-from mounts import IN_NAMESPACE, enter_namespace, fill, mounted  # noqa: E402  # pylint: disable=wrong-import-position
-from releases import Writer, build_released  # noqa: E402  # pylint: disable=wrong-import-position
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.etcdctl import leader_of, run_etcdctl
+from property_tests.interop.member import Member, environment, wait_until
+from property_tests.interop.mounts import IN_NAMESPACE, enter_namespace, fill, mounted
+from property_tests.upgrade.releases import Writer, build_released
 
 SOURCE, LOCKSTEPD = (Path(argument).resolve() for argument in sys.argv[1:3])
 RELEASED = '1778173'

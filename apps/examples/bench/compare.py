@@ -4,7 +4,8 @@ import argparse
 from collections.abc import Callable
 from pathlib import Path
 
-from harness import Cluster, Program, Result, add_common_flags, fresh_cluster, positive, print_table, run_command, summarize
+from apps.examples.bench.harness import (Cluster, Program, Result, add_common_flags, fresh_cluster, positive, print_table, run_command,
+                                         summarize)
 
 # The flags of `load` for each row. A peer runs all but the last two, which are compared with our own plain writes.
 LOADS: dict[str, dict[str, object]] = {

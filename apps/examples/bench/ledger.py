@@ -15,7 +15,8 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from harness import Cluster, Program, Result, add_common_flags, fresh_cluster, positive, print_table, run_command, summarize
+from apps.examples.bench.harness import (Cluster, Program, Result, add_common_flags, fresh_cluster, positive, print_table, run_command,
+                                         summarize)
 
 CLIENTS = {1: 100, 100: 32, 1000: 8}  # by the size of a batch; enough to saturate a small machine
 ITEMS_PER_REQUEST_MAX = 1000

@@ -11,8 +11,7 @@ from pathlib import Path
 
 import grpc
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / 'property_tests/interop'))
-from member import ServerProcess, free_port, wait_until  # noqa: E402
+from property_tests.interop.member import ServerProcess, free_port, wait_until
 
 SERVER, LOCKSTEP = sys.argv[1:3]
 

@@ -13,8 +13,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / 'property_tests/interop'))
-from forms import IS_SHORT  # noqa: E402
+from property_tests.interop.forms import IS_SHORT
 
 PROGRAM = Path(sys.argv[1]).resolve()
 OPERATIONS_MAX = 10

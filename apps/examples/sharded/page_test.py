@@ -12,9 +12,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from property_tests.interop.member import ServerProcess, environment, free_port
+
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[2] / 'property_tests/interop'))
-from member import ServerProcess, environment, free_port  # noqa: E402
 
 PAGE, SHARDD, LOCKSTEP = (Path(argument).resolve() for argument in sys.argv[1:4])
 

@@ -16,12 +16,10 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parents[2] / 'property_tests/interop')]
-from certificates import Authority  # noqa: E402
-from member import ServerProcess, free_port  # noqa: E402
-from nameserver import NameServer, enter_network  # noqa: E402
-from tarball import add_programs  # noqa: E402
+from apps.packages.tarball import add_programs
+from property_tests.interop.certificates import Authority
+from property_tests.interop.member import ServerProcess, free_port
+from property_tests.interop.nameserver import NameServer, enter_network
 
 PROGRAMS = [Path(program).resolve() for program in sys.argv[1:3]]
 HOST = 'member.cluster.test'

@@ -15,10 +15,10 @@ import subprocess
 import sys
 import tempfile
 
+from property_tests.interop.cluster import Cluster
+from property_tests.interop.member import Member, environment
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.dirname(HERE))
-from cluster import Cluster  # noqa: E402
-from member import Member, environment  # noqa: E402
 
 SECONDS_MAX = 300  # for the package to come, and for each file; its tests have limits of their own
 

@@ -10,9 +10,7 @@ import subprocess
 import sys
 import tempfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.dirname(HERE))
-from member import Member, environment  # noqa: E402
+from property_tests.interop.member import Member, environment
 
 SECONDS_MAX = 300  # for the package to come, and for its tests
 WANTED = ('etcd3gw==2.8.0', 'oslotest==6.1.0')

@@ -11,9 +11,9 @@ import subprocess
 import sys
 import tempfile
 
+from property_tests.interop.member import Member
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.dirname(HERE))
-from member import Member  # noqa: E402
 
 BUILD_SECONDS_MAX = 1200
 SECONDS_MAX = 60

@@ -19,10 +19,9 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[4] / 'property_tests/service'))
-from rig import ServiceCluster, environment, run, wait_until  # noqa: E402
-from certificates import Authority  # noqa: E402
-from member import free_port  # noqa: E402
+from property_tests.interop.certificates import Authority
+from property_tests.interop.member import free_port
+from property_tests.service.rig import ServiceCluster, environment, run, wait_until
 
 KINDSD, QUEUED, LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:5])
 LARGE = 'large ' * 50_000  # it is stored in a volume

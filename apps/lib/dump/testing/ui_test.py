@@ -10,13 +10,11 @@ import os
 import sys
 import tempfile
 import unittest
-from pathlib import Path
 from unittest import mock
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[4] / 'property_tests' / folder) for folder in ('service', 'browser')]
-import chromium  # noqa: E402
-from rig import ServiceCluster, wait_until  # noqa: E402
-from member import free_port  # noqa: E402
+from property_tests.browser import chromium
+from property_tests.interop.member import free_port
+from property_tests.service.rig import ServiceCluster, wait_until
 
 KINDSD = sys.argv[1]
 HTML = '</td></table><script>window.taken = 1</script><img src=x onerror="window.taken = 1"><b>&amp;'
