@@ -105,10 +105,10 @@ else
   # test is optimised. Where a debugger stops for a failed assertion is all that DOCTEST_CONFIG_SUPER_FAST_ASSERTS changes.
   test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep, without_lines],
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
-  python = find_program(configure_file(input: 'property_tests/python.in', output: 'python', configuration: {
+  python = find_program(configure_file(input: 'property_tests/support/python.in', output: 'python', configuration: {
     'root': meson.project_source_root(), 'python': find_program(get_option('python'), 'python3').full_path()}))
-  simulate = find_program('property_tests/simulate.sh')
-  needs = find_program('property_tests/needs.sh')
+  simulate = find_program('property_tests/support/simulate.sh')
+  needs = find_program('property_tests/support/needs.sh')
 endif
 
 # Each folder comes after those that it may include (docs/architecture.md).

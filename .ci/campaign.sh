@@ -15,9 +15,9 @@ seconds=$(($1 * 60))
 shift
 
 # Each simulator, and its share of the time in percent. Together they use every feature of the framework.
-simulators=(apps/lockstep/lockstep property_tests/service/features_sim property_tests/service/accounts_sim apps/examples/queue/jobs_sim
-            apps/examples/orders/orders_sim property_tests/service/keys_sim property_tests/evolution/profiles_sim
-            property_tests/service/reminders_sim apps/examples/profiles/people_sim apps/examples/ledger/ledger_sim)
+simulators=(apps/lockstep/lockstep property_tests/process/service/features_sim property_tests/process/service/accounts_sim apps/examples/queue/jobs_sim
+            apps/examples/orders/orders_sim property_tests/process/service/keys_sim property_tests/process/evolution/profiles_sim
+            property_tests/process/service/reminders_sim apps/examples/profiles/people_sim apps/examples/ledger/ledger_sim)
 shares=(40 8 9 5 5 7 7 8 6 5)
 
 set_up build

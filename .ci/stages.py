@@ -46,7 +46,7 @@ SLOWEST_TESTS = ('sim_etcd', 'single', 'cluster', 'membership', 'checks', 'sim_l
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.
 MIXED_PROTOBUF_TESTS = ('catalog_from_gcc', 'catalog_to_gcc')
-CATALOGS = ('property_tests/service/catalog_old', 'property_tests/service/catalog_new')
+CATALOGS = ('property_tests/process/service/catalog_old', 'property_tests/process/service/catalog_new')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
 SIMULATOR = ('apps/lockstep/lockstep',)
 EVERYTHING = ('all',)

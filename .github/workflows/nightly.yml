@@ -46,9 +46,9 @@ jobs:
             build*/*.log
             build*/meson-logs/*.txt
             build*/**/*.trace.json
-            build/property_tests/robustness/*/*.log
-            build/property_tests/robustness/*/history*
-            build/property_tests/power_cuts/failed-*/
+            build/property_tests/external/robustness/*/*.log
+            build/property_tests/external/robustness/*/history*
+            build/property_tests/process/power_cuts/failed-*/
 
   campaign:
     runs-on: ubuntu-24.04

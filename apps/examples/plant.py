@@ -433,10 +433,10 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          *(f'apps/examples/ledger/{name}.h' for name in ('ledger', 'model', 'simulation')),
-                                         'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h',
-                                         'property_tests/service/accounts_simulation.h', 'property_tests/service/reminders_simulation.h',
-                                         'property_tests/evolution/profiles_simulation.h', 'property_tests/evolution/totals_simulation.h',
-                                         'property_tests/evolution/stock_simulation.h')]
+                                         'apps/examples/orders/simulation.h', 'property_tests/process/service/features_simulation.h',
+                                         'property_tests/process/service/accounts_simulation.h', 'property_tests/process/service/reminders_simulation.h',
+                                         'property_tests/process/evolution/profiles_simulation.h', 'property_tests/process/evolution/totals_simulation.h',
+                                         'property_tests/process/evolution/stock_simulation.h')]
     texts = {path: joinable_text(path) for path in sources}
     for file, variable in VARIABLES.items():
         texts[root / file] = planted(variable, root / file, texts[root / file], '\n};', f' {variable}\n}};')

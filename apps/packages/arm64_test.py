@@ -13,7 +13,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from property_tests.interop.member import Member
+from property_tests.support.member import Member
 
 NATIVE, ARM64 = (Path(path).resolve() for path in sys.argv[1:3])
 PREFIXES: dict[Path, list[str]] = {NATIVE: [], ARM64: ['qemu-aarch64', '-L', str(ARM64 / 'sysroot')]}

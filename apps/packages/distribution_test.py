@@ -15,7 +15,7 @@ from pathlib import Path
 from apps.packages.fresh_root import FreshRoot
 from apps.packages.licences import COMPILED_IN, package_of
 from apps.packages.make_image import make_root
-from property_tests.interop.mounts import enter_namespace
+from property_tests.support.mounts import enter_namespace
 
 HERE = Path(__file__).resolve().parent
 

@@ -30,7 +30,7 @@ def framework_headers(root: Path) -> list[str]:
     """Without those that protoc writes."""
     examples = [path for path in root.glob('apps/examples/**/*') if path.suffix in {'.h', '.cc'}]
     added = named_headers(root) | found_in(root, INCLUDE, examples)
-    added |= set(PATH.findall((root / 'property_tests/released/headers.txt').read_text(encoding='utf-8')))
+    added |= set(PATH.findall((root / 'property_tests/compat/released/headers.txt').read_text(encoding='utf-8')))
     # The released paths of headers that have moved.
     added |= {str(path.relative_to(root)) for path in root.glob('sim/**/*.h') if 'pragma: export' in path.read_text(encoding='utf-8')}
     found: set[str] = set()

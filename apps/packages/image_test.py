@@ -16,7 +16,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from property_tests.interop.member import ServerProcess, free_port, wait_until
+from property_tests.support.member import ServerProcess, free_port, wait_until
 
 HERE = Path(__file__).resolve().parent
 

@@ -12,7 +12,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from property_tests.interop.member import Member, ServerProcess, free_port, retry
+from property_tests.support.member import Member, ServerProcess, free_port, retry
 
 HERE = Path(__file__).resolve().parent
 

@@ -18,7 +18,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from property_tests.interop.member import ServerProcess, free_port
+from property_tests.support.member import ServerProcess, free_port
 
 HERE = Path(__file__).resolve().parent
 

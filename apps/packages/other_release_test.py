@@ -9,8 +9,8 @@ import unittest
 from pathlib import Path
 
 from apps.packages.fresh_root import DebianRoot, skip_without_debootstrap
-from property_tests.interop.member import Member
-from property_tests.interop.mounts import enter_namespace
+from property_tests.support.member import Member
+from property_tests.support.mounts import enter_namespace
 
 HERE = Path(__file__).resolve().parent
 

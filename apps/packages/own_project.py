@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from property_tests import ROOT
-from property_tests.interop.member import ServerProcess, free_port
+from property_tests.support.member import ServerProcess, free_port
 
 TIMEOUT_SECONDS = 60
 

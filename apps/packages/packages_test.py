@@ -23,8 +23,8 @@ from apps.packages.framework_headers import named_headers
 from apps.packages.fresh_root import FreshRoot
 from apps.packages.own_project import check_new_project, code_block, copy_seats, follow_tutorial, start_members
 from property_tests import ROOT
-from property_tests.interop.member import ServerProcess, free_port
-from property_tests.interop.mounts import enter_namespace
+from property_tests.support.member import ServerProcess, free_port
+from property_tests.support.mounts import enter_namespace
 
 HERE = Path(__file__).resolve().parent
 

@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 from property_tests import ROOT
-from property_tests.tidy.source import bare_code
+from property_tests.lint.source import bare_code
 
 HEADERS = sorted(ROOT.glob('lockstep/*.h'))
 PUBLIC = ''.join(f'#include <lockstep/{path.name}>\n' for path in HEADERS)

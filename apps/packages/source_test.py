@@ -17,7 +17,7 @@ from pathlib import Path
 import grpc
 
 from apps.packages.own_project import check_new_project, code_block, copy_seats
-from property_tests.interop import member
+from property_tests.support import member
 
 ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:3])
 

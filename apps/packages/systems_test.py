@@ -15,8 +15,8 @@ from pathlib import Path
 
 from apps.packages.fresh_root import DebianRoot, skip_without_debootstrap
 from property_tests import ROOT
-from property_tests.interop.member import ServerProcess, free_port
-from property_tests.interop.mounts import enter_namespace
+from property_tests.support.member import ServerProcess, free_port
+from property_tests.support.mounts import enter_namespace
 
 CHECKOUT = '/srv/lockstep'
 HOME = '/srv/user'

@@ -4,7 +4,7 @@
 // contract (behaviour reference §1). An application may define further errors as constants of type WireError.
 //
 // Released programs use ErrorId both as an enumeration and as a class, and name all of etcd's errors through this header.
-// property_tests/released/errors_test.cc has those uses.
+// property_tests/compat/released/errors_test.cc has those uses.
 #pragma once
 
 #include <array>

@@ -19,7 +19,8 @@ from pygments.formatters import HtmlFormatter
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 # These are pages even if nothing links to them.
-PAGES = ('README.md', 'CONTRIBUTING.md', 'docs/**/*.md', 'property_tests/*/README.md', 'traces/**/README.md')
+PAGES = ('README.md', 'CONTRIBUTING.md', 'docs/**/*.md', 'property_tests/README.md', 'property_tests/*/*/README.md',
+         'traces/**/README.md')
 # Pygments knows the other languages by their file extensions.
 LANGUAGES = {'.h': 'cpp', '.cc': 'cpp', '.build': 'meson'}
 

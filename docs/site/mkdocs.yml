@@ -88,7 +88,8 @@ nav:
       - CONTRIBUTING.md
       - SECURITY.md
       - Tests:
-          - property_tests/*/README.md
+          - property_tests/README.md
+          - property_tests/*/*/README.md
           - traces/**/README.md
       - Formats:
           - docs/formats/*.md

@@ -16,8 +16,8 @@ from typing import Any
 from urllib.parse import unquote, urljoin, urlsplit
 
 from property_tests import ROOT
-from property_tests.browser import chromium
-from property_tests.interop.member import wait_until
+from property_tests.support import chromium
+from property_tests.support.member import wait_until
 
 HERE = Path(__file__).resolve().parent
 

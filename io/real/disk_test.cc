@@ -1,4 +1,4 @@
-// What only this world can do wrong. The contract itself is tested in property_tests/worlds/.
+// What only this world can do wrong. The contract itself is tested in property_tests/properties/worlds/.
 #include "io/real/disk.h"
 
 #include <doctest/doctest.h>

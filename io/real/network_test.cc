@@ -1,4 +1,4 @@
-// What only this world has: names, ports of the kernel, descriptors. The contract is tested in property_tests/worlds/.
+// What only this world has: names, ports of the kernel, descriptors. The contract is tested in property_tests/properties/worlds/.
 #include <doctest/doctest.h>
 #include <sys/resource.h>
 

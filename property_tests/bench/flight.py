@@ -16,9 +16,9 @@ from pathlib import Path
 from typing import Any
 
 from property_tests.bench.instructions import per_request
-from property_tests.interop.cluster import Cluster
-from property_tests.interop.etcdctl import wait_for
-from property_tests.interop.member import Member, metric
+from property_tests.support.cluster import Cluster
+from property_tests.support.etcdctl import wait_for
+from property_tests.support.member import Member, metric
 
 SIDES = [['--flight-recorder-bytes', size] for size in ('0', '4000000000')]
 RENEWS = ['--flight-recorder-bytes=64MiB', '--flight-recorder-renew', '--flight-recorder-renew-interval=0s']

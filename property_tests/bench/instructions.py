@@ -10,7 +10,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from property_tests.interop.member import Member
+from property_tests.support.member import Member
 
 WARM_UP_PER_CLIENT = 20  # requests that `lockstep bench` sends first
 CHECKPOINT_SECONDS = 7

@@ -21,7 +21,7 @@ import time
 from typing import Callable, NamedTuple
 
 from property_tests.bench.servers import field, framed
-from property_tests.interop.member import ServerProcess, free_port, wait_until
+from property_tests.support.member import ServerProcess, free_port, wait_until
 
 MIB = 1 << 20
 VALUE = b'v' * 1_000_000

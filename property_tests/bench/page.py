@@ -23,7 +23,7 @@ from property_tests.bench.servers import Server
 
 HERE = Path(__file__).resolve().parent
 PAGE = ROOT / 'docs/benchmarks.md'
-COMPARE = ROOT / 'apps/examples/bench/compare.py'
+COMPARE = ROOT / 'property_tests/bench/service/compare.py'
 PAIRS = 3
 OPERATIONS_SCALE = 0.3  # the share of the operation counts in table.py
 COLUMNS = ['CPU per request', 'throughput', 'p50', 'p99']

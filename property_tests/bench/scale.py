@@ -28,7 +28,7 @@ import grpc
 from etcd3 import etcdrpc
 
 from property_tests.bench.servers import Server
-from property_tests.interop.member import retry, wait_until
+from property_tests.support.member import retry, wait_until
 
 MIB = 1 << 20
 PAGE_KEYS = 500

@@ -8,8 +8,8 @@ import sys
 import tempfile
 import time
 
-from property_tests.interop.etcdctl import etcdctl
-from property_tests.interop.member import ServerProcess, free_port, wait_until
+from property_tests.support.etcdctl import etcdctl
+from property_tests.support.member import ServerProcess, free_port, wait_until
 
 TICKS = os.sysconf('SC_CLK_TCK')
 

@@ -22,8 +22,8 @@ from typing import IO, Any
 
 from property_tests.bench.bare import Connection, Others, percentile, watch_request
 from property_tests.bench.servers import Server, field
-from property_tests.interop.etcdctl import etcdctl
-from property_tests.interop.member import retry
+from property_tests.support.etcdctl import etcdctl
+from property_tests.support.member import retry
 
 KV, LEASE, MAINTENANCE = '/etcdserverpb.KV/', '/etcdserverpb.Lease/', '/etcdserverpb.Maintenance/'
 FIRST, END = b'0', b':'  # the range of all keys but those of the small puts

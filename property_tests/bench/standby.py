@@ -16,9 +16,9 @@ from pathlib import Path
 
 import etcd3
 
-from property_tests.interop.cluster import Cluster
-from property_tests.interop.etcdctl import leader_of, wait_for
-from property_tests.interop.member import metric, wait_until
+from property_tests.support.cluster import Cluster
+from property_tests.support.etcdctl import leader_of, wait_for
+from property_tests.support.member import metric, wait_until
 
 LOCKSTEP, LOCKSTEPD, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
 RATE, SECONDS, PAIRS = (*map(int, sys.argv[4:]), *(5000, 20, 3)[len(sys.argv[4:]):])

@@ -23,8 +23,8 @@ SKIPPED = 77
 LINE_LENGTH = 140
 # Those of Debian 12. Other versions have other rules, which must not fail a correct tree.
 LINTER_VERSIONS = {'flake8': '5.0', 'mypy': '1.0'}
-RELEASED_COPY = re.compile(r'property_tests/released/[0-9a-f]{7,40}/')  # these never change
-PACKAGE = re.compile(r'apps/|property_tests/(?!lint/|tidy/)')  # these import modules by their paths from the root
+RELEASED_COPY = re.compile(r'property_tests/compat/released/[0-9a-f]{7,40}/')  # these never change
+PACKAGE = re.compile(r'apps/|property_tests/(?!lint/)')  # these import modules by their paths from the root
 TEXTS = ('.build', '.cc', '.css', '.h', '.html', '.js', '.json', '.md', '.mjs', '.proto', '.py', '.sh', '.txt')
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import grpc
 
-from property_tests.interop.member import ServerProcess, free_port, wait_until
+from property_tests.support.member import ServerProcess, free_port, wait_until
 
 SERVER, LOCKSTEP = sys.argv[1:3]
 

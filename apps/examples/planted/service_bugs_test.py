@@ -13,7 +13,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from property_tests.interop.forms import IS_SHORT
+from property_tests.support.forms import IS_SHORT
 
 PROGRAM = Path(sys.argv[1]).resolve()
 OPERATIONS_MAX = 10

@@ -12,7 +12,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from property_tests.interop.member import ServerProcess, environment, free_port
+from property_tests.support.member import ServerProcess, environment, free_port
 
 HERE = Path(__file__).resolve().parent
 

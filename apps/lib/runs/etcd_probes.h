@@ -1,4 +1,4 @@
-// apps/lib/runs/etcd_probes.h: the coverage probes that only etcd's code has. property_tests/tidy/marks.py keeps the list complete.
+// apps/lib/runs/etcd_probes.h: the coverage probes that only etcd's code has. property_tests/lint/marks.py keeps the list complete.
 #pragma once
 
 #include <algorithm>

@@ -176,7 +176,7 @@ int redirect_imports() {
   std::vector<Redirection> all = clock_wrappers();
   for (const Redirection& one : randomness_wrappers()) all.push_back(one);
   const auto visit = [](dl_phdr_info* info, std::size_t /*size*/, void* redirections) {
-    // No handler calls nghttp2, and property_tests/preload/preload.cc recognises its harmless clock reads by their return address.
+    // No handler calls nghttp2, and property_tests/properties/preload/preload.cc recognises its harmless clock reads by their return address.
     if (std::string_view(info->dlpi_name).find("/libnghttp2.so") != std::string_view::npos) return 0;
     LoadedObject(*info).redirect(*static_cast<std::vector<Redirection>*>(redirections));
     return 0;

@@ -17,9 +17,9 @@ import urllib.request
 from pathlib import Path
 
 from apps.packages.tarball import add_programs
-from property_tests.interop.certificates import Authority
-from property_tests.interop.member import ServerProcess, free_port
-from property_tests.interop.nameserver import NameServer, enter_network
+from property_tests.support.certificates import Authority
+from property_tests.support.member import ServerProcess, free_port
+from property_tests.support.nameserver import NameServer, enter_network
 
 PROGRAMS = [Path(program).resolve() for program in sys.argv[1:3]]
 HOST = 'member.cluster.test'

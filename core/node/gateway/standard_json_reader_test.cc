@@ -1,4 +1,4 @@
-// What a JSON text stores, or why it is refused. property_tests/json compares generated texts with another implementation.
+// What a JSON text stores, or why it is refused. property_tests/external/json compares generated texts with another implementation.
 #include "core/node/gateway/standard_json_reader.h"
 
 #include <initializer_list>

@@ -1,5 +1,5 @@
 // The checker on histories written by hand: each kind of violation is found, and named so that a newcomer understands it.
-// property_tests/serializability holds it against a search through all orders.
+// property_tests/properties/serializability holds it against a search through all orders.
 #include "sim/etcd/history/serializability.h"
 
 #include <doctest/doctest.h>

@@ -9,7 +9,7 @@ namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 
-// The families in property_tests/interop/etcd_metrics.txt that a member exports from startup, without the process metrics.
+// The families in property_tests/process/etcd/etcd_metrics.txt that a member exports from startup, without the process metrics.
 constexpr std::string_view kEtcdFamilies =
     "etcd_debugging_auth_revision etcd_debugging_disk_backend_commit_rebalance_duration_seconds "
     "etcd_debugging_disk_backend_commit_spill_duration_seconds etcd_debugging_disk_backend_commit_write_duration_seconds "

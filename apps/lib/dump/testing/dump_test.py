@@ -19,9 +19,9 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from property_tests.interop.certificates import Authority
-from property_tests.interop.member import free_port
-from property_tests.service.rig import ServiceCluster, environment, run, wait_until
+from property_tests.process.service.rig import ServiceCluster, environment, run, wait_until
+from property_tests.support.certificates import Authority
+from property_tests.support.member import free_port
 
 KINDSD, QUEUED, LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:5])
 LARGE = 'large ' * 50_000  # it is stored in a volume

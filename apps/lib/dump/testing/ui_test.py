@@ -12,9 +12,9 @@ import tempfile
 import unittest
 from unittest import mock
 
-from property_tests.browser import chromium
-from property_tests.interop.member import free_port
-from property_tests.service.rig import ServiceCluster, wait_until
+from property_tests.process.service.rig import ServiceCluster, wait_until
+from property_tests.support import chromium
+from property_tests.support.member import free_port
 
 KINDSD = sys.argv[1]
 HTML = '</td></table><script>window.taken = 1</script><img src=x onerror="window.taken = 1"><b>&amp;'

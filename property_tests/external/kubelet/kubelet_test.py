@@ -1,0 +1,265 @@
+#!/usr/bin/python3
+"""A real kubelet swaps etcd for Lockstep's image, and runs the pods of `lockstep new` while their handlers crash and hang (README.md).
+
+usage: kubelet_test.py BUILD FAULTY ETCD_TOOLS [TEST...]
+
+ETCD_TOOLS is a folder with etcd and etcdctl. All tests share one guest, and each test removes its pods.
+"""
+import importlib.util
+import json
+import os
+import platform
+import re
+import shlex
+import shutil
+import signal
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+from property_tests import ROOT
+from property_tests.external.kubelet.disk import ETCD_TAG, HOST_PROGRAMS, DownloadError, download_packages, make_disk, run
+from property_tests.external.kubelet.guest import QEMU, boot
+from property_tests.external.kubelet.node import ADDRESS, MANIFESTS, Node
+from property_tests.external.kubelet.static_pods import static_pods
+
+BUILD, FAULTY, ETCD_TOOLS = (Path(word).resolve() for word in sys.argv[1:4])
+MANUAL = ROOT / 'docs/replace-etcd/kubernetes.md'
+ETCD_MANIFEST = f'{MANIFESTS}/etcd.yaml'
+LOCKSTEP_REPOSITORY = 'example.org/lockstep/etcd'
+INTERNAL, UNAVAILABLE = 13, 14
+SKIPPING_LEVEL = 14  # From this feature level on, a cluster can skip an entry.
+KILLED = 128 + signal.SIGKILL
+
+KUBEADM_CONFIGURATION = '''apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+localAPIEndpoint: {{advertiseAddress: {address}}}
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: {version}
+encryptionAlgorithm: ECDSA-P256
+etcd: {{local: {{imageRepository: example.org/upstream, imageTag: "{tag}"}}}}
+'''
+
+
+def parse_yaml(text: str) -> list[Any]:
+    import yaml  # main() has checked that it is installed.
+    return list(yaml.safe_load_all(text))
+
+
+def command_in_manual(pattern: str) -> str:
+    [command] = re.findall(rf'(?m)^ *({pattern})$', MANUAL.read_text(encoding='utf-8').replace('\\\n', ''))
+    return str(command)
+
+
+class NodeTest(unittest.TestCase):
+    node: Node
+
+    def setUp(self) -> None:
+        self.guest = self.node.guest
+        self.addCleanup(self.node.remove_pods)
+
+
+class SwapTest(NodeTest):
+    """Follows the manual's section "Replace a stacked etcd"."""
+
+    def etcdctl(self, arguments: str) -> Any:
+        """Connects as the API server does."""
+        pki = '/etc/kubernetes/pki'
+        tls = f'--cacert {pki}/etcd/ca.crt --cert {pki}/apiserver-etcd-client.crt --key {pki}/apiserver-etcd-client.key'
+        return json.loads(self.guest.run(f'etcdctl {tls} --endpoints {ADDRESS}:2379 --command-timeout 1m --write-out json {arguments}'))
+
+    def stored_data(self) -> Any:
+        """Returns the IDs, the revision, and all keys with their values, revisions and leases."""
+        response = self.etcdctl('get --prefix /')
+        del response['header']['raft_term']
+        return response
+
+    def check_data(self, expected: Any) -> None:
+        self.assertEqual(self.stored_data(), expected, 'the data has changed')
+
+    def running_program(self) -> str:
+        return Path(self.guest.run(f'readlink /proc/{self.node.process_id("etcd")}/exe').strip()).name
+
+    def start_etcd(self) -> None:
+        self.node.import_image('etcd', 'example.org/upstream/etcd')
+        version = run('kubeadm', 'version', '--output', 'short')
+        self.guest.write('/kubeadm.yaml', KUBEADM_CONFIGURATION.format(address=ADDRESS, version=version, tag=ETCD_TAG))
+        for phase in ('certs all', 'etcd local'):
+            self.guest.run(f'kubeadm init phase {phase} --config /kubeadm.yaml')
+        self.node.wait_for_container('etcd', ready=True)
+        self.assertEqual(self.running_program(), 'etcd')
+
+    def swap(self) -> None:
+        """Runs steps 1, 2 and 4. Step 3 edits a ConfigMap, which needs an API server."""
+        self.guest.run(command_in_manual('etcdctl .* snapshot save .*'))
+        self.node.import_image('lockstep', LOCKSTEP_REPOSITORY)
+        [manifest] = parse_yaml(self.guest.run(f'cat {ETCD_MANIFEST}'))
+        _, *flags = manifest['spec']['containers'][0]['command']
+        self.guest.run(shlex.join(['lockstepd', '--check', *flags]))
+        self.guest.run(command_in_manual('sed -i .*'))
+        self.node.wait_for_container('etcd', image=f'{LOCKSTEP_REPOSITORY}:{ETCD_TAG}', ready=True, restartCount=0)
+        self.assertEqual(self.running_program(), 'lockstepd')
+
+    def test_the_data_survives_the_swap_and_a_kill(self) -> None:
+        self.start_etcd()
+        lease = self.etcdctl('lease grant 86400')['ID']
+        for write in ('put /changed old', 'put /deleted old', f'put /leased value --lease {lease:x}', 'put /changed new', 'del /deleted'):
+            self.etcdctl(write)
+        read_history = 'get --prefix / --rev 3'
+        data, history = self.stored_data(), self.etcdctl(read_history)['kvs']
+        self.assertEqual((len(data['kvs']), len(history)), (2, 2))
+
+        self.swap()
+        self.check_data(data)
+        self.assertEqual(self.etcdctl(read_history)['kvs'], history)
+        self.assertGreater(self.etcdctl(f'lease timetolive {lease:x}')['ttl'], 0)
+        self.assertEqual(self.etcdctl('put /after value')['header']['revision'], data['header']['revision'] + 1)
+
+        data = self.stored_data()
+        self.guest.run(f'kill -KILL {self.node.process_id("etcd")}')
+        self.node.wait_for_container('etcd', ready=True, restartCount=1)
+        self.check_data(data)
+
+        # This is the control. A pod with an empty volume becomes ready too, so the comparison must be what detects a loss.
+        manifest = self.guest.run(f'cat {ETCD_MANIFEST}')
+        self.guest.write(ETCD_MANIFEST, manifest.replace(' path: /var/lib/etcd', ' path: /var/lib/empty'))
+        self.node.wait_for_container('etcd', ready=True, restartCount=0)
+        with self.assertRaisesRegex(AssertionError, 'the data has changed'):
+            self.check_data(data)
+
+
+class ServiceTest(NodeTest):
+    """Runs crashes/faulty.cc as the program of a new project. Its handler Put crashes for the key `null`, and hangs for `hang`."""
+    manifests: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.node.import_image('faulty', 'example.org/faulty')
+        cls.manifests = cls.node.guest.run('cd /tmp; lockstep new faulty >&2; cat faulty/kubernetes.yaml')
+
+    def deploy(self, manifests: str) -> None:
+        self.addresses: dict[str, str] = {}
+        # The pods start one after another, so that each gets the address that its peers expect.
+        for address, pod in static_pods(parse_yaml(manifests), self.node.next_pod_address(), {'FAULTY_BUGS': 'null hang'}).items():
+            name = pod['metadata']['name']
+            self.guest.write(f'{MANIFESTS}/{name}.json', json.dumps(pod))
+            self.node.wait_for_container(name, started=True)
+            self.assertEqual(self.node.pods()[name]['status']['podIP'], address)
+            self.addresses[name] = address
+        self.wait_until_ready(restart_count=0)
+        self.node.wait_until(lambda: min(map(self.feature_level, self.addresses)) >= SKIPPING_LEVEL, 'the feature level')
+
+    def feature_level(self, pod: str) -> int:
+        return int(self.guest.run(f'wget -qO- http://{self.addresses[pod]}:2381/metrics | grep "^lockstep_feature_level "').split()[1])
+
+    def wait_until_ready(self, restart_count: int) -> None:
+        for pod in self.addresses:
+            self.node.wait_for_container(pod, ready=True, restartCount=restart_count)
+
+    def try_call(self, pod: str, method: str, request: object, *headers: str) -> Any:
+        """Returns the response in JSON. A failed connection or a timeout counts as UNAVAILABLE."""
+        command = ['curl', '--max-time', '10', '--data', json.dumps(request), *(f'-H{header}' for header in headers)]
+        output = self.guest.run(f'{shlex.join(command)} http://{self.addresses[pod]}:2379/{method} || true')
+        return json.loads(output) if output else {'code': UNAVAILABLE}
+
+    def call(self, pod: str, method: str, request: object, *headers: str) -> Any:
+        def attempt() -> list[Any]:
+            response = self.try_call(pod, method, request, *headers)
+            return [] if response.get('code') == UNAVAILABLE else [response]
+        return self.node.wait_until(attempt, f'a response to {method} from {pod}')[0]
+
+    def crashes(self, arguments: str) -> str:
+        endpoints = ','.join(f'{address}:2379' for address in self.addresses.values())
+        return self.guest.run(f'lockstep crashes {arguments} --endpoints {endpoints}')
+
+    def check_is_restricted(self, pod: str) -> None:
+        process = f'/proc/{self.node.process_id(pod)}'
+        status = self.guest.run(f'cat {process}/status')
+        for line in (r'Uid:(\t10001)+', r'NSpid:\t\d+\t1', r'CapBnd:\t0+', r'NoNewPrivs:\t1', r'Seccomp:\t2'):
+            self.assertRegex(status, f'(?m)^{line}$')
+        self.assertRegex(self.guest.run(f'cat {process}/mounts'), '(?m)^overlay / overlay ro,')
+
+    def check_members_exit(self, restart_count: int, message: str) -> None:
+        """Each member must exit by itself, and name the handler in its last log line."""
+        running = set(self.addresses)
+
+        def newly_restarted() -> dict[str, Any]:
+            return {pod: status for pod, status in self.node.containers().items()
+                    if pod in running and status['restartCount'] > restart_count}
+
+        while running:
+            for pod, status in self.node.wait_until(newly_restarted, f'a restart of {running}').items():
+                running.remove(pod)
+                self.assertNotEqual(status['lastState']['terminated']['exitCode'], KILLED, f'{pod} had to be killed')
+                line = json.loads(self.node.log(pod, restart_count).splitlines()[-1])
+                self.assertEqual((line['msg'], line.get('handler')), (message, 'Put'))
+
+    def check_recovers(self, key: str, message: str) -> None:
+        """A write of `key` must cost each member one restart and then fail, while the writes before and after it are kept."""
+        pod = next(iter(self.addresses))
+        restart_count = self.node.containers()[pod]['restartCount']
+        self.assertEqual(self.call(pod, 'faulty.Rows/Put', {'key': 'before', 'value': key}).get('value'), key)
+
+        # In a session, a retry gets the outcome of the first attempt and does not run the handler again.
+        session = self.call(pod, 'lockstep.Sessions/Open', {})['id']
+        request = ('faulty.Rows/Put', {'key': key, 'value': 'lost'}, f'lockstep-session: {session}', 'lockstep-sequence: 1')
+        self.assertEqual(self.try_call(pod, *request).get('code'), UNAVAILABLE)
+        self.check_members_exit(restart_count, message)
+        self.assertEqual(self.call(pod, *request).get('code'), INTERNAL)
+
+        self.assertEqual(self.call(pod, 'faulty.Rows/Put', {'key': 'after', 'value': key}).get('value'), key)
+        for member in self.addresses:
+            values = [self.call(member, 'faulty.Rows/Get', {'key': row}).get('value') for row in ('before', key, 'after')]
+            self.assertEqual(values, [key, '', key])
+        self.wait_until_ready(restart_count + 1)
+
+    def check_recovers_from_a_hang(self) -> None:
+        self.check_recovers('hang', 'a handler has run for longer than --handler-timeout')
+
+    def test_the_pods_recover_from_a_crash_and_from_a_hang(self) -> None:
+        self.deploy(self.manifests)
+        for pod in self.addresses:
+            self.check_is_restricted(pod)
+        self.check_recovers('null', 'a handler has crashed')
+        self.crashes('enable Put')  # Otherwise the second crash would disable the handler.
+        self.check_recovers_from_a_hang()
+        skipped = json.loads(self.crashes('list --json'))['skipped']
+        self.assertEqual([(entry['handler'], entry['decided_by']) for entry in skipped], [('Put', 'cluster')] * 2)
+
+    def test_control_without_the_handler_timeout_the_kubelet_kills_a_hanging_member(self) -> None:
+        self.deploy(re.sub(r'.*- --handler-timeout=.*\n', '', self.manifests))
+        with self.assertRaisesRegex(AssertionError, 'had to be killed'):
+            self.check_recovers_from_a_hang()
+
+
+def missing_prerequisites() -> list[str]:
+    is_present = {'root': os.geteuid() == 0, 'x86-64': platform.machine() == 'x86_64',
+                  'Debian 12': platform.freedesktop_os_release().get('VERSION_CODENAME') == 'bookworm',
+                  'python3-yaml': importlib.util.find_spec('yaml') is not None}
+    is_present |= {program: shutil.which(program) is not None for program in (QEMU, 'buildah', 'mkfs.ext4', *HOST_PROGRAMS)}
+    return [name for name, present in is_present.items() if not present]
+
+
+def main() -> None:
+    if missing := missing_prerequisites():
+        print(f'SKIP: needs {", ".join(missing)}')
+        sys.exit(77)
+    os.umask(0o022)  # The pods' user must be able to read the files of its image.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # A test that is stopped still ends its guest and deletes the disk.
+    try:
+        packages = download_packages(BUILD / 'property_tests/external/kubelet/packages')
+    except DownloadError as error:
+        print(f'SKIP: {error}')
+        sys.exit(77)
+    with tempfile.TemporaryDirectory() as folder, boot(*make_disk(Path(folder), packages, BUILD, FAULTY, ETCD_TOOLS)) as guest:
+        NodeTest.node = Node(guest)
+        NodeTest.node.start()
+        unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,28 @@
+# Handlers that really crash: on members, in the simulator and in the property test.
+faulty_exe = executable('faulty', 'faulty.cc', proto_code.process('faulty.proto'), implicit_include_directories: false,
+  dependencies: [daemon_dep, client_dep, simulation_dep, without_lines], override_options: 'optimization=0')
+crashes_test = [files('crashes_test.py'), faulty_exe, lockstep_exe]
+foreach part : ['Naming', 'Automatic', 'Operator']
+  test('crashes_' + part.to_lower(), python, args: crashes_test + [part + 'Test'], suite: 'process', timeout: 300)
+endforeach
+kills_test = [files('kills_test.py'), faulty_exe, lockstep_exe]
+test('crashes_kills', python, args: kills_test + ['6'], suite: 'process', timeout: 300)
+test('crashes_kills_long', python, args: kills_test + ['100'], suite: 'long', timeout: 900)
+test('crashes_libraries', python, args: [files('libraries_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
+test('crashes_work', python, args: [files('work_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
+# It builds a released program first, so it takes minutes.
+test('fifth_release', python, args: [files('../../compat/upgrade/fifth_release_test.py'), faulty_exe, lockstep_exe, meson.project_source_root(), lockstepd_exe],
+  suite: 'long', timeout: 1800, is_parallel: false)
+test('service_proxies', python, suite: ['process', 'slow'], timeout: 300, args: [files('proxies_test.py'), faulty_exe, lockstep_exe,
+  meson.project_source_root() / 'build/nginx/usr/sbin/nginx', meson.project_source_root() / 'build/haproxy/usr/sbin/haproxy'])
+
+test('divergence_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '8', '--scenario', 'divergence'])
+test('crashes_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12', '--scenario', 'crashes'])
+# Failures that were fixed (traces/README.md).
+foreach name : ['seed-9649203211857-kill-while-a-record-is-removed', 'seed-5544423772804-handover-to-a-hung-voter',
+                'seed-9649203214757-stream-lost-after-a-goaway', 'seed-9649203211991-restart-before-readiness',
+                'seed-13059597612613-diverged-leader-blocks-a-repair', 'seed-4616414287394-endless-handover']
+  test('crashes_' + name, features_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/crashes' / name + '.trace.json')])
+endforeach
+test('crashes_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
+  args: ['sim', '--scenario', 'crashes', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -1,0 +1,143 @@
+#!/usr/bin/python3
+"""What a web page needs from a service: CORS headers, and traces of JSON calls.
+
+Usage: web_test.py COUNTERD [TEST...]
+"""
+import concurrent.futures
+import contextlib
+import http.client
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import grpc
+
+from property_tests.process.service.rig import ServiceCluster, wait_until
+from property_tests.support import chromium
+from property_tests.support.member import ServerProcess, free_port
+
+COUNTERD = sys.argv[1]
+INCREMENT = '/counter.Counters/Increment'
+STATUS = '/v3/maintenance/status'
+REQUEST_HEADERS = {'content-type', 'idempotency-key', 'lockstep-session', 'traceparent', 'x-api-key'}
+
+
+def names_in(header: str) -> set[str]:
+    return {name.strip() for name in header.split(',')}
+
+
+def traceparent(trace_id: bytes, flags: str = '01') -> str:
+    return f'00-{trace_id.hex()}-{"11" * 8}-{flags}'
+
+
+class ClusterTest(unittest.TestCase):
+    def start_cluster(self, size: int, *flags: str) -> None:
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        self.cluster = self.enterContext(ServiceCluster(COUNTERD, directory, size, flags=flags))
+        self.cluster.wait_until_ready()
+
+
+class HeadersTest(ClusterTest):
+    def send(self, method: str, path: str, headers: dict[str, str], status: int = 200) -> dict[str, str]:
+        """Returns the headers of the response, with their names in lower case."""
+        with contextlib.closing(http.client.HTTPConnection('127.0.0.1', self.cluster.client_ports['m0'], timeout=30)) as connection:
+            connection.request(method, path, '{}' if method == 'POST' else None, headers)
+            response = connection.getresponse()
+            self.assertEqual(response.status, status, response.read())
+            return {name.lower(): value for name, value in response.getheaders()}
+
+    def preflight_and_post(self, origin: str, path: str) -> tuple[dict[str, str], dict[str, str]]:
+        wanted = {'Access-Control-Request-Method': 'POST', 'Access-Control-Request-Headers': ','.join(sorted(REQUEST_HEADERS))}
+        return self.send('OPTIONS', path, {'Origin': origin} | wanted), self.send('POST', path, {'Origin': origin})
+
+    def assert_no_cors_headers(self, origin: str, path: str) -> None:
+        for headers in self.preflight_and_post(origin, path):
+            self.assertEqual([name for name in headers if name.startswith('access-control-')], [], (origin, path))
+
+    def test_a_listed_origin_sends_any_header_and_reads_the_position(self) -> None:
+        self.start_cluster(1, '--cors=https://a.example:443,http://b.example:80,http://c.example:3000')
+        for origin in ('https://a.example', 'https://a.example:443', 'http://b.example', 'http://c.example:3000'):
+            with self.subTest(origin):
+                preflight, response = self.preflight_and_post(origin, INCREMENT)
+                self.assertEqual(preflight['access-control-allow-origin'], origin)
+                self.assertLessEqual(REQUEST_HEADERS, names_in(preflight['access-control-allow-headers']))
+                self.assertEqual(response['access-control-allow-origin'], origin)
+                self.assertIn('lockstep-position', names_in(response['access-control-expose-headers']))
+                self.assertTrue(response['lockstep-position'])
+
+    def test_a_listed_origin_reads_errors(self) -> None:
+        self.start_cluster(1, '--cors=https://a.example:443')
+        response = self.send('POST', INCREMENT, {'Origin': 'https://a.example', 'Idempotency-Key': 'k' * 2000}, status=400)
+        self.assertEqual(response['access-control-allow-origin'], 'https://a.example')
+
+    def test_an_unlisted_origin_gets_no_cors_headers(self) -> None:
+        self.start_cluster(1, '--cors=https://a.example:443')
+        for origin in ('https://b.example', 'http://a.example', 'https://a.example:444', 'https://a.example.b.example', 'null'):
+            for path in (INCREMENT, STATUS):
+                self.assert_no_cors_headers(origin, path)
+
+    def test_the_origin_of_a_member_reads_only_the_status(self) -> None:
+        self.start_cluster(1, '--cors=https://a.example:443')
+        origin = self.cluster.client_url('m0')
+        for headers in self.preflight_and_post(origin, STATUS):
+            self.assertEqual(headers['access-control-allow-origin'], origin)
+        for path in (INCREMENT, '/v3/cluster/member/list'):
+            self.assert_no_cors_headers(origin, path)
+
+    def start_collector(self, exported: bytearray) -> str:
+        """Starts a mock OTLP collector that appends every request to `exported`, and returns its address."""
+        def export(request: bytes, _context: grpc.ServicerContext) -> bytes:
+            exported.extend(request)
+            return b''
+        methods = {'Export': grpc.unary_unary_rpc_method_handler(export)}
+        service = grpc.method_handlers_generic_handler('opentelemetry.proto.collector.trace.v1.TraceService', methods)
+        collector = grpc.server(concurrent.futures.ThreadPoolExecutor(1), [service])
+        port = collector.add_insecure_port('127.0.0.1:0')
+        collector.start()
+        self.addCleanup(collector.stop, None)
+        return f'127.0.0.1:{port}'
+
+    def test_a_json_call_gets_spans_like_a_grpc_call(self) -> None:
+        exported = bytearray()
+        self.start_cluster(1, '--enable-distributed-tracing', '--distributed-tracing-address=' + self.start_collector(exported))
+        unsampled_id, json_id, grpc_id, last_id = (name.ljust(16, b'.') for name in (b'unsampled', b'json', b'grpc', b'last'))
+        self.send('POST', INCREMENT, {'traceparent': traceparent(unsampled_id, flags='00')})
+        self.send('POST', INCREMENT, {'traceparent': traceparent(json_id)})
+        with self.cluster.channel('m0') as channel:
+            for trace_id in (grpc_id, last_id):
+                channel.unary_unary(INCREMENT)(b'', metadata=[('traceparent', traceparent(trace_id))], timeout=30)
+
+        # The member exports spans in order, and each span contains its trace ID once.
+        wait_until(lambda: last_id in exported, 'the spans of the last call')
+        self.assertIn(grpc_id, exported)
+        self.assertEqual(exported.count(json_id), exported.count(grpc_id))
+        self.assertNotIn(unsampled_id, exported)
+
+
+@unittest.skipUnless(chromium.find(), 'Chromium is not installed')
+class BrowserTest(ClusterTest):
+    def test_the_ui_shows_all_members_although_their_origins_are_not_listed(self) -> None:
+        self.start_cluster(3, '--cors=http://other.example:80')
+        page = self.enterContext(chromium.Chromium()).open(self.cluster.client_url('m0') + '/ui')
+        members = 'document.getElementById("members").innerText'
+        wait_until(lambda: page.run(members).count('responding') == 3, 'the status of three members', details=lambda: page.run(members))
+
+    def test_only_a_page_of_a_listed_origin_reads_the_position(self) -> None:
+        site, port = Path(self.enterContext(tempfile.TemporaryDirectory())), free_port()
+        serve = [sys.executable, '-um', 'http.server', '--bind', '127.0.0.1', str(port)]
+        self.enterContext(ServerProcess(serve, site / 'log', cwd=site)).wait_for_log('Serving HTTP')
+        self.start_cluster(1, f'--cors=http://127.0.0.1:{port}')
+        browser = self.enterContext(chromium.Chromium())
+        write = f"""fetch("{self.cluster.client_url('m0')}{INCREMENT}",
+            {{method: "POST", body: "{{}}", headers: {{"Idempotency-Key": crypto.randomUUID()}}}})
+            .then((response) => response.headers.get("lockstep-position"))"""
+
+        self.assertTrue(browser.open(f'http://127.0.0.1:{port}/').run(write))
+        with self.assertRaisesRegex(RuntimeError, 'Failed to fetch'):
+            browser.open(f'http://localhost:{port}/').run(write)
+        self.assertEqual(self.cluster.post('m0', '/counter.Counters/Get', {}), {'value': '1'})
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=2)

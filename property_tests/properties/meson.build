@@ -1,0 +1,5 @@
+subdir('digests')
+subdir('node')
+subdir('preload')
+subdir('serializability')
+subdir('worlds')
