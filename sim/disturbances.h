@@ -7,7 +7,7 @@
 #include "core/base/time.h"
 #include "sim/alarms.h"
 #include "sim/plan/draft.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 

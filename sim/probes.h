@@ -5,7 +5,7 @@
 
 namespace sim::inline lockstep_internal {
 
-// A count of a run (Tenant::counts()) whose name begins with this is such a probe. `sim` lists those that are zero in all runs.
+// A count of a run (SystemUnderTest::counts()) whose name begins with this is such a probe. `sim` lists those that are zero in all runs.
 inline constexpr std::string_view kProbePrefix = "probe: ";
 
 // The rest of such a name is a sentence that summaries print. It fails no run.

@@ -27,7 +27,7 @@
 namespace {
 
 runs::Program this_program() {
-  runs::Program program{"lockstep", shell::build_text(), {}};
+  runs::Program program{"lockstep", hosting::build_text(), {}};
   program.scenarios.push_back(sim::etcd::make_single());
   program.scenarios.push_back(sim::etcd::make_rot());
   program.scenarios.push_back(sim::etcd::make_checks());

@@ -74,10 +74,10 @@ base::Result<etcd::PromotionOptions> promotion_options(const runs::Flags& flags,
     return runs::usage_error("--abort cannot be combined with --force, --exec or --no-wait");
   }
   if (flags.has("bump-revision") && !flags.has("force")) return runs::usage_error("--bump-revision needs --force");
-  const std::optional<base::Duration> timeout = shell::parse_duration(flags.text("timeout"));
+  const std::optional<base::Duration> timeout = hosting::parse_duration(flags.text("timeout"));
   if (!timeout || *timeout <= base::Duration() || *timeout > std::chrono::hours(24))
     return runs::usage_error("--timeout takes a time such as 30s, up to 24h");
-  const std::uint64_t bump = shell::parse_count(flags.text("bump-revision")).value_or(0);
+  const std::uint64_t bump = hosting::parse_count(flags.text("bump-revision")).value_or(0);
   if (bump == 0 || bump > etcd::kBumpMax)
     return runs::usage_error("--bump-revision takes a number from 1 to " + std::to_string(etcd::kBumpMax));
   const Goal goal = flags.has("abort") ? Goal::abort : flags.has("force") ? Goal::force : Goal::promote;

@@ -38,7 +38,7 @@ using io::real::DataDirectory;
 
 Options options_of(const Settings& settings, const Host& host) {
   Parsed<Options> options = make_valid_options(settings, host, false);
-  ASSERT(options.has_value());  // the shell has validated these settings
+  ASSERT(options.has_value());  // the daemon has validated these settings
   return std::move(*options);
 }
 

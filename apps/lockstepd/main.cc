@@ -8,5 +8,5 @@
 
 int main(int count, char** arguments) {
   const lockstepd::EtcdImporter importer;
-  return shell::run(lockstepd::program(), std::vector<std::string>(arguments + 1, arguments + count), &importer);
+  return hosting::run(lockstepd::program(), std::vector<std::string>(arguments + 1, arguments + count), &importer);
 }

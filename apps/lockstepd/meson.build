@@ -1,4 +1,4 @@
-# What lockstepd adds to the daemon shell. The tool `lockstep` uses it too.
+# What lockstepd adds to apps/lib/daemon. The tool `lockstep` uses it too.
 flags_deps = [settings_dep, etcd_dep]
 flags_lib = static_library('lockstepd_flags', 'auth_options.cc', 'compaction_options.cc', 'etcd_files.cc', 'feature_gates.cc', 'options.cc',
   'program.cc', 'renamed_flags.cc', 'standby_options.cc', kwargs: judge_settings, dependencies: flags_deps)
@@ -10,4 +10,4 @@ test('lockstepd', executable('lockstepd_test', 'log_options_test.cc', 'tracing_o
   implicit_include_directories: false, dependencies: [flags_dep, test_dep]))
 
 lockstepd_exe = executable('lockstepd', 'etcd_disks.cc', 'etcd_importer.cc', 'main.cc', include_directories: root_inc,
-  implicit_include_directories: false, dependencies: [flags_dep, shell_dep, allocator_dep], install: true)
+  implicit_include_directories: false, dependencies: [flags_dep, hosting_dep, allocator_dep], install: true)

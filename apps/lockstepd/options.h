@@ -15,7 +15,7 @@ struct Options : ProcessOptions {
   etcd::ServerConfig config;
 };
 
-// See shell::read_member(). Leaves to etcd::validate() what that checks.
+// See hosting::read_member(). Leaves to etcd::validate() what that checks.
 Parsed<Options> make_options(const Settings& settings, const std::string& default_host, bool is_replay = false);
 // Also applies the default memory limit, and validates the result.
 Parsed<Options> make_valid_options(const Settings& settings, const Host& host, bool is_replay);

@@ -243,7 +243,7 @@ std::string EtcdProgram::version_text() const {
   // The API that clients may rely on; our own version is a matter of its own.
   return "etcd Version: 3.7.1\n"
          "Git SHA: " +
-         shell::release_text() +
+         hosting::release_text() +
          "\n"
          "Go Version: none, this is C++20\n"
 #if defined(__x86_64__)
@@ -260,7 +260,7 @@ Parsed<Member> EtcdProgram::make_member(const Settings& settings, const Host& ho
   if (!options) return tl::unexpected(options.error());
   Member member{static_cast<const ProcessOptions&>(*options), static_cast<const node::Config&>(options->config), {}};
   etcd::ServerConfig own = options->config;
-  own.warning_without_authentication = shell::no_authentication_warning(member).value_or("");
+  own.warning_without_authentication = hosting::no_authentication_warning(member).value_or("");
   member.make_application = [own](const io::World& world, const node::Config& shared) {
     etcd::ServerConfig config = own;
     static_cast<node::Config&>(config) = shared;

@@ -1,11 +1,11 @@
-// apps/lockstepd/program.h: lockstepd as a program on the daemon shell: all flags of etcd 3.7, and an etcd member.
+// apps/lockstepd/program.h: lockstepd as a hosting::Program: all flags of etcd 3.7, and an etcd member.
 #pragma once
 
 #include "apps/lib/settings/program.h"
 
 namespace lockstepd {
 
-using namespace shell;
+using namespace hosting;
 
 const Program& program();
 

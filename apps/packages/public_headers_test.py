@@ -28,7 +28,7 @@ def compiled(text: str, *flags: str) -> str:
 
 class PublicHeadersTest(unittest.TestCase):
     def test_a_program_may_use_the_names_of_the_lower_layers(self) -> None:
-        names = 'base, io, sim, service, node, client, shell, rpc, peer, raft, replica, runs, detail, tl, rc, ASSERT, DASSERT'
+        names = 'base, io, sim, service, node, client, hosting, rpc, peer, raft, replica, runs, detail, tl, rc, ASSERT, DASSERT'
         if 'namespace absl' not in compiled('#include <google/protobuf/message.h>\n', '-E'):  # since release 22 protobuf declares it
             names += ', absl'
         compiled(f'{PUBLIC}int {names};\n#if defined(ASSERT) || defined(DASSERT)\n#error\n#endif\n', '-fsyntax-only')

@@ -20,7 +20,7 @@ sim_etcd_sources = files(
   'model/user_log.cc', 'model/user_model.cc', 'model/user_records.cc', 'model/validation_model.cc', 'model/watch_log.cc',
   'quota/etcd_space.cc', 'quota/quota_plan.cc',
   'scenario/application_scenario.cc', 'scenario/archive.cc', 'scenario/checks.cc', 'scenario/cluster.cc', 'scenario/etcd_member.cc', 'scenario/group.cc', 'scenario/life.cc',
-  'scenario/focused.cc', 'scenario/membership.cc', 'scenario/running_servers.cc', 'scenario/single.cc', 'scenario/teller.cc',
+  'scenario/focused.cc', 'scenario/membership.cc', 'scenario/running_servers.cc', 'scenario/single.cc', 'scenario/describer.cc',
   'sizes/check_sizes.cc', 'sizes/clock_errors.cc', 'sizes/limit_sizes.cc', 'sizes/quota_sizes.cc', 'sizes/sizes.cc',
   'spans/etcd_spans.cc',
   'text/answer_text.cc', 'text/command_text.cc', 'text/json_text.cc', 'text/request_text.cc', 'text/watch_text.cc', 'text/wire_field.cc',

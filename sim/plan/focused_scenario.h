@@ -5,7 +5,7 @@
 #include <memory>
 #include <string_view>
 
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -16,7 +16,7 @@ class FocusedScenario final : public Scenario {
 
   std::string_view name() const override { return scenario_.name(); }
   Plan draw_plan(std::uint64_t seed) const override { return scenario_.draw_focused_plan(seed); }
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     return scenario_.make_tenant(plan, findings);
   }
 

@@ -19,7 +19,7 @@
 #include "io/sim/faults.h"
 #include "sim/plan/plan.h"
 #include "sim/run.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -50,7 +50,7 @@ class Sweep final : public Scenario {
   std::string_view name() const override { return scenario_.name(); }
   // The plan of that seed in this round. An aimed plan keeps the seed of the plan that it repeats.
   Plan draw_plan(std::uint64_t seed) const override;
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     return scenario_.make_tenant(plan, findings);
   }
 

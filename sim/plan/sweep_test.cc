@@ -25,7 +25,9 @@ class SweptScenario final : public Scenario {
     plan.broken = {{0, Ailment::down}};
     return plan;
   }
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& /*plan*/, Findings& /*findings*/) const override { return nullptr; }
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& /*plan*/, Findings& /*findings*/) const override {
+    return nullptr;
+  }
 };
 
 // Every run commits five times. An election follows any aimed fault.

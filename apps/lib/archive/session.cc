@@ -44,7 +44,7 @@ base::Result<std::optional<std::uint64_t>> number_flag(const runs::Flags& flags,
   const std::string text = flags.text(name);
   // A file's name has leading zeros, which must not mean octal.
   const std::optional<std::uint64_t> number = text.find_first_not_of("0123456789") == std::string::npos
-                                                  ? shell::parse_count(text.substr(std::min(text.find_first_not_of('0'), text.size())))
+                                                  ? hosting::parse_count(text.substr(std::min(text.find_first_not_of('0'), text.size())))
                                                   : std::nullopt;
   if (!number || *number > std::uint64_t{1} << 62U) return runs::bad_value({std::string(name), text}, "a positive number");
   return number;

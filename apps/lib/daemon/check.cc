@@ -9,7 +9,7 @@
 #include "io/address.h"
 #include "io/real/tls/credentials.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 std::string joined(const std::vector<std::string>& texts) {
@@ -98,4 +98,4 @@ Parsed<std::string> check(const Settings& settings, const Member& member, const 
   return text;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -7,7 +7,7 @@
 #include "apps/lib/settings/options.h"
 #include "apps/lib/settings/refusal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Returns a report with one fact per line. Inspects the data directory and the certificate files, and changes nothing. Fails wherever a
 // real start would fail. If the start would import another server's directory, `import_text` describes that directory instead.
@@ -16,4 +16,4 @@ Parsed<std::string> check(const Settings& settings, const Member& member, const 
 // Checks the files that a running member's restart would read again: keys, certificates and the log's.
 base::Status check_restart(const Settings& settings, const Host& host);
 
-}  // namespace shell
+}  // namespace hosting

@@ -10,7 +10,7 @@
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/issue.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -200,4 +200,4 @@ void Daemon::complete(base::Status status) {
   world_.stop();
 }
 
-}  // namespace shell
+}  // namespace hosting

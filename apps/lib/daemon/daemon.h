@@ -20,7 +20,7 @@
 #include "io/real/world.h"
 #include "io/tls/secure_network.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Loads the certificates, and generates those that must be self-signed.
 base::Status secure_network(const TlsOptions& tls, io::Observer& observer, io::tls::SecureNetwork& network);
@@ -89,4 +89,4 @@ class Daemon final : private node::ServerListener, private io::Completion {
   std::optional<base::Error> failure_;
 };
 
-}  // namespace shell
+}  // namespace hosting

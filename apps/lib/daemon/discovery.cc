@@ -5,7 +5,7 @@
 #include "io/real/tls/credentials.h"
 #include "io/with_network.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 Discovery::Discovery(const DiscoveryOptions& options, io::real::RealWorld& world)
     : options_(options), network_(world.world()), world_(io::with_network(world.world(), network_)) {
@@ -21,4 +21,4 @@ base::Status Discovery::secure() {
   return {};
 }
 
-}  // namespace shell
+}  // namespace hosting

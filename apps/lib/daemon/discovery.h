@@ -9,7 +9,7 @@
 #include "io/real/world.h"
 #include "io/tls/secure_network.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class Discovery {
  public:
@@ -30,4 +30,4 @@ class Discovery {
   std::unique_ptr<node::ClusterFinder> finder_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -37,7 +37,7 @@ Result<Authenticator> jwt_authenticator(const JwtOptions& options) {
   const base::Result<const node::JwtMethod*> method = node::require_jwt_method(options.sign_method);
   if (!method) return bad_jwt_options(method.error().detail);
   if (options.key_file.empty()) return bad_jwt_options("no key file is given");
-  base::Result<std::string> bytes = shell::read_small_file(options.key_file);
+  base::Result<std::string> bytes = hosting::read_small_file(options.key_file);
   if (!bytes) return bad_jwt_options(options.key_file + ": " + bytes.error().detail);
   const node::JwtKeyFile file{options.key_file, std::move(*bytes)};
   const bool is_secret = (*method)->family == node::JwtFamily::secret;

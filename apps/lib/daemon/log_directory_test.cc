@@ -9,7 +9,7 @@
 #include "apps/lib/daemon/service_program.h"
 #include "io/real/test_directory.h"
 
-using namespace shell;
+using namespace hosting;
 
 namespace {
 

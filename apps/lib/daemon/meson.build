@@ -1,4 +1,4 @@
-# The shell around a node, which lockstepd and every service's daemon share (apps/lib/settings/program.h).
+# The code that hosts a node, which lockstepd and every service's daemon share (apps/lib/settings/program.h).
 
 # What every member has. It changes nothing of the process, so a program with an embedded member links only this and `embedded_lib`.
 start_deps = [settings_dep, cli_dep]
@@ -9,12 +9,12 @@ start_lib = static_library('lockstep_start',
 start_dep = declare_dependency(link_with: start_lib, include_directories: root_inc, dependencies: start_deps)
 
 # The process of a daemon.
-shell_lib = static_library('lockstep_shell',
+hosting_lib = static_library('lockstep_hosting',
   'process_owner.cc', 'run.cc',
   'dev/child_member.cc', 'dev/dev_command.cc', 'dev/local_cluster.cc',
   'process/handover.cc', 'process/loaded_libraries.cc', 'process/supervisor.cc',
   kwargs: judge_settings, dependencies: [start_dep, protobuf_dep])
-shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_inc, dependencies: start_dep)
+hosting_dep = declare_dependency(link_with: hosting_lib, include_directories: root_inc, dependencies: start_dep)
 
 # What a service's daemon shares with an embedded member.
 service_program_deps = [start_dep, commands_dep]
@@ -24,7 +24,7 @@ service_program_lib = static_library('lockstep_service_program', 'jwt_authentica
 service_program_dep = declare_dependency(link_with: service_program_lib, include_directories: root_inc, dependencies: service_program_deps)
 
 # lockstep::serve().
-serve_deps = [shell_dep, service_program_dep, absl_symbolize_dep]
+serve_deps = [hosting_dep, service_program_dep, absl_symbolize_dep]
 serve_lib = static_library('lockstep_serve', 'serve.cc', 'handlers/handler_monitor.cc', 'handlers/handler_report.cc', 'handlers/stack_trace.cc',
   kwargs: judge_settings, dependencies: serve_deps)
 serve_dep = declare_dependency(link_with: serve_lib, include_directories: root_inc, dependencies: serve_deps)
@@ -36,7 +36,7 @@ allocator_dep = get_option('b_sanitize') == 'none' ? dependency('jemalloc', requ
 daemon_dep = declare_dependency(dependencies: [serve_dep, allocator_dep])
 
 # Tests that use etcd's flags are in apps/lockstepd.
-test('shell', executable('shell_test',
+test('hosting', executable('hosting_test',
   'service_program_test.cc',
   'log_directory_test.cc',
   '../settings/dns/discovery_dns_test.cc', '../settings/dns/service_records_test.cc',

@@ -3,7 +3,7 @@
 
 #include "io/real/guest.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class Daemon;
 
@@ -26,4 +26,4 @@ class Owner {
   ~Owner() = default;
 };
 
-}  // namespace shell
+}  // namespace hosting

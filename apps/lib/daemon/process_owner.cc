@@ -15,7 +15,7 @@ extern const char* malloc_conf;
 [[gnu::weak]] const char* malloc_conf = "background_thread:true,max_background_threads:1";
 }
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -102,4 +102,4 @@ void ProcessOwner::on_other_signal(int signal) {
 
 void ProcessOwner::flush_log() const { static_cast<void>(member_.options.log.writer->flush(std::chrono::milliseconds(200))); }
 
-}  // namespace shell
+}  // namespace hosting

@@ -12,7 +12,7 @@
 #include "apps/lib/settings/options.h"
 #include "io/real/signals.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class ProcessOwner final : public Owner, private io::real::SignalHandler {
  public:
@@ -48,4 +48,4 @@ class ProcessOwner final : public Owner, private io::real::SignalHandler {
   std::optional<io::real::StopSignals> signals_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -28,7 +28,7 @@
 #include "io/real/log_fatal.h"
 #include "io/real/log_target.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // etcd logs this message for a failed start, whatever the cause.
@@ -150,4 +150,4 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   return result;
 }
 
-}  // namespace shell
+}  // namespace hosting

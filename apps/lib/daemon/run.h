@@ -6,7 +6,7 @@
 
 #include "apps/lib/settings/program.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class Importer;
 
@@ -17,4 +17,4 @@ int run_until_stopped(const Program& program, const std::vector<std::string>& ar
 // Likewise, but after a signal the process ends by that signal, as etcd's does.
 int run(const Program& program, const std::vector<std::string>& arguments, const Importer* importer = nullptr);
 
-}  // namespace shell
+}  // namespace hosting

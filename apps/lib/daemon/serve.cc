@@ -46,7 +46,7 @@ void flush_standard_streams() {
 void end_by_stop_signal(int exit_code, void* /*argument*/) {
   if (stop_signal == 0 || exit_code != kSignalExitCodes + stop_signal) return;
   flush_standard_streams();
-  shell::end_by_signal(stop_signal);
+  hosting::end_by_signal(stop_signal);
 }
 
 // Exit handlers run in reverse order, so this one follows the destructors of the program's static objects.
@@ -59,15 +59,15 @@ bool wait_for_deliveries() {
   return !io::real::has_running_calls();
 }
 
-int run_daemon(shell::ServiceProgram& program, const std::vector<std::string>& arguments) {
-  program.use_monitor(std::make_shared<shell::HandlerMonitor>(shell::HandlerMonitor::Output::log));
-  const int result = shell::run_until_stopped(program, arguments);
+int run_daemon(hosting::ServiceProgram& program, const std::vector<std::string>& arguments) {
+  program.use_monitor(std::make_shared<hosting::HandlerMonitor>(hosting::HandlerMonitor::Output::log));
+  const int result = hosting::run_until_stopped(program, arguments);
   const int signal = std::max(-result, 0);
 
   // A delivery function that still runs may use the variables of main(), and any library's static state.
   if (!wait_for_deliveries()) {
     flush_standard_streams();
-    if (signal != 0) shell::end_by_signal(signal);
+    if (signal != 0) hosting::end_by_signal(signal);
     std::_Exit(result);
   }
   program.use_monitor(nullptr);
@@ -79,14 +79,14 @@ int run_daemon(shell::ServiceProgram& program, const std::vector<std::string>& a
 // These commands run handlers outside a cluster.
 int run_offline_command(const std::string& name, const lockstep::ServiceFactory& make_service, std::vector<std::string> arguments) {
   service::Options options;
-  options.handler_watch = std::make_shared<shell::HandlerMonitor>(shell::HandlerMonitor::Output::standard_error);
+  options.handler_watch = std::make_shared<hosting::HandlerMonitor>(hosting::HandlerMonitor::Output::standard_error);
   const archive::Application application = archive::service_application(name, make_service, options);
   const service::Schema schema(make_service());
   const runs::CommandTable table{name,
                                  "",
                                  {{"Read an archive that `lockstep archive follow` has written", archive::reading_commands(application)},
                                   {"Test this build on it", archive::rehearsal_commands(application)},
-                                  {"Test this build on a backup", {shell::evolution::upgrade_check_command(application, schema, {})}}}};
+                                  {"Test this build on a backup", {hosting::evolution::upgrade_check_command(application, schema, {})}}}};
   return runs::dispatch(table, std::move(arguments));
 }
 
@@ -99,26 +99,26 @@ int lockstep::serve(int argc, char** argv, const Flags& flags, const ServiceFact
   if (name.empty()) name = "service";
   const auto refuse = [&name](const std::string& why) {
     io::real::write_to_stderr(name + ": " + why + "\n");
-    return static_cast<int>(shell::ExitCode::failed);
+    return static_cast<int>(hosting::ExitCode::failed);
   };
-  base::Result<std::unique_ptr<Service>> made = shell::make_valid_service(make_service);
+  base::Result<std::unique_ptr<Service>> made = hosting::make_valid_service(make_service);
   if (!made) return refuse(made.error().detail);
   std::unique_ptr<Service> sample = std::move(*made);
   const detail::Definition& definition = detail::definition_of(*sample);
-  shell::ServiceProgram program(name, definition.name, definition.version, make_service, definition.authenticator.has_value());
+  hosting::ServiceProgram program(name, definition.name, definition.version, make_service, definition.authenticator.has_value());
   std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   const std::string command = arguments.empty() ? "" : arguments.front();
   if (command == "dump" || command == "edit" || command == "schema") {
     const ::service::Schema schema(std::move(sample));
-    const std::vector commands = {shell::dump_command(name, schema), shell::evolution::edit_command(name, schema),
-                                  shell::evolution::schema_command(name, schema)};
+    const std::vector commands = {hosting::dump_command(name, schema), hosting::evolution::edit_command(name, schema),
+                                  hosting::evolution::schema_command(name, schema)};
     return runs::dispatch({name, "", {{"Commands", commands}}}, std::move(arguments));
   }
   sample.reset();
   if (const base::Status added = program.add_own_flags(flags); !added) return refuse(added.error().detail);
 
   if (command == "replay") {
-    return runs::dispatch({name, "", {{"Commands", {shell::replay_command(program)}}}}, std::move(arguments));
+    return runs::dispatch({name, "", {{"Commands", {hosting::replay_command(program)}}}}, std::move(arguments));
   }
   if (command == "archive" || command == "upgrade") return run_offline_command(name, make_service, std::move(arguments));
 

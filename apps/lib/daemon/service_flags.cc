@@ -8,7 +8,7 @@
 #include "core/base/overloaded.h"
 #include "core/node/jwt/jwt_keys.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -80,4 +80,4 @@ Parsed<bool> check_values(const lockstep::Flags& flags, const Settings& settings
   return true;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "lockstep/flags.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // `invalid` says what the service's author must change. `program` has the daemon's other flags.
 base::Status validate(const lockstep::Flags& flags, const Program& program);
@@ -20,4 +20,4 @@ Parsed<bool> set_variables(const lockstep::Flags& flags, const Settings& setting
 // Requires: the variables are set.
 Parsed<bool> check_values(const lockstep::Flags& flags, const Settings& settings);
 
-}  // namespace shell
+}  // namespace hosting

@@ -18,7 +18,7 @@
 #include "core/service/ui/rows_endpoint.h"
 #include "core/service/validation.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // Without an authenticator or verified client certificates, no client could ever be an administrator.
@@ -261,4 +261,4 @@ void ServiceProgram::on_stopped() const {
   if (monitor_ != nullptr) monitor_->write_notes();
 }
 
-}  // namespace shell
+}  // namespace hosting

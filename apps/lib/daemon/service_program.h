@@ -1,4 +1,4 @@
-// apps/lib/daemon/service_program.h: a user's service as a program on the daemon shell.
+// apps/lib/daemon/service_program.h: a user's service as a hosting::Program.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace service::inline lockstep_internal {
 struct Options;
 }
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class HandlerNotes;
 
@@ -60,4 +60,4 @@ class ServiceProgram final : public Program {
   mutable bool are_variables_set_ = false;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -16,7 +16,7 @@
 #include "apps/lib/settings/usage.h"
 #include "io/real/test_directory.h"
 
-namespace shell {
+namespace hosting {
 namespace {
 
 using Texts = std::vector<std::string>;
@@ -151,4 +151,4 @@ TEST_CASE("a service starts only on a new directory or on its own") {
 }
 
 }  // namespace
-}  // namespace shell
+}  // namespace hosting

@@ -13,7 +13,7 @@
 #include "apps/lib/directory/markers.h"
 #include "apps/lib/runs/executable_id.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 base::Result<MemberDirectories> prepare_member(const Settings& settings, Member& member) {
   const Program& program = *settings.program;
@@ -59,4 +59,4 @@ MemberEnd run_member(const Settings& settings, const Host& host, const MemberDir
   }
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 #include "io/real/data_directory.h"
 #include "io/real/descriptor.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // It holds the locks of both directories.
 struct MemberDirectories {
@@ -29,4 +29,4 @@ struct MemberEnd {
 MemberEnd run_member(const Settings& settings, const Host& host, const MemberDirectories& directories, const Member& member,
                      Handover& handover, Owner& owner);
 
-}  // namespace shell
+}  // namespace hosting

@@ -10,7 +10,7 @@
 #include "apps/lib/directory/volume_names.h"
 #include "core/node/restore/restore.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;
@@ -172,4 +172,4 @@ base::Result<std::vector<std::string>> look_at_data_directory(const Settings& se
   return warnings;
 }
 
-}  // namespace shell
+}  // namespace hosting

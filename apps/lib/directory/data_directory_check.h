@@ -10,7 +10,7 @@
 #include "apps/lib/settings/options.h"
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Creates the missing parents of the data directory. Fails, with advice, if the directory holds another program's data, if a new one holds
 // other files, or if the WAL directory cannot be used. Returns warnings for the log about entries that belong to the volume and are left in
@@ -19,4 +19,4 @@ base::Result<std::vector<std::string>> prepare_data_directory(const Settings& se
 // Makes the checks of prepare_data_directory(), but creates nothing.
 base::Result<std::vector<std::string>> look_at_data_directory(const Settings& settings, const Member& member);
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 #include "apps/lib/settings/program.h"
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class Importer {
  public:
@@ -22,4 +22,4 @@ class Importer {
   ~Importer() = default;
 };
 
-}  // namespace shell
+}  // namespace hosting

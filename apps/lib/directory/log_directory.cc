@@ -25,7 +25,7 @@
 #include "io/real/errors.h"
 #include "storage/wal/format.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;
@@ -221,4 +221,4 @@ base::Result<io::real::Descriptor> use_log_directory(const Program& program, con
   return lock(link);
 }
 
-}  // namespace shell
+}  // namespace hosting

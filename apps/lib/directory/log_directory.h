@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Whether a member creates this name in its data directory, besides `wal` and the markers (markers.h).
 bool is_made_by_member(std::string_view name);
@@ -40,4 +40,4 @@ base::Result<LogPlace> look_at_log_directory(const Program& program, const std::
 base::Result<io::real::Descriptor> use_log_directory(const Program& program, const std::string& data_directory,
                                                      const std::string& log_directory);
 
-}  // namespace shell
+}  // namespace hosting

@@ -13,7 +13,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;
@@ -86,4 +86,4 @@ base::Status write_marker(const io::real::DataDirectory& directory) {
   return {};
 }
 
-}  // namespace shell
+}  // namespace hosting

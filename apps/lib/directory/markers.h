@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/real/data_directory.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Holds the service's full name and a newline. lockstepd's directories do not have it.
 inline constexpr std::string_view kServiceFile = "service";
@@ -31,4 +31,4 @@ bool is_marker(const std::filesystem::path& path);
 // Creates the marker if it is missing, and makes it durable. Call it before the directory gets any data.
 base::Status write_marker(const io::real::DataDirectory& directory);
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 
 #include "io/real/errors.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 namespace fs = std::filesystem;
@@ -62,4 +62,4 @@ base::Status check_writable(const fs::path& directory) {
                     directory.string() + " is not writable: " + existing.string() + ": " + io::real::reason_text(error_number));
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -7,7 +7,7 @@
 
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Absolute, without `.`, `..` and a trailing slash. Links stay as they are.
 std::filesystem::path normal_path(const std::filesystem::path& path);
@@ -24,4 +24,4 @@ base::Result<std::vector<std::string>> list_directory(const std::filesystem::pat
 // Whether this process could write into `directory`, after creating it if necessary. Changes nothing. `unavailable`: another user may.
 base::Status check_writable(const std::filesystem::path& directory);
 
-}  // namespace shell
+}  // namespace hosting

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -28,4 +28,4 @@ base::Result<std::vector<std::string>> VolumeDisk::list(std::string_view directo
   return names;
 }
 
-}  // namespace shell
+}  // namespace hosting

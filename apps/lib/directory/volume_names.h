@@ -10,7 +10,7 @@
 
 #include "io/forwarding_disk.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Whether a storage system or a chart creates this name. Dot files that indicate a home directory or a source tree do not count, because
 // they suggest a wrong --data-dir.
@@ -25,4 +25,4 @@ class VolumeDisk final : public io::ForwardingDisk {
   base::Result<std::vector<std::string>> list(std::string_view directory) override;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -21,7 +21,7 @@
 #include "io/real/errors.h"
 #include "io/real/writeback.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -134,4 +134,4 @@ base::Result<lockstep::BackupSource> download_backup(client::Setup& cluster, con
   return base::fail(base::Code::io, failures);
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

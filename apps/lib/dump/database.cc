@@ -11,7 +11,7 @@
 #include "io/real/errors.h"
 #include "storage/sqlite/vfs.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -91,4 +91,4 @@ std::string_view column_bytes(const Database::Statement& statement, int column) 
   return {static_cast<const char*>(bytes), static_cast<std::size_t>(sqlite3_column_bytes(statement.get(), column))};
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/connection.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 // The error for a temporary file that cannot be written or read.
 base::Error temporary_file_error(std::string_view reason);
@@ -47,4 +47,4 @@ void bind_text(const Database::Statement& statement, int position, std::string_v
 // The view lasts until the next step.
 std::string_view column_bytes(const Database::Statement& statement, int column);
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -27,7 +27,7 @@
 #include "core/service/state/header.h"
 #include "io/real/space_reclaimer.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -198,9 +198,9 @@ base::Result<int> run_dump(const std::string& program, const service::Schema& sc
 
 }  // namespace
 
-}  // namespace shell::dump
+}  // namespace hosting::dump
 
-runs::Command shell::dump_command(const std::string& program, const service::Schema& schema) {
+runs::Command hosting::dump_command(const std::string& program, const service::Schema& schema) {
   return {.name = "dump",
           .arguments = "BACKUP | DATA_DIR | --endpoints HOST:PORT",
           .summary = "print the service's tables as JSON, or write them to an SQLite file",

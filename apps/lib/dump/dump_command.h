@@ -8,9 +8,9 @@
 #include "apps/lib/runs/command_table.h"
 #include "core/service/schema.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // `program` is the executable's name. `schema` outlives the command.
 runs::Command dump_command(const std::string& program, const service::Schema& schema);
 
-}  // namespace shell
+}  // namespace hosting

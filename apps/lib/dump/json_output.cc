@@ -10,7 +10,7 @@
 #include "io/real/errors.h"
 #include "io/real/writeback.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -47,4 +47,4 @@ class JsonOutput final : public Output {
 
 std::unique_ptr<Output> json_output() { return std::make_unique<JsonOutput>(); }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -13,7 +13,7 @@
 #include "core/base/text.h"
 #include "core/service/inspect/key_prefix.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -157,4 +157,4 @@ std::string admin_refusal_text(const rpc::Status& status, std::string_view actio
          "; pass such a certificate with --cert and --key, or a valid token with --auth-jwt-token, without \"Bearer\"";
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

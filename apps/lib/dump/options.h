@@ -16,7 +16,7 @@
 #include "core/service/inspect/catalog.h"
 #include "lockstep/scan.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 // The rows that --table and --prefix select.
 struct Selection {
@@ -47,4 +47,4 @@ base::Result<Options> read_options(const runs::Flags& flags, const std::vector<s
 // Explains a member's UNAUTHENTICATED or PERMISSION_DENIED. `action` is what only administrators may do.
 std::string admin_refusal_text(const rpc::Status& status, std::string_view action);
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -12,7 +12,7 @@
 #include "core/service/inspect/catalog.h"
 #include "core/service/state/header.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 enum class Written : std::uint8_t {
   decoded,
@@ -34,4 +34,4 @@ std::unique_ptr<Output> json_output();
 // Writes an SQLite file with these tables, which replaces `path` only in finish().
 base::Result<std::unique_ptr<Output>> sqlite_output(const std::string& path, const std::vector<service::TableInfo>& tables);
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -7,7 +7,7 @@
 #include "io/real/space_reclaimer.h"
 #include "storage/sqlite/vfs.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -76,4 +76,4 @@ sqlite3_vfs& paced_vfs() {
   return vfs;
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -6,9 +6,9 @@
 
 #include <sqlite3.h>
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 // The first call registers it, but not as the default.
 sqlite3_vfs& paced_vfs();
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

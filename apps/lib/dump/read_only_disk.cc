@@ -11,7 +11,7 @@
 #include "io/real/errors.h"
 #include "io/real/file.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -49,4 +49,4 @@ base::Result<std::vector<std::string>> ReadOnlyDisk::list(std::string_view direc
 
 void ReadOnlyDisk::rest(base::Duration time) { std::this_thread::sleep_for(time); }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -10,7 +10,7 @@
 #include "io/disk.h"
 #include "io/real/data_directory.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 // It opens files only for reading. A missing file that a caller would create reads as an empty one, because SQLite always opens `db-wal`.
 class ReadOnlyDisk final : public io::Disk {
@@ -37,4 +37,4 @@ class ReadOnlyDisk final : public io::Disk {
   const io::real::DataDirectory& directory_;
 };
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 base::Result<RowSorter> RowSorter::create() {
   base::Result<Database> database = Database::create("");
@@ -43,4 +43,4 @@ base::Status RowSorter::for_each(const std::function<base::Status(const service:
   }
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

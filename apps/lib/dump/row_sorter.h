@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "core/service/state/tables.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 class RowSorter {
  public:
@@ -29,4 +29,4 @@ class RowSorter {
   Database::Statement insert_;
 };
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

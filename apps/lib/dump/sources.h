@@ -15,7 +15,7 @@
 #include "core/node/restore/row_consumer.h"
 #include "core/service/schema.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 struct Origin {
   base::LogIndex applied;               // the rows are the state after this log entry
@@ -37,4 +37,4 @@ struct DownloadOptions {
 // the rows are not decoded meanwhile.
 base::Result<lockstep::BackupSource> download_backup(client::Setup& cluster, const DownloadOptions& options);
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -18,7 +18,7 @@
 #include "core/service/inspect/datum.h"
 #include "lockstep/encoding.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -238,4 +238,4 @@ double sql_seconds(std::int64_t units, const Shape& shape) {
   return static_cast<double>(units) * static_cast<double>(shape.seconds_per_unit) / static_cast<double>(shape.units_per_second);
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

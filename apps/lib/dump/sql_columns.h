@@ -13,7 +13,7 @@
 #include "apps/lib/dump/output.h"
 #include "core/service/inspect/catalog.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 // SQL ignores the case of names, so one may need a prefix to be unique.
 class SqlNames {
@@ -39,4 +39,4 @@ Written bind_columns(const Database::Statement& insert, const service::TableInfo
 // Cluster time or another duration, as a column has it.
 double sql_seconds(std::int64_t units, const service::Shape& shape);
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -8,7 +8,7 @@
 #include "apps/lib/dump/output.h"
 #include "apps/lib/dump/sql_columns.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -95,4 +95,4 @@ base::Result<std::unique_ptr<Output>> sqlite_output(const std::string& path, con
   return std::unique_ptr<Output>(std::move(output));
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

@@ -20,7 +20,7 @@
 #include "storage/wal/replay.h"
 #include "storage/wal/wal.h"
 
-namespace shell::dump::inline lockstep_internal {
+namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
@@ -134,4 +134,4 @@ base::Result<Origin> read_stopped_member(const std::string& directory, const ser
   return base::fail(base::Code::damaged, directory + " is damaged, so dump another member or a backup: " + origin.error().detail);
 }
 
-}  // namespace shell::dump
+}  // namespace hosting::dump

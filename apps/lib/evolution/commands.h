@@ -11,7 +11,7 @@
 #include "apps/lib/runs/command_table.h"
 #include "core/service/schema.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 runs::Command schema_command(const std::string& program, const service::Schema& schema);
 runs::Command edit_command(const std::string& program, const service::Schema& schema);
@@ -25,4 +25,4 @@ inline int report_error(const std::string& program, const std::string& text) {
   return 1;
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

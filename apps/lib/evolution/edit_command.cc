@@ -21,7 +21,7 @@
 #include "core/service/inspect/row_json.h"
 #include "core/service/state/edits.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 namespace {
 
@@ -264,4 +264,4 @@ runs::Command edit_command(const std::string& program, const service::Schema& sc
           .run = [program, &schema](const runs::Flags& given) { return run_edit(program, schema, given); }};
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

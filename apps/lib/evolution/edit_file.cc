@@ -15,7 +15,7 @@
 #include "core/service/inspect/row_json.h"
 #include "lockstep/encoding.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 namespace {
 
@@ -190,4 +190,4 @@ bool is_changed_by_json(const service::Shape& shape, const std::string& value) {
   return !again || *again != canonical_value(shape, value);
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

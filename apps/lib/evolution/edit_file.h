@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "core/service/inspect/catalog.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 struct EditLine {
   std::size_t number = 0;  // the number of the line on which it begins
@@ -36,4 +36,4 @@ std::string canonical_value(const service::Shape& shape, const std::string& valu
 // Whether a dump shows this value as JSON that gives other bytes, as with unknown fields. An operator would change them without seeing it.
 bool is_changed_by_json(const service::Shape& shape, const std::string& value);
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -10,7 +10,7 @@
 #include "core/service/inspect/catalog.h"
 #include "core/service/inspect/row_json.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 LastReads::LastReads(const service::Schema& schema) : schema_(schema) {
   const std::size_t count = schema.table_names().size();
@@ -49,4 +49,4 @@ std::string LastReads::text() const {
   return text;
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -12,7 +12,7 @@
 
 #include "core/service/schema.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 class LastReads {
  public:
@@ -39,4 +39,4 @@ class LastReads {
   std::uint64_t count_ = 0;
 };
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

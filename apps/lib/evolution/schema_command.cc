@@ -10,7 +10,7 @@
 #include "apps/lib/evolution/text_file.h"
 #include "core/service/evolution/comparison.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 namespace {
 
@@ -82,4 +82,4 @@ runs::Command schema_command(const std::string& program, const service::Schema& 
           .run = [program, &schema](const runs::Flags& flags) { return run_schema(program, schema, flags); }};
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

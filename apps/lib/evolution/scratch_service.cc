@@ -10,7 +10,7 @@
 #include "core/node/restore/restore.h"
 #include "core/service/evolution/comparison.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 namespace {
 
@@ -90,4 +90,4 @@ base::Status ScratchService::end_turn_if_long() {
   return *status_;
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -15,7 +15,7 @@
 #include "core/service/state/machine.h"
 #include "io/real/world.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 class ScratchService final : private replica::StateMachineListener, private io::Completion {
  public:
@@ -44,4 +44,4 @@ class ScratchService final : private replica::StateMachineListener, private io::
   base::Instant now_;
 };
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -11,7 +11,7 @@
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 base::Result<std::string> read_text_file(const std::string& path) {
   constexpr std::size_t kTextBytesMax = 16U << 20U;
@@ -29,4 +29,4 @@ base::Result<std::string> read_text_file(const std::string& path) {
   return base::fail(base::Code::invalid, "it has more than 16 MiB");
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -5,10 +5,10 @@
 
 #include "core/base/result.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 // Reads a file, and cleans its text with clean_text() (apps/lib/settings/file_text.h). The path `-` is the standard input. An error does not
 // name the path.
 base::Result<std::string> read_text_file(const std::string& path);
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

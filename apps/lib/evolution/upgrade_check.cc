@@ -20,7 +20,7 @@
 #include "core/service/state/index_comparison.h"
 #include "core/service/state/migrations.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 namespace {
 
@@ -345,4 +345,4 @@ base::Result<std::uint64_t> check_upgrade(ScratchService& scratch, const service
   return UpgradeCheck(scratch, invariants, last_reads).run(backup);
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -8,10 +8,10 @@
 #include "apps/lib/evolution/last_reads.h"
 #include "apps/lib/evolution/scratch_service.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 // Returns the number of problems. `scratch` is not open yet, and must not be used afterwards.
 base::Result<std::uint64_t> check_upgrade(ScratchService& scratch, const service::BackupFile& backup,
                                           const std::vector<archive::Invariant>& invariants, LastReads& last_reads);
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -26,7 +26,7 @@
 #include "apps/lib/evolution/upgrade_check.h"
 #include "io/real/errors.h"
 
-namespace shell::evolution::inline lockstep_internal {
+namespace hosting::evolution::inline lockstep_internal {
 
 namespace {
 
@@ -154,4 +154,4 @@ runs::Command upgrade_check_command(const archive::Application& application, con
       .run = run};
 }
 
-}  // namespace shell::evolution
+}  // namespace hosting::evolution

@@ -6,7 +6,7 @@
 
 #include "apps/lib/settings/release.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 flight::Head head_of(const Settings& settings, const Host& host) {
   const Program& program = *settings.program;
@@ -48,4 +48,4 @@ tl::unexpected<base::Error> unusable_recording(const Refusal& why) {
   return base::fail(base::Code::invalid, "this build does not accept the recorded flags: " + why.text);
 }
 
-}  // namespace shell
+}  // namespace hosting

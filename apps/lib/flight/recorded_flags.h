@@ -5,7 +5,7 @@
 #include "apps/lib/settings/command_line.h"
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Omits passwords, and key files that a replay would have to read.
 flight::Head head_of(const Settings& settings, const Host& host);
@@ -15,4 +15,4 @@ Host host_of(const flight::Head& head);
 // The error for recorded settings that this build rejects.
 tl::unexpected<base::Error> unusable_recording(const Refusal& why);
 
-}  // namespace shell
+}  // namespace hosting

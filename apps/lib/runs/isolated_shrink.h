@@ -6,7 +6,7 @@
 #include "apps/lib/runs/child_process.h"
 #include "sim/plan/shrink.h"
 #include "sim/plan/trace.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace runs::inline lockstep_internal {
 

@@ -12,7 +12,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 struct Normalised {
@@ -220,4 +220,4 @@ Parsed<Settings> add_environment(Settings settings, std::span<const std::string>
   return settings;
 }
 
-}  // namespace shell
+}  // namespace hosting

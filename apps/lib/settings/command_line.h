@@ -16,7 +16,7 @@
 #include "apps/lib/settings/program.h"
 #include "apps/lib/settings/refusal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // What was set and where, every value checked by check_value(). What is not here has its default.
 struct Settings {
@@ -52,4 +52,4 @@ std::string add_renamed_value(Settings& settings, const Successor& successor, co
 // a warning; an empty value is none (behaviour reference §11.3). With a configuration file, variables are listed but not checked.
 Parsed<Settings> add_environment(Settings settings, std::span<const std::string> environment);
 
-}  // namespace shell
+}  // namespace hosting

@@ -20,7 +20,7 @@
 #include "apps/lib/settings/yaml_document.h"
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kGuessesMax = 50;  // each takes about a millisecond
@@ -322,4 +322,4 @@ Refusal located(Refusal refusal, const Settings& settings) {
   return refusal;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -7,7 +7,7 @@
 #include "apps/lib/settings/command_line.h"
 #include "apps/lib/settings/refusal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Reads the settings from the file at `path`. An invalid value is an error that names the file and line. An unknown key is a warning.
 //
@@ -25,4 +25,4 @@ Parsed<Settings> with_config_file(Settings given);
 // Prefixes the error with `path:line: ` if it mentions a flag that the file sets.
 Refusal located(Refusal refusal, const Settings& settings);
 
-}  // namespace shell
+}  // namespace hosting

@@ -10,7 +10,7 @@
 #include "apps/lib/settings/values.h"
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 struct Key {
@@ -159,4 +159,4 @@ std::string guess_of_key(const Program& program, std::string_view section, std::
          "?";
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -16,7 +16,7 @@
 #include "apps/lib/settings/flags.h"
 #include "apps/lib/settings/program.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Returns the flag for a key, or null. `section` is the path of the enclosing map, such as `discovery-config.client`, and is empty at the
 // top level. Keys are case-insensitive.
@@ -29,4 +29,4 @@ bool is_go_section(std::string_view path);
 // Returns a suggestion for an unknown key, or an empty string if no known key is similar.
 std::string guess_of_key(const Program& program, std::string_view section, std::string_view key);
 
-}  // namespace shell
+}  // namespace hosting

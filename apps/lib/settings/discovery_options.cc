@@ -11,7 +11,7 @@
 #include "core/base/utf8.h"
 #include "io/address.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 tl::unexpected<Refusal> no_discovery(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
@@ -139,4 +139,4 @@ std::string to_text(const DiscoveryOptions& options) {
   return text;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -11,7 +11,7 @@
 #include "core/node/discovery/register_client.h"
 #include "io/real/tls/settings.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 inline constexpr std::string_view kDefaultInitialCluster = "default=http://localhost:2380";  // etcd's
 
@@ -33,4 +33,4 @@ Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, 
 // Describes the discovery method for --check. Returns an empty string if none is configured.
 std::string to_text(const DiscoveryOptions& options);
 
-}  // namespace shell
+}  // namespace hosting

@@ -7,7 +7,7 @@
 
 #include "core/base/utf8.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr char32_t kNoCharacter = 0xFFFFFFFF;  // no character
@@ -79,4 +79,4 @@ base::Result<std::string> clean_text(std::string_view bytes) {
   return out;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -6,10 +6,10 @@
 
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Returns UTF-8 without a byte-order mark and with `\n` line endings. Recognizes UTF-16 by its byte-order mark or by the zero bytes between
 // its letters. For any other encoding it fails with `invalid` and the line number.
 base::Result<std::string> clean_text(std::string_view bytes);
 
-}  // namespace shell
+}  // namespace hosting

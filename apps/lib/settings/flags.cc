@@ -7,7 +7,7 @@
 #include "apps/lib/settings/values.h"
 #include "core/base/assert.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr Flag kFlags[] = {
@@ -264,4 +264,4 @@ Parsed<std::string> check_value(const Program& program, const Flag& flag, std::s
   return value;
 }
 
-}  // namespace shell
+}  // namespace hosting

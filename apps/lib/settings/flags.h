@@ -8,7 +8,7 @@
 
 #include "apps/lib/settings/refusal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 enum class Kind : std::uint8_t {
   boolean,   // `--flag` alone means true; `--flag value` is not understood, by etcd's rule
@@ -75,4 +75,4 @@ std::string add_value(const Flag& flag, std::string earlier, std::string value);
 // A size with a unit is returned as a number of bytes.
 Parsed<std::string> check_value(const Program& program, const Flag& flag, std::string value, Origin origin);
 
-}  // namespace shell
+}  // namespace hosting

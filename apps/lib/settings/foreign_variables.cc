@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // An empty value means that the variable is not set.
@@ -38,4 +38,4 @@ Parsed<std::vector<std::string>> check_foreign_variables(const Settings& setting
   return warnings;
 }
 
-}  // namespace shell
+}  // namespace hosting

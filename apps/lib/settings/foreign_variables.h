@@ -11,10 +11,10 @@
 #include "apps/lib/settings/command_line.h"
 #include "apps/lib/settings/refusal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Returns a warning for each such variable that names a flag which `settings` leave at its default. Refuses if the variables say to join a
 // cluster, but a member without a WAL would found one. `environment` has lines `NAME=value`.
 Parsed<std::vector<std::string>> check_foreign_variables(const Settings& settings, std::span<const std::string> environment, bool has_log);
 
-}  // namespace shell
+}  // namespace hosting

@@ -18,7 +18,7 @@
 #include "io/real/log_journal.h"
 #include "io/real/log_target.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kDefault = "default";
@@ -174,4 +174,4 @@ base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& op
   return writer;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -12,7 +12,7 @@
 #include "io/real/log_line.h"
 #include "io/real/log_writer.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct LogOptions {
   std::vector<std::string> outputs = {"default"};  // without duplicates
@@ -33,4 +33,4 @@ base::Result<std::vector<std::unique_ptr<io::real::LogTarget>>> open_log_targets
 // Opens the log of the whole process, for which SIGABRT waits.
 base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& options);
 
-}  // namespace shell
+}  // namespace hosting

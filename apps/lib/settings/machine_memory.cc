@@ -6,7 +6,7 @@
 
 #include "apps/lib/settings/values.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // `MemTotal:  16384 kB`, in bytes; UINT64_MAX without it.
@@ -60,4 +60,4 @@ std::uint64_t machine_memory_bytes(const std::string& root) {
   return bytes == UINT64_MAX ? 0 : bytes;
 }
 
-}  // namespace shell
+}  // namespace hosting

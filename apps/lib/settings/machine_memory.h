@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <string>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Returns the machine's memory, or the cgroup limit if that is lower (v1 or v2, including parent cgroups). Reads /proc and /sys below
 // `root`. Returns 0 if the amount is unknown.
 std::uint64_t machine_memory_bytes(const std::string& root = "/");
 
-}  // namespace shell
+}  // namespace hosting

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace shell {
+namespace hosting {
 namespace {
 
 using Files = std::vector<std::pair<std::string, std::string>>;
@@ -51,4 +51,4 @@ TEST_CASE("the available memory is the machine's, or the container's limit if th
 
 TEST_CASE("this machine has memory") { CHECK_GT(machine_memory_bytes(), 1'000'000); }
 
-}  // namespace shell
+}  // namespace hosting

@@ -7,7 +7,7 @@
 
 #include "io/address.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // The host of a listener is an IP address, `localhost`, or empty for all interfaces.
@@ -71,4 +71,4 @@ std::optional<std::string> no_authentication_warning(const Member& member) {
   return open_to("every client", urls) + "enable authentication, or use only https, with --client-cert-auth and --trusted-ca-file";
 }
 
-}  // namespace shell
+}  // namespace hosting

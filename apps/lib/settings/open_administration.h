@@ -7,7 +7,7 @@
 #include "apps/lib/settings/command_line.h"
 #include "apps/lib/settings/options.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Returns nullopt if administration is restricted, or only this machine can reach it. lockstepd's store says whether authentication is
 // enabled, so a running lockstepd logs its warning later, and a check can only report it for a new cluster.
@@ -16,4 +16,4 @@ std::optional<std::string> open_administration_warning(const Settings& settings,
 // The warning that lockstepd logs if authentication is disabled.
 std::optional<std::string> no_authentication_warning(const Member& member);
 
-}  // namespace shell
+}  // namespace hosting

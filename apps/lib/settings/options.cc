@@ -11,7 +11,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr std::uint64_t kRecommendedRequestBytes = 10U << 20U;
@@ -386,4 +386,4 @@ void use_memory_of(std::uint64_t machine_bytes, ProcessOptions& options, node::C
   }
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -20,7 +20,7 @@ namespace node::inline lockstep_internal {
 class Application;
 }
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 inline constexpr const char* kFlightDirectoryName = "flight";  // in the data directory, unless --flight-recorder-dir is set
 
@@ -72,4 +72,4 @@ std::int64_t number_of(const Settings& settings, std::string_view flag);
 bool boolean_of(const Settings& settings, std::string_view flag);
 base::Duration duration_of(const Settings& settings, std::string_view flag);
 
-}  // namespace shell
+}  // namespace hosting

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 Program::Program(std::string name, std::string service)
     : name_(std::move(name)), service_(std::move(service)), flags_(shared_flags().begin(), shared_flags().end()) {}
@@ -43,4 +43,4 @@ std::vector<Flag>::iterator Program::position_of(std::string_view flag) {
   return flags_.begin() + (found - flags_.data());
 }
 
-}  // namespace shell
+}  // namespace hosting

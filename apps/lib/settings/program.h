@@ -1,8 +1,7 @@
 // apps/lib/settings/program.h: what distinguishes one daemon from another.
 //
-// This folder is the shell around a node: flags, the configuration file, logging, TLS files, signals, the data directory and the flight
-// recorder. lockstepd is one Program on it, and a user's service is another (service_program.h). The namespace is `shell`, because libc has
-// a function `daemon`.
+// The namespace `hosting` has what a process needs to host a node: flags, the configuration file, logging, TLS files, signals, the data
+// directory and the flight recorder. lockstepd is one Program, and a user's service is another (apps/lib/daemon/service_program.h).
 #pragma once
 
 #include <cstddef>
@@ -22,7 +21,7 @@
 #include "core/base/result.h"
 #include "io/redaction.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct Member;
 struct Settings;
@@ -107,4 +106,4 @@ class Program {
   std::deque<std::string> texts_;  // flags_ points into these
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -5,7 +5,7 @@
 #include <tl/expected.hpp>
 #include <utility>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 enum class ExitCode : int {
   success = 0,
@@ -28,4 +28,4 @@ inline tl::unexpected<Refusal> refuse(ExitCode exit_code, std::string text) {
   return tl::unexpected<Refusal>(Refusal{exit_code, std::move(text)});
 }
 
-}  // namespace shell
+}  // namespace hosting

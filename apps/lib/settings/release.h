@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // The contents of the file VERSION, such as `0.4.0`.
 std::string release_version();
@@ -19,4 +19,4 @@ std::string release_text();
 // Returns release_text(), followed by the versions of the libraries that can change a simulated or replayed run.
 std::string build_text();
 
-}  // namespace shell
+}  // namespace hosting

@@ -12,7 +12,7 @@
 
 #include "io/real/descriptor.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 base::Result<std::string> read_small_file(const std::string& path) {
   constexpr std::size_t kBytesMax = 1U << 20U;
@@ -38,4 +38,4 @@ base::Result<std::string> read_small_file(const std::string& path) {
   return base::fail(base::Code::invalid, "the file is larger than 1 MiB");
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -5,10 +5,10 @@
 
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Reads at most 1 MiB. Pipes work, as in `--config-file <(command)`, if their writer finishes within a few seconds. The error gives the
 // reason without the path.
 base::Result<std::string> read_small_file(const std::string& path);
 
-}  // namespace shell
+}  // namespace hosting

@@ -11,7 +11,7 @@
 #include "io/address.h"
 #include "io/real/tls/suites.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 using TlsSettings = io::real::tls::Settings;
@@ -239,4 +239,4 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const node::Config& config
   return options;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 #include "core/node/config.h"
 #include "io/real/tls/settings.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // A certificate that the member generates at its first start.
 struct SelfSigned {
@@ -32,4 +32,4 @@ struct TlsOptions {
 Parsed<TlsOptions> read_tls(const Settings& settings, const node::Config& config, const std::string& data_directory,
                             std::vector<std::string>& warnings);
 
-}  // namespace shell
+}  // namespace hosting

@@ -10,7 +10,7 @@
 #include "core/base/utf8.h"
 #include "io/address.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr std::int64_t kMillion = 1'000'000;
@@ -64,4 +64,4 @@ Parsed<bool> fill_insight(const Settings& settings, io::Level log_level, node::C
   return true;
 }
 
-}  // namespace shell
+}  // namespace hosting

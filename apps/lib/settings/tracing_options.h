@@ -5,8 +5,8 @@
 #include "core/node/config.h"
 #include "io/observer.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 Parsed<bool> fill_insight(const Settings& settings, io::Level log_level, node::Config& config);
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 #include "apps/lib/settings/values.h"
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 using base::Code;
 
@@ -69,4 +69,4 @@ base::Result<io::Address> listen_address(const base::Url& url, io::Security secu
   return io::Address{url.host, url.port, security};
 }
 
-}  // namespace shell
+}  // namespace hosting

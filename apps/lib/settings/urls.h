@@ -7,7 +7,7 @@
 #include "core/base/url.h"
 #include "io/network.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Parses a URL as etcd does: white space around it is ignored, and `HTTP://` means `http://`.
 base::Result<base::Url> read_url(std::string_view text);
@@ -18,4 +18,4 @@ base::Result<std::vector<base::Url>> read_urls(std::string_view text);
 base::Result<io::Address> listen_address(const base::Url& url, io::Security security);
 bool is_ip_address(std::string_view host);
 
-}  // namespace shell
+}  // namespace hosting

@@ -6,7 +6,7 @@
 
 #include "io/address.h"
 
-using namespace shell;
+using namespace hosting;
 
 TEST_CASE("a member listens on addresses, and on localhost") {
   struct Case {

@@ -4,7 +4,7 @@
 
 #include "apps/lib/settings/flags.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 void add_section(const Program& program, std::string& text, Support support, std::string_view title) {
@@ -39,4 +39,4 @@ std::string help_text(const Program& program) {
   return text;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -5,8 +5,8 @@
 
 #include "apps/lib/settings/program.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 std::string help_text(const Program& program);
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 #include "core/base/byte_size.h"
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {
@@ -164,4 +164,4 @@ std::optional<io::Level> parse_level(std::string_view text) {
   return std::nullopt;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 #include "core/base/time.h"
 #include "io/observer.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Each: nothing when the text is not of that kind, or too large for it.
 std::optional<bool> parse_boolean(std::string_view text);  // Go's strconv.ParseBool
@@ -24,4 +24,4 @@ std::optional<base::Duration> parse_duration(std::string_view text);
 // zap's level names in any letter case, and the empty one, which is `info`.
 std::optional<io::Level> parse_level(std::string_view text);
 
-}  // namespace shell
+}  // namespace hosting

@@ -4,7 +4,7 @@
 
 #include <ostream>
 
-using namespace shell;
+using namespace hosting;
 
 TEST_CASE("booleans are spelled as Go spells them") {
   for (const char* yes : {"1", "t", "T", "true", "TRUE", "True"}) CHECK(parse_boolean(yes) == true);

@@ -13,7 +13,7 @@
 #include "core/base/utf8.h"
 #include "core/rpc/base64.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // Far more than any configuration needs. Aliases can expand a few lines without end, so every copy counts.
@@ -284,4 +284,4 @@ base::Result<Document> parse_yaml(const std::string& text) {
   return std::move(*document);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct Setting {
   enum class Kind : std::uint8_t { nothing, text, list, map };
@@ -35,4 +35,4 @@ struct Document {
 // number.
 base::Result<Document> parse_yaml(const std::string& text);
 
-}  // namespace shell
+}  // namespace hosting

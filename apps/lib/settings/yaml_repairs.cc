@@ -7,7 +7,7 @@
 
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 struct Typographic {
@@ -92,4 +92,4 @@ bool has_typographic_syntax(std::string_view value) {
   });
 }
 
-}  // namespace shell
+}  // namespace hosting

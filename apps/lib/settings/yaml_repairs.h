@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // A tab in the indentation becomes eight spaces.
 std::string with_spaces_for_tabs(std::string_view text);
@@ -22,4 +22,4 @@ std::string with_ascii_punctuation(std::string_view text);
 // Whether such a character in an unquoted value was meant as syntax: as an opening quote, or as white space around the value.
 bool has_typographic_syntax(std::string_view value);
 
-}  // namespace shell
+}  // namespace hosting

@@ -12,6 +12,6 @@ namespace simulation::inline lockstep_internal {
 runs::Command drive_command(const sim::service::Workload& workload);
 runs::Command check_command(const sim::service::Workload& workload);
 runs::Command debug_command(const sim::service::Workload& workload, const runs::Program& program);
-runs::Command stage_command(const sim::service::Workload& workload, const runs::Program& program, const shell::Program& daemon);
+runs::Command stage_command(const sim::service::Workload& workload, const runs::Program& program, const hosting::Program& daemon);
 
 }  // namespace simulation

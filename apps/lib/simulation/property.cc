@@ -74,8 +74,8 @@ std::string find_counterexample(const Workload& given, int test_count) {
   // Tests may run on several threads at once, and a process has one monitor.
   static std::mutex monitor_mutex;
   const std::unique_lock has_monitor(monitor_mutex, std::try_to_lock);
-  std::optional<shell::HandlerMonitor> monitor;
-  if (has_monitor) monitor.emplace(shell::HandlerMonitor::Output::standard_error, how_to_repeat).start_watchdog({});
+  std::optional<hosting::HandlerMonitor> monitor;
+  if (has_monitor) monitor.emplace(hosting::HandlerMonitor::Output::standard_error, how_to_repeat).start_watchdog({});
   const base::Result<sim::service::Workload> workload =
       sim::service::Workload::make(given, monitor ? &*monitor : nullptr, simulation::watch_system);
   if (!workload) return workload.error().detail;

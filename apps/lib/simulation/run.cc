@@ -51,7 +51,7 @@ std::vector<archive::Invariant> invariants_of(const Workload& workload) {
 
 int run_simulation(const Workload& given, int argc, char** argv) {
   const std::string name = argc > 0 ? argv[0] : "simulation";  // with its path, so that printed commands can be pasted
-  const auto monitor = std::make_shared<shell::HandlerMonitor>(shell::HandlerMonitor::Output::standard_error);
+  const auto monitor = std::make_shared<hosting::HandlerMonitor>(hosting::HandlerMonitor::Output::standard_error);
   const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given, monitor.get(), simulation::watch_system);
   if (!workload) {
     std::fprintf(stderr, "%s: %s\n", name.c_str(), workload.error().detail.c_str());
@@ -60,12 +60,12 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   if (argc > 1 && std::string(argv[1]) == "sim" && workload->definition().version > 1 && !given.make_previous) {
     std::fputs("note: without Simulation::upgrade_from(), no run notices a change that lacks a test of `at.version`\n", stderr);
   }
-  runs::Program program{name, workload->definition().name + " on " + shell::build_text(), sim::service::make_scenarios(*workload), false};
+  runs::Program program{name, workload->definition().name + " on " + hosting::build_text(), sim::service::make_scenarios(*workload), false};
   // A service's own bugs mostly show in an ordinary cluster, which is also what `mixed` mostly draws.
   program.weights = {{"mixed", 12},  {"cluster", 12}, {"rot", 1},     {"checks", 2},    {"renewal", 2},
                      {"lineage", 2}, {"crashes", 1},  {"archive", 1}, {"divergence", 1}};
   const std::string about = "Tests " + workload->definition().name + " in a deterministic simulator, and against running members.";
-  const shell::ServiceProgram daemon(name, workload->definition().name, workload->definition().version, workload->make_service);
+  const hosting::ServiceProgram daemon(name, workload->definition().name, workload->definition().version, workload->make_service);
   ::service::Options replay_options;
   replay_options.handler_watch = monitor;
   const archive::Application archived = archive::service_application(name, workload->make_service, replay_options);
@@ -74,7 +74,7 @@ int run_simulation(const Workload& given, int argc, char** argv) {
       "Test real members",
       {simulation::drive_command(*workload), simulation::check_command(*workload), simulation::stage_command(*workload, program, daemon),
        archive::bisect_command(archived, invariants_of(*workload)),
-       shell::evolution::upgrade_check_command(archived, schema, invariants_of(given))}};
+       hosting::evolution::upgrade_check_command(archived, schema, invariants_of(given))}};
   runs::CommandGroup simulated = runs::simulator_commands(program);
   simulated.commands.push_back(simulation::debug_command(*workload, program));
   const runs::CommandTable table{name, about, {simulated, real}};

@@ -97,11 +97,11 @@ lockstep::StagedRequests stage_calls(const sim::service::Definition& definition,
   return staged;
 }
 
-base::Result<node::Config> recorded_config(const shell::Program& daemon, const flight::Head& head) {
-  const shell::Parsed<shell::Settings> settings = shell::settings_of(daemon, head);
-  if (!settings) return shell::unusable_recording(settings.error());
-  const shell::Parsed<shell::Member> member = daemon.make_member(*settings, shell::host_of(head), true);
-  if (!member) return shell::unusable_recording(member.error());
+base::Result<node::Config> recorded_config(const hosting::Program& daemon, const flight::Head& head) {
+  const hosting::Parsed<hosting::Settings> settings = hosting::settings_of(daemon, head);
+  if (!settings) return hosting::unusable_recording(settings.error());
+  const hosting::Parsed<hosting::Member> member = daemon.make_member(*settings, hosting::host_of(head), true);
+  if (!member) return hosting::unusable_recording(member.error());
   return member->config;
 }
 
@@ -112,7 +112,7 @@ void draw_member_sizes(io::sim::Decisions& decisions, sim::Plan& plan) {
 
 }  // namespace
 
-runs::Command stage_command(const sim::service::Workload& workload, const runs::Program& program, const shell::Program& daemon) {
+runs::Command stage_command(const sim::service::Workload& workload, const runs::Program& program, const hosting::Program& daemon) {
   const auto config_of = [&daemon](const flight::Head& head) { return recorded_config(daemon, head); };
   const auto stage_requests = [&workload](const std::vector<IncidentLog>& incident_logs, std::int64_t from, base::Duration begin) {
     return stage_calls(workload.definition(), incident_logs, from, begin);

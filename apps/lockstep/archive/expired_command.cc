@@ -52,7 +52,7 @@ base::Result<int> print_expired(archive::Session& session, base::Duration retent
 }
 
 base::Result<int> run_expired(const runs::Flags& flags) {
-  const std::optional<base::Duration> retention = shell::parse_duration(flags.text("retention"));
+  const std::optional<base::Duration> retention = hosting::parse_duration(flags.text("retention"));
   if (!retention || *retention < base::Duration()) {
     return runs::bad_value({"retention", flags.text("retention")}, "a time in units up to hours, such as 168h");
   }

@@ -101,7 +101,7 @@ base::Result<archive::ArchiverOptions> archiver_options(const runs::Flags& flags
   for (const auto& [name, time] : {std::pair{"base-interval", &options.base_interval},
                                    {"file-time", &options.files.file_time},
                                    {"retention", &options.files.retention}}) {
-    const std::optional<base::Duration> given = shell::parse_duration(flags.text(name));
+    const std::optional<base::Duration> given = hosting::parse_duration(flags.text(name));
     const bool is_off = given == base::Duration() && time == &options.files.retention;
     if (!given || (*given < std::chrono::seconds(1) && !is_off) || *given > std::chrono::hours(24 * 365 * 50)) {
       return runs::bad_value({name, flags.text(name)}, "a time of at least 1s, in units up to hours, such as 90m or 168h");

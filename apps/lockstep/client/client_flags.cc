@@ -81,10 +81,10 @@ base::Result<bool> read_client_tls(const Flags& flags, io::real::tls::Settings& 
   }
   if (tls.own.certificate_file.empty() != tls.own.key_file.empty())
     return base::fail(base::Code::invalid, "--cert and --key must be given together");
-  const std::optional<bool> is_plain = shell::parse_boolean(flag_or_variable(flags, "insecure-transport"));
+  const std::optional<bool> is_plain = hosting::parse_boolean(flag_or_variable(flags, "insecure-transport"));
   if (!is_plain) return bad_client_flag(flags, "insecure-transport", "true or false");
   const std::string skip = flag_or_variable(flags, "insecure-skip-tls-verify");
-  const std::optional<bool> skips_check = shell::parse_boolean(skip.empty() ? "false" : skip);
+  const std::optional<bool> skips_check = hosting::parse_boolean(skip.empty() ? "false" : skip);
   if (!skips_check) return bad_client_flag(flags, "insecure-skip-tls-verify", "true or false");
   tls.verifies_dialled = !*skips_check;
   return has_tls_files(tls) || !*is_plain || *skips_check;
@@ -172,7 +172,7 @@ base::Result<ClientOptions> client_options(const Flags& flags, std::string_view 
   for (const auto& [flag, timeout] : {std::pair{"dial-timeout", &out.dial_timeout}, {"command-timeout", &out.command_timeout}}) {
     const std::string text = flag_or_variable(flags, flag);
     if (text.empty() && !flags.is_given(flag)) continue;
-    const std::optional<base::Duration> time = shell::parse_duration(text);
+    const std::optional<base::Duration> time = hosting::parse_duration(text);
     if (!time || *time < base::Duration(0)) return bad_client_flag(flags, flag, "a time such as 2s");
     constexpr base::Duration kTimeoutMax = std::chrono::hours(24 * 365);  // a deadline must not overflow
     if (*time > base::Duration(0)) *timeout = std::min(*time, kTimeoutMax);

@@ -21,7 +21,7 @@ base::Url url_at(const std::string& scheme, const std::string& host, std::uint16
 std::vector<base::Url> http_urls(const std::vector<std::string>& texts) {
   std::vector<base::Url> urls;
   for (const std::string& text : texts) {
-    if (const base::Result<base::Url> url = shell::read_url(text); url && url->scheme.starts_with("http")) urls.push_back(*url);
+    if (const base::Result<base::Url> url = hosting::read_url(text); url && url->scheme.starts_with("http")) urls.push_back(*url);
   }
   return urls;
 }
@@ -35,7 +35,7 @@ bool has_address_of(const std::vector<base::Url>& urls, const base::Url& url) {
 std::string listen_urls(const std::vector<base::Url>& advertised) {
   std::vector<std::string> texts;
   for (const base::Url& url : advertised) {
-    const bool can_bind = url.host == "localhost" || shell::is_ip_address(url.host);
+    const bool can_bind = url.host == "localhost" || hosting::is_ip_address(url.host);
     std::string text = can_bind ? url.text : url_at(url.scheme, "0.0.0.0", url.port).text;
     if (std::find(texts.begin(), texts.end(), text) == texts.end()) texts.push_back(std::move(text));
   }
@@ -58,7 +58,7 @@ std::string initial_cluster(const MemberList& list, std::uint64_t id, const std:
 }  // namespace
 
 base::Result<std::vector<base::Url>> read_member_urls(std::string_view flag, std::string_view text) {
-  base::Result<std::vector<base::Url>> urls = shell::read_urls(text);
+  base::Result<std::vector<base::Url>> urls = hosting::read_urls(text);
   const auto is_usable = [](const base::Url& url) {
     const bool is_wildcard = url.host.find_first_not_of("0.:") == std::string::npos;
     return url.scheme.starts_with("http") && url.port != 0 && !is_wildcard;

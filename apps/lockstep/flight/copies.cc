@@ -152,11 +152,11 @@ base::Result<Exported> export_recording(const flight::Recording& recording, cons
   if (!done) return base::fail(done.error());
   const base::Result<flight::Recording> filled = flight::open_recording(copy.path());
   if (!filled) return base::fail(filled.error());
-  const base::Result<shell::Played> played = shell::play(lockstepd::program(), *filled, {});
+  const base::Result<hosting::Played> played = hosting::play(lockstepd::program(), *filled, {});
   if (!played) return base::fail(played.error());
   // A recording whose own replay does not reach the recorded end is still worth exporting.
   const bool is_kept =
-      played->is_faithful() || shell::play(lockstepd::program(), recording, {}).value_or(shell::Played()).words == played->words;
+      played->is_faithful() || hosting::play(lockstepd::program(), recording, {}).value_or(hosting::Played()).words == played->words;
   if (is_kept) done = copy.finish();
   if (!done) return base::fail(done.error());
   return Exported{is_kept, played->words};

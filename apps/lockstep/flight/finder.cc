@@ -59,14 +59,14 @@ void Finder::on_process(sim::StoryKind what, std::string_view text) {
 std::string Finder::findings() { return has_found_ ? "" : "no request, response, entry or log line contains `" + wanted_ + "`\n"; }
 
 runs::Command replay_recording_command() {
-  runs::Command command = shell::replay_command(lockstepd::program());
+  runs::Command command = hosting::replay_command(lockstepd::program());
   command.flags.insert(
       command.flags.begin() + 2,
       {"find", "TEXT", "print the turns whose requests, responses, entries or log lines contain this text, such as 'put /a'"});
   command.example = "replay incident --find 'put /a'";
   command.run = [](const runs::Flags& flags) {
     Finder finder(flags.text("find"));
-    return shell::replay(lockstepd::program(), flags, flags.has("find") ? &finder : nullptr);
+    return hosting::replay(lockstepd::program(), flags, flags.has("find") ? &finder : nullptr);
   };
   command.accepts = is_about_recording;
   return command;

@@ -17,10 +17,10 @@ constexpr runs::Flag kCopyFlag{"output", "DIR", "directory to create for the cop
 
 base::Result<int> list_with(const runs::Flags& flags) {
   if (flags.words().size() != 1) return base::fail(base::Code::invalid, "name one data directory, or one --flight-recorder-dir");
-  const std::string directory = shell::recording_directory_at(flags.words()[0]);
+  const std::string directory = hosting::recording_directory_at(flags.words()[0]);
   if (::access(directory.c_str(), R_OK) != 0) return flight::system_failure(directory);
   const base::Result<std::vector<flight::Recording>> all =
-      flight::is_recording(directory) ? shell::recordings_named(flags) : flight::recordings_on(directory);
+      flight::is_recording(directory) ? hosting::recordings_named(flags) : flight::recordings_on(directory);
   if (!all) return base::fail(all.error());
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
   std::string text = all->empty() ? directory + " has no recording; start the member with --flight-recorder-bytes to record\n" : "";
@@ -46,7 +46,7 @@ base::Result<int> list_with(const runs::Flags& flags) {
 }
 
 base::Result<int> save_with(const runs::Flags& flags) {
-  const base::Result<flight::Recording> recording = shell::recording_named(flags);
+  const base::Result<flight::Recording> recording = hosting::recording_named(flags);
   const base::Result<std::string> to = output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
   if (const base::Status saved = save_recording(*recording, *to); !saved) return base::fail(saved.error());
@@ -57,7 +57,7 @@ base::Result<int> save_with(const runs::Flags& flags) {
 
 base::Result<int> export_with(const runs::Flags& flags) {
   using etcd::redaction::Scope;
-  const base::Result<flight::Recording> recording = shell::recording_named(flags);
+  const base::Result<flight::Recording> recording = hosting::recording_named(flags);
   const base::Result<std::string> to = output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
   if (!recording->head.service.empty()) {

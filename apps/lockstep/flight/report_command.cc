@@ -31,11 +31,11 @@ base::Result<int> report_with(const runs::Flags& flags) {
   const sim::Story story = story_of(*incident_logs);
   const sim::Trace no_trace;
   sim::Outcome outcome;
-  const bool has_crashed = first.played.end == shell::Played::End::recorded && first.recording.end.kind == flight::EndKind::crashed;
+  const bool has_crashed = first.played.end == hosting::Played::End::recorded && first.recording.end.kind == flight::EndKind::crashed;
   outcome.verdict = {has_crashed || !first.played.is_faithful() ? sim::VerdictKind::crash : sim::VerdictKind::pass, "replay",
                      first.played.words};
   const runs::ReportInput input{"lockstep",
-                                shell::build_text(),
+                                hosting::build_text(),
                                 first.recording.path,
                                 no_trace,
                                 outcome,

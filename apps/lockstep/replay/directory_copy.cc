@@ -68,7 +68,7 @@ base::Status scan(const std::string& root, const std::string& path, Scan& out) {
   if (error) return not_read(whole, error.value());
   std::sort(names.begin(), names.end());
   for (const std::string& name : names) {
-    if (shell::is_of_volume(name)) continue;
+    if (hosting::is_of_volume(name)) continue;
     if (base::Status scanned = scan(root, std::string(path).append("/").append(name), out); !scanned) return scanned;
   }
   return {};

@@ -34,7 +34,7 @@ base::Result<EntryNames> names_in(const fs::path& path) {
   std::error_code error;
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     std::string name = at->path().filename();
-    if (!shell::is_of_volume(name) && !shell::is_marker(at->path())) names.push_back(std::move(name));
+    if (!hosting::is_of_volume(name) && !hosting::is_marker(at->path())) names.push_back(std::move(name));
   }
   std::sort(names.begin(), names.end());
   if (!error) return names;
@@ -75,7 +75,7 @@ base::Status check_data_directory(const std::string& given) {
   if (has(*names, node::kUnfinishedRestore)) {
     return is_not(name + " was left by an interrupted restore: delete the directory and restore again");
   }
-  if (const std::string service = shell::service_of(path); !service.empty()) {
+  if (const std::string service = hosting::service_of(path); !service.empty()) {
     return base::fail(base::Code::not_found,
                       name + " is a data directory of the service " + service +
                           ", whose code this tool does not contain; to replay its flight recording, run the service's "

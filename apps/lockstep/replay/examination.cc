@@ -192,7 +192,7 @@ StateFacts read_state(const std::vector<io::sim::StoredFile>& files, LogEnd end)
 ReplayFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end) {
   ReplayFacts facts;
   const base::Result<std::string> log =
-      shell::text_from_child([&] { return json_of(read_log(files)).dump(-1, ' ', false, FactsJson::error_handler_t::replace); });
+      hosting::text_from_child([&] { return json_of(read_log(files)).dump(-1, ' ', false, FactsJson::error_handler_t::replace); });
   if (log) facts.log = log_facts_of(FactsJson::parse(*log));
   else facts.log.failure = log.error().detail;
   if (!facts.log.failure.empty()) {
@@ -201,7 +201,7 @@ ReplayFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end) {
   }
   const LogEnd known = is_alone(facts.log) ? LogEnd::as_committed : end;
   const base::Result<std::string> state =
-      shell::text_from_child([&] { return json_of(read_state(files, known)).dump(-1, ' ', false, FactsJson::error_handler_t::replace); });
+      hosting::text_from_child([&] { return json_of(read_state(files, known)).dump(-1, ' ', false, FactsJson::error_handler_t::replace); });
   if (state) facts.state = state_facts_of(FactsJson::parse(*state));
   else facts.state.failure = state.error().detail;
   // A member that becomes the leader appends entries of its own. Do not count them.

@@ -97,7 +97,7 @@ int start_and_print(const ReplayOptions& options, const DirectoryCopy& copy, con
 }
 
 int replay_directory(const ReplayOptions& options) {
-  const std::uint64_t memory = shell::machine_memory_bytes();
+  const std::uint64_t memory = hosting::machine_memory_bytes();
   const base::Result<DirectoryCopy> copy = copy_directory(options.directory, memory == 0 ? UINT64_MAX : memory / 2);
   if (!copy) return refuse_replay(copy.error().detail);
   const ReplayFacts facts = examine(copy->files, options.end);

@@ -28,7 +28,7 @@ base::Result<std::size_t> write_replay_page(const Replay& replay, const std::str
   outcome.verdict = {verdict_of(replay.start.end), "start", answer_of(replay)};
   outcome.digest = replay.start.digest;
   outcome.turns = replay.start.turns;
-  const runs::ReportInput input{"lockstep",         shell::build_text(),          replay.directory, trace, outcome,
+  const runs::ReportInput input{"lockstep",         hosting::build_text(),        replay.directory, trace, outcome,
                                 replay.start.story, runs::page_assets::kGlossary, text_of(replay)};
   const std::string page = runs::report_page("lockstep: start of the member in " + replay.directory, runs::report_json(input));
   if (const base::Status written = runs::write_file(path, page); !written) return base::fail(written.error());

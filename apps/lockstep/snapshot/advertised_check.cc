@@ -20,7 +20,7 @@ class NameSearch final : private node::AddressSearchListener {
     const io::real::DataDirectory nowhere = io::real::DataDirectory::none();
     io::real::RealWorld world(nowhere, {});
     {
-      shell::SystemHostNames names(world.loop());
+      hosting::SystemHostNames names(world.loop());
       node::AddressSearchListener& listener = *this;
       node::AddressSearch search(world.world(), names, addresses_, listener);
       node::PeerUrls urls = own_;

@@ -212,7 +212,7 @@ base::Result<Exported> export_member(const std::string& path, const std::string&
   if (std::filesystem::is_directory(path + "/member/snap", error)) return base::fail(base::Code::invalid, "it holds etcd's data already");
   if (!std::filesystem::is_directory(path + "/wal", error))
     return base::fail(base::Code::invalid, "it has no WAL; pass lockstepd's --data-dir, with the disk of its --wal-dir mounted");
-  if (!shell::service_of(path).empty()) return base::fail(base::Code::invalid, "it belongs to a service, whose data etcd cannot restore");
+  if (!hosting::service_of(path).empty()) return base::fail(base::Code::invalid, "it belongs to a service, whose data etcd cannot restore");
   const base::Result<io::real::DataDirectory> member = io::real::DataDirectory::open_read_only(path);
   if (!member && member.error().code == base::Code::unavailable)
     return base::fail(base::Code::unavailable, "its member is running; stop it, or use `lockstep snapshot save`");

@@ -41,7 +41,7 @@ int print_snapshot_hash(const runs::Flags& flags) {
   if (flags.words().size() != 1) return snapshot_error(kSnapshotBadArguments, "hashkv requires exactly one argument");
   const std::string form = flag_or_variable(flags, "write-out");
   if (!write_values(form, {})) return snapshot_error(kSnapshotNotSupported, unknown_form(form));
-  const std::optional<std::int64_t> revision = shell::parse_number(flags.text("rev"));
+  const std::optional<std::int64_t> revision = hosting::parse_number(flags.text("rev"));
   if (!revision || *revision < 0) return snapshot_error(kSnapshotBadArguments, "--rev takes a revision, not `" + flags.text("rev") + "`");
   const base::Result<etcd::FileHash> hash = read_hash(flags.words()[0], *revision);
   if (!hash) return snapshot_error(kSnapshotFailed, hash.error().detail);

@@ -68,17 +68,17 @@ base::Result<bool> copy_one_file(const std::filesystem::path& from, const std::f
 
 base::Result<std::vector<std::string>> copy_member_files(const std::filesystem::path& from, const std::filesystem::path& to,
                                                          Unreadable unreadable) {
-  const base::Result<std::vector<std::string>> directories = shell::list_directory(from);
+  const base::Result<std::vector<std::string>> directories = hosting::list_directory(from);
   if (!directories) return base::fail(directories.error());
   std::vector<std::string> with_zeros;
   for (const std::string& directory : *directories) {
     if (directory != "wal" && directory != node::kRepairsDirectory && !directory.starts_with("store-")) continue;
-    const base::Result<std::vector<std::string>> names = shell::list_directory(from / directory);
+    const base::Result<std::vector<std::string>> names = hosting::list_directory(from / directory);
     if (!names) return base::fail(names.error());
     if (::mkdir((to / directory).c_str(), io::real::kDirectoryMode) != 0)
       return base::fail(io::real::error_of(errno, "create directory " + (to / directory).string()));
     for (const std::string& name : *names) {
-      if (shell::is_of_volume(name)) continue;
+      if (hosting::is_of_volume(name)) continue;
       const std::filesystem::path path = std::filesystem::path(directory) / name;
       const base::Result<bool> has_zeros = copy_one_file(from / path, to / path, unreadable);
       if (!has_zeros) return base::fail(has_zeros.error().code, "cannot make a temporary copy: " + has_zeros.error().detail);

@@ -25,7 +25,7 @@ bool is_empty(const std::string& path) {
   fs::directory_iterator at(path, error);
   const auto counts = [](const fs::directory_entry& entry) {
     const std::string name = entry.path().filename();
-    return name != io::real::kLockFileName && !shell::is_of_volume(name) && !shell::is_marker(entry.path());
+    return name != io::real::kLockFileName && !hosting::is_of_volume(name) && !hosting::is_marker(entry.path());
   };
   return !error && std::none_of(fs::begin(at), fs::end(at), counts);
 }
@@ -49,11 +49,11 @@ base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path,
   if (is_there && !is_empty(path)) {
     return base::fail(base::Code::invalid, "data-dir \"" + path + "\" not empty or could not be read" + why_not_empty(path));
   }
-  const base::Result<std::string> log = shell::log_link_target(path, log_path);
+  const base::Result<std::string> log = hosting::log_link_target(path, log_path);
   if (!log) return base::fail(log.error());
   if (!log->empty() && fs::exists(fs::symlink_status(*log, error)))
     return base::fail(base::Code::invalid, "wal-dir \"" + log_path + "\" exists");
-  fs::create_directories(shell::normal_path(path).parent_path(), error);
+  fs::create_directories(hosting::normal_path(path).parent_path(), error);
   if (error) return not_possible("data-dir \"" + path + "\" cannot be created: " + error.message());
   base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(path);
   if (!directory) return base::fail(directory.error());
@@ -70,12 +70,12 @@ base::Status NewDataDirectory::prepare(const std::string& log_path, const std::s
   if (error) return not_possible("data-dir \"" + path.string() + "\" is not writable: " + error.message());
   if (!log_path.empty()) {
     log_path_ = log_path;
-    if (base::Status made = shell::make_log_directory(log_path); !made) return made;
+    if (base::Status made = hosting::make_log_directory(log_path); !made) return made;
     fs::create_directory_symlink(log_path, path / node::kUnfinishedLog, error);
     if (error) return not_possible("data-dir \"" + path.string() + "\" cannot hold a link to the WAL directory: " + error.message());
   }
-  if (base::Status named = service.empty() ? base::Status() : shell::write_service_file(directory_, service); !named) return named;
-  return shell::write_marker(directory_);
+  if (base::Status named = service.empty() ? base::Status() : hosting::write_service_file(directory_, service); !named) return named;
+  return hosting::write_marker(directory_);
 }
 
 // restore_rows() has already removed its own files.
@@ -87,15 +87,15 @@ NewDataDirectory::~NewDataDirectory() {
   fs::remove(path + "/" + std::string(node::kUnfinishedRestore), ignored);
   if (!log_path_.empty()) {
     // If the WAL directory is inside the data directory, its parents are new too.
-    const fs::path data = shell::resolved_path(path);
-    fs::path log = shell::resolved_path(log_path_);
-    while (fs::remove(log, ignored) && log.parent_path() != data && shell::is_within(log, data)) log = log.parent_path();
+    const fs::path data = hosting::resolved_path(path);
+    fs::path log = hosting::resolved_path(log_path_);
+    while (fs::remove(log, ignored) && log.parent_path() != data && hosting::is_within(log, data)) log = log.parent_path();
   }
-  for (const std::string_view name : {shell::kEtcdDirectory, shell::kSecondMarker}) {
-    if (const fs::path marker = fs::path(path) / name; shell::is_marker(marker)) fs::remove(marker, ignored);
+  for (const std::string_view name : {hosting::kEtcdDirectory, hosting::kSecondMarker}) {
+    if (const fs::path marker = fs::path(path) / name; hosting::is_marker(marker)) fs::remove(marker, ignored);
   }
   // write_service_file() writes it under a hidden name first.
-  for (const char* const prefix : {"/", "/."}) fs::remove(path + prefix + std::string(shell::kServiceFile), ignored);
+  for (const char* const prefix : {"/", "/."}) fs::remove(path + prefix + std::string(hosting::kServiceFile), ignored);
   fs::remove(path + "/" + std::string(io::real::kLockFileName), ignored);
   if (is_made_here_) fs::remove(path, ignored);
 }

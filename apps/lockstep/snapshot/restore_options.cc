@@ -16,7 +16,7 @@ std::vector<runs::Flag> restore_flags() {
       {"data-dir", "DIR", "data directory to create (default: NAME.etcd, or NAME.SERVICE for a service, such as default.jobs.Queue)"},
       {"wal-dir", "DIR", "separate directory for the WAL; the data directory gets a symbolic link to it"},
       {"name", "NAME", "name of the new member", "default"},
-      {"initial-cluster", "NAME=URL,...", "names and peer URLs of all members of the new cluster", shell::kDefaultInitialCluster},
+      {"initial-cluster", "NAME=URL,...", "names and peer URLs of all members of the new cluster", hosting::kDefaultInitialCluster},
       {"initial-cluster-token", "TEXT",
        "token of the new cluster; must be the same for all members. For a service, its full name is the default", "etcd-cluster"},
       {"initial-advertise-peer-urls", "URL,...", "peer URLs of the new member, as listed in --initial-cluster", "http://localhost:2380"},
@@ -35,7 +35,7 @@ base::Result<RestoreOptions> restore_options(const runs::Flags& flags, const std
   RestoreOptions out;
   if (flags.words().size() != 1) return runs::usage_error("snapshot restore requires exactly one argument");
   out.file = flags.words()[0];
-  const std::optional<std::uint64_t> bump = shell::parse_count(flags.text("bump-revision"));
+  const std::optional<std::uint64_t> bump = hosting::parse_count(flags.text("bump-revision"));
   if (!bump) return runs::usage_error("--bump-revision takes a number, not `" + flags.text("bump-revision") + "`");
   out.revision_bump = *bump;
   if ((out.revision_bump > 0) != flags.has("mark-compacted")) return runs::usage_error("--mark-compacted required if --revision-bump > 0");
@@ -46,7 +46,7 @@ base::Result<RestoreOptions> restore_options(const runs::Flags& flags, const std
   for (const std::string name : {"name", "initial-cluster", "initial-advertise-peer-urls"}) {
     if (!base::is_utf8(flags.text(name))) return runs::usage_error("--" + name + " is not valid UTF-8");
   }
-  const std::string cluster(shell::kDefaultInitialCluster);
+  const std::string cluster(hosting::kDefaultInitialCluster);
   const std::vector<std::string> arguments = {
       "--name=" + flags.text("name"),
       "--data-dir=" + flags.text("data-dir"),
@@ -54,9 +54,9 @@ base::Result<RestoreOptions> restore_options(const runs::Flags& flags, const std
       "--initial-cluster-token=" + flags.text("initial-cluster-token"),
       "--initial-advertise-peer-urls=" + flags.text("initial-advertise-peer-urls"),
   };
-  const shell::Parsed<shell::Settings> settings = shell::parse_arguments(lockstepd::program(), arguments);
+  const hosting::Parsed<hosting::Settings> settings = hosting::parse_arguments(lockstepd::program(), arguments);
   if (!settings) return runs::usage_error(settings.error().text);
-  shell::Parsed<lockstepd::Options> options = lockstepd::make_options(*settings, "");
+  hosting::Parsed<lockstepd::Options> options = lockstepd::make_options(*settings, "");
   if (!options) return base::fail(base::Code::not_found, options.error().text);
   out.data_directory = options->data_directory;
   out.config = std::move(options->config);

@@ -53,8 +53,8 @@ test('proxies', python, args: proxies_test + [etcd_3_7], suite: 'long', timeout:
 test('discovery_etcd', needs, args: with_etcd_3_7 + [files('discovery_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 test('dns_etcd', needs, args: with_etcd_3_7 + [files('dns_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 test('gateway_etcd', needs, args: with_etcd_3_7 + [files('gateway_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
-test('doors', python, args: [files('doors_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
-test('doors_etcd', needs, args: with_etcd_3_7 + [files('doors_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
+test('listeners', python, args: [files('listeners_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
+test('listeners_etcd', needs, args: with_etcd_3_7 + [files('listeners_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 # Names, types, labels and bounds of all metrics; in the long one etcd is asked whether what is remembered of its own is true.
 test('metrics', python, args: [files('metrics_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('metrics_etcd_3_7', needs, args: with_etcd_3_7 + [files('metrics_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)

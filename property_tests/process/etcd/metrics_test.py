@@ -102,7 +102,7 @@ def work(port: int) -> None:
     page(url, '/v3/kv/put', json.dumps({'key': text('c'), 'value': text('3')}))
     next(watch)
     page(url, '/v3/maintenance/hashkv', '{}')
-    page(url, '/v3/lock/lock', json.dumps({'name': text('door')}))
+    page(url, '/v3/lock/lock', json.dumps({'name': text('gate')}))
     for path in ('/health', '/livez', '/readyz'):
         page(url, path)
     watch.cancel()

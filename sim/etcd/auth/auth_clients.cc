@@ -48,7 +48,7 @@ std::unique_ptr<io::sim::Program> AuthClients::start(io::sim::Node& node, Client
                                                      AuthOracles{answers_, leases_, oracle_}, lines_.is_finished(client));
 }
 
-std::optional<Tenant::Waiting> AuthClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> AuthClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   return client ? std::optional(waiting_for_answers(answers_, *client)) : std::nullopt;
 }

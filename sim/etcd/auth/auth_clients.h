@@ -25,7 +25,7 @@ class AuthClients final : public ClientKind {
   void on_committed(const base::Entry& entry, base::Duration now) override {
     if (has_any()) oracle_.on_committed(entry, now);
   }
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
   // Whether this run has users, and the name in a client's certificate (empty if the client has no certificate).

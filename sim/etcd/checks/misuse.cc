@@ -187,10 +187,10 @@ std::unique_ptr<io::sim::Program> MisuseClients::start(io::sim::Node& node, Clie
   return std::make_unique<ClientProgram<Client>>(node, std::move(setting), *this);
 }
 
-std::optional<Tenant::Waiting> MisuseClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> MisuseClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"client " + std::to_string(*client) + " still waits for a response to " + waits_for_};
+  return SystemUnderTest::Waiting{"client " + std::to_string(*client) + " still waits for a response to " + waits_for_};
 }
 
 void MisuseClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -34,7 +34,7 @@ class MisuseClients final : public ClientKind {
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
  private:

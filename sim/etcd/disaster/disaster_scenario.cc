@@ -228,7 +228,7 @@ class DisasterClient final : public io::sim::Program, private io::Timer, private
   std::optional<rpc::Channel> channel_;
 };
 
-class DisasterRun final : public Tenant {
+class DisasterRun final : public SystemUnderTest {
  public:
   explicit DisasterRun(Disaster disaster) : disaster_(std::move(disaster)) {}
 
@@ -305,7 +305,7 @@ class DisasterScenario final : public Scenario {
     return plan;
   }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     const bool is_loss = plan.sizes.contains(kSurvivor);
     const auto member = plan.sizes.find(is_loss ? kSurvivor : kDiverged);
     if (plan.sizes.size() != 1 + plan.sizes.count(kRepairs) || member == plan.sizes.end() || member->second >= plan.members ||

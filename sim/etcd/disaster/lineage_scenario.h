@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::etcd::inline lockstep_internal {
 

@@ -77,7 +77,7 @@ class ImportDevices final : private io::ForwardingDisk, private io::Observer {
     if (names) std::erase(*names, ::etcd::kWalBeforeImport);
     return names;
   }
-  void on_event(const io::Event& /*event*/) override {}  // see Tenant::reports_raft_events()
+  void on_event(const io::Event& /*event*/) override {}  // see SystemUnderTest::reports_raft_events()
   void reached(base::Mark mark) override { machine_.observer.reached(mark); }
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
     machine_.observer.log(level, message, fields);
@@ -211,7 +211,7 @@ class ImportClient final : public io::sim::Program, private io::Timer, private r
   std::optional<rpc::Channel> channel_;
 };
 
-class ImportRun final : public Tenant {
+class ImportRun final : public SystemUnderTest {
  public:
   ImportRun(const Plan& plan, Findings& findings)
       : plan_(plan),
@@ -353,7 +353,7 @@ class ImportScenario final : public Scenario {
     return plan;
   }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     if (!std::all_of(plan.sizes.begin(), plan.sizes.end(), is_import_size))
       return base::fail(base::Code::invalid, "the plan has a size that the scenario `import` does not know, or whose value is too large");
     const auto corrupts = [](const Action& action) { return spoils_a_disk(action.kind); };

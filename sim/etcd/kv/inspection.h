@@ -5,7 +5,7 @@
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/oracles/left_store.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd::inline lockstep_internal {

@@ -8,7 +8,7 @@
 
 namespace sim::etcd::inline lockstep_internal {
 
-Tenant::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client) {
+SystemUnderTest::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client) {
   return {"client " + std::to_string(client) + " has not received its last responses", Subject{oracle.newest_of(client), {}, {}}};
 }
 
@@ -45,7 +45,7 @@ std::unique_ptr<io::sim::Program> KvClients::start(io::sim::Node& node, ClientSe
                                                 lines_.is_finished(client));
 }
 
-std::optional<Tenant::Waiting> KvClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> KvClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   return client ? std::optional(waiting_for_answers(oracle_, *client)) : std::nullopt;
 }

@@ -8,7 +8,7 @@
 namespace sim::etcd::inline lockstep_internal {
 
 // "client N still waits …", with the newest request of that client.
-Tenant::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client);
+SystemUnderTest::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client);
 
 class KvClients final : public ClientKind {
  public:
@@ -20,7 +20,7 @@ class KvClients final : public ClientKind {
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
 
  private:
   const Plan& plan_;

@@ -68,7 +68,7 @@ std::unique_ptr<io::sim::Program> LeaseClients::start(io::sim::Node& node, Clien
                                                 lines_.is_finished(client));
 }
 
-std::optional<Tenant::Waiting> LeaseClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> LeaseClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   return client ? std::optional(waiting_for_answers(answers_, *client)) : std::nullopt;
 }

@@ -20,7 +20,7 @@ class LeaseClients final : public ClientKind {
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& entry, base::Duration now) override { oracle_.on_committed(entry, now); }
   void at_end(base::Duration now) override { oracle_.at_end(now); }
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
   // Other clients that use leases share this oracle.
   LeaseOracle& oracle() { return oracle_; }

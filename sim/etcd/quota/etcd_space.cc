@@ -32,13 +32,13 @@ void EtcdSpace::compact(Caller& caller, OperationName name, Caller::Then then) {
              });
 }
 
-std::optional<Tenant::Waiting> EtcdSpace::uncompacted(const ::etcd::AutoCompaction& own, std::int64_t revision) const {
+std::optional<SystemUnderTest::Waiting> EtcdSpace::uncompacted(const ::etcd::AutoCompaction& own, std::int64_t revision) const {
   using Mode = ::etcd::AutoCompaction::Mode;
   if (own.mode == Mode::off) return std::nullopt;
   const std::int64_t due = own.mode == Mode::revision ? revision - own.revisions : revision;
   if (due < 1 || answers_.alarms().is_active(etcdserverpb::CORRUPT) || answers_.model().compacted() >= due) return std::nullopt;
-  return Tenant::Waiting{"auto-compaction should have reached revision " + std::to_string(due) + ", but has only reached " +
-                         std::to_string(answers_.model().compacted())};
+  return SystemUnderTest::Waiting{"auto-compaction should have reached revision " + std::to_string(due) + ", but has only reached " +
+                                  std::to_string(answers_.model().compacted())};
 }
 
 }  // namespace sim::etcd

@@ -7,7 +7,7 @@
 #include "core/etcd/config.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/node/quota/quota_operator.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -20,7 +20,7 @@ class EtcdSpace final : public StoreSpace {
   void compact(Caller& caller, OperationName name, Caller::Then then) override;
 
   // Waits until members with auto-compaction have compacted. `revision` is the one when the faults ended.
-  std::optional<Tenant::Waiting> uncompacted(const ::etcd::AutoCompaction& own, std::int64_t revision) const;
+  std::optional<SystemUnderTest::Waiting> uncompacted(const ::etcd::AutoCompaction& own, std::int64_t revision) const;
 
  private:
   KvOracle& answers_;

@@ -45,7 +45,7 @@ void draw_usual(io::sim::Decisions& decisions, Plan& plan) {
 // The base of the scenarios in which the membership does not change.
 class GroupScenario : public Scenario {
  public:
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const final {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const final {
     return make_group(plan, {}, findings);
   }
 };

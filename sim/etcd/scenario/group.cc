@@ -18,9 +18,9 @@
 #include "sim/etcd/lease/lease_clients.h"
 #include "sim/etcd/metrics/etcd_pages.h"
 #include "sim/etcd/quota/etcd_space.h"
+#include "sim/etcd/scenario/describer.h"
 #include "sim/etcd/scenario/etcd_member.h"
 #include "sim/etcd/scenario/running_servers.h"
-#include "sim/etcd/scenario/teller.h"
 #include "sim/etcd/sizes/quota_sizes.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/etcd_spans.h"
@@ -78,7 +78,7 @@ class Group final : public NodeRun {
   void host(std::unique_ptr<ApplicationRun> application) { application_ = std::move(application); }
   KvOracle& oracle() { return oracle_; }
 
-  Teller* teller() override { return &teller_; }
+  RunDescriber* teller() override { return &describer_; }
 
   std::optional<RecoveryRules> recovery_rules() const override {
     std::optional<RecoveryRules> rules = NodeRun::recovery_rules();
@@ -154,7 +154,7 @@ class Group final : public NodeRun {
   std::unique_ptr<io::sim::Program> start_with(io::sim::Node& node, ClientSetting setting) override {
     if (application_ != nullptr) return application_->start(node, setting.client, std::move(setting.servers), setting.request_timeout);
     setting.speaks_gzip = speaks_gzip(plan_, setting.client);
-    setting.listener = teller_.listener();
+    setting.listener = describer_.listener();
     return NodeRun::start_with(node, std::move(setting));
   }
 
@@ -169,7 +169,7 @@ class Group final : public NodeRun {
   BackupOracle backups_;
   EtcdSpace space_{oracle_};
   EtcdPages pages_{oracle_};
-  EtcdTeller teller_{oracle_, options_.application};
+  EtcdDescriber describer_{oracle_, options_.application};
   RunningServers running_;
   std::int64_t revision_after_faults_ = 1;
   AuthClients* users_ = nullptr;                 // one of the kinds
@@ -179,7 +179,7 @@ class Group final : public NodeRun {
 
 }  // namespace
 
-base::Result<std::unique_ptr<Tenant>> make_group(const Plan& plan, const GroupOptions& options, Findings& findings) {
+base::Result<std::unique_ptr<SystemUnderTest>> make_group(const Plan& plan, const GroupOptions& options, Findings& findings) {
   ::etcd::ServerConfig config;
   prepare_members(plan, config, config.tuning);
   if (base::Status known = use_sizes(plan, config); !known) return base::fail(known.error());

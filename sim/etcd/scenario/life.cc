@@ -58,7 +58,7 @@ class LifeScenario final : public Scenario {
     return plan;
   }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     return make_group(plan, {}, findings);
   }
 };

@@ -51,7 +51,7 @@ class MembershipScenario final : public Scenario {
 
   Plan draw_focused_plan(std::uint64_t seed) const override { return draw_focused(name(), seed, draw_membership); }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     return make_group(plan, {}, findings);
   }
 };

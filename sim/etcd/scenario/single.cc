@@ -58,7 +58,7 @@ class SingleScenario final : public Scenario {
     return budget_ == Budget::beyond ? draw_plan(seed) : draw_focused(name(), seed, draw_single);
   }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     if (plan.members != 1) return base::fail(base::Code::invalid, "`members` must be 1 in the scenario " + std::string(name_));
     return make_group(plan, {StaleReads::nothing, false}, findings);
   }

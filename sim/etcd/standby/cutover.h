@@ -12,7 +12,7 @@
 #include "sim/etcd/history/history.h"
 #include "sim/etcd/standby/second_faults.h"
 #include "sim/etcd/standby/standby_oracle.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::etcd::inline lockstep_internal {
 

@@ -181,7 +181,7 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
   std::optional<SourceFront> balancer_;
 };
 
-class StandbyRun final : public Tenant {
+class StandbyRun final : public SystemUnderTest {
  public:
   StandbyRun(const Plan& plan, Findings& findings, ::etcd::ServerConfig config)
       : cutover_{plan,
@@ -339,7 +339,7 @@ class StandbyScenario final : public Scenario {
     return plan;
   }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     const std::uint64_t sources = size_or(plan, kSourcesSize, 0);
     const auto is_known = [](const Operation& line) { return line.what == "promote" || line.what == "abort"; };
     if (sources == 0 || sources >= plan.members || plan.clients < 3 ||

@@ -18,7 +18,7 @@ class WatchClients final : public ClientKind {
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& /*entry*/, base::Duration now) override { oracle_.on_committed(now); }
   void at_end(base::Duration /*now*/) override { oracle_.at_end(); }
-  std::optional<Tenant::Waiting> unanswered() const override { return oracle_.untold(); }
+  std::optional<SystemUnderTest::Waiting> unanswered() const override { return oracle_.untold(); }
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
  private:

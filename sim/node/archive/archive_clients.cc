@@ -201,9 +201,9 @@ void ArchiveClients::at_end(base::Duration /*now*/) {
   oracle_.check_bucket(bucket_);
 }
 
-std::optional<Tenant::Waiting> ArchiveClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> ArchiveClients::unanswered() const {
   if (is_finished_ || start_line() == nullptr) return std::nullopt;
-  return Tenant::Waiting{"the archiver has not caught up with the cluster", {}};
+  return SystemUnderTest::Waiting{"the archiver has not caught up with the cluster", {}};
 }
 
 void ArchiveClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

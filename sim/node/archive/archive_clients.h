@@ -32,7 +32,7 @@ class ArchiveClients final : public ClientKind {
   void on_committed(const base::Entry& entry, base::Duration now) override;
   void on_applied(base::LogIndex index, const base::Hash128& state) override;
   void at_end(base::Duration now) override;
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
  private:

@@ -20,10 +20,10 @@ std::unique_ptr<io::sim::Program> BackupClients::start(io::sim::Node& node, Clie
                                                lines_.is_finished(client));
 }
 
-std::optional<Tenant::Waiting> BackupClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> BackupClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"client " + std::to_string(*client) + " still waits for a backup", {}};
+  return SystemUnderTest::Waiting{"client " + std::to_string(*client) + " still waits for a backup", {}};
 }
 
 void BackupClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -19,7 +19,7 @@ class BackupClients final : public ClientKind {
     if (lines_.has_any()) oracle_.on_committed(entry);
   }
   void at_end(base::Duration /*now*/) override { oracle_.at_end(); }
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
  private:

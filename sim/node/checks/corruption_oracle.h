@@ -13,7 +13,7 @@
 #include "core/base/log_entry.h"
 #include "sim/node/members/roster.h"
 #include "sim/plan/plan.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 #include "sim/verdict.h"
 
 namespace sim::inline lockstep_internal {

@@ -75,10 +75,10 @@ std::unique_ptr<io::sim::Program> RoundClients::start(io::sim::Node& node, Clien
   return std::make_unique<ClientProgram<RoundClient>>(node, std::move(setting), plan_.faults_until, requests_, progress_);
 }
 
-std::optional<Tenant::Waiting> RoundClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> RoundClients::unanswered() const {
   if (!client_ || progress_.is_finished) return std::nullopt;
-  return Tenant::Waiting{"client " + std::to_string(*client_) + " still waits for " + progress_.waits_for,
-                         Subject{OperationName{*client_, 0}, {}, {}, {}}};
+  return SystemUnderTest::Waiting{"client " + std::to_string(*client_) + " still waits for " + progress_.waits_for,
+                                  Subject{OperationName{*client_, 0}, {}, {}, {}}};
 }
 
 void RoundClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -22,7 +22,7 @@
 #include "sim/node/client/stock_library.h"
 #include "sim/node/client/wait_reporter.h"
 #include "sim/plan/plan.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -62,9 +62,9 @@ class ClientKind {
   // Each time that a member has applied an entry.
   virtual void on_applied(base::LogIndex /*index*/, const base::Hash128& /*state*/) {}
   virtual void at_end(base::Duration /*now*/) {}
-  // See the methods of the same names in sim::Tenant.
-  virtual std::optional<Tenant::Waiting> unanswered() const { return std::nullopt; }
-  virtual std::optional<Tenant::Waiting> unchanged() const { return std::nullopt; }
+  // See the methods of the same names in sim::SystemUnderTest.
+  virtual std::optional<SystemUnderTest::Waiting> unanswered() const { return std::nullopt; }
+  virtual std::optional<SystemUnderTest::Waiting> unchanged() const { return std::nullopt; }
   virtual void add_counts(std::map<std::string, std::uint64_t>& /*counts*/) const {}
 };
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "sim/oracles/client_wait.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 

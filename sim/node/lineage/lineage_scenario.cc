@@ -152,7 +152,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
   std::optional<rpc::Channel> channel_;
 };
 
-class LineageRun final : public Tenant {
+class LineageRun final : public SystemUnderTest {
  public:
   LineageRun(const Plan& plan, Findings& findings, Situation situation, const LineageApplication& application)
       : progress_{Site{plan, findings}}, situation_(situation), application_(application) {
@@ -212,7 +212,7 @@ class LineageScenario final : public Scenario {
     return plan;
   }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     const auto situation = plan.sizes.find(kSituationSize);
     const bool has_situation = plan.sizes.size() == 1 && situation != plan.sizes.end() && situation->second < kSituationCount;
     if (!has_situation || plan.members < 3 || plan.members % 2 == 0 || plan.clients != 1 || plan.faults_until < kFirstChangeAt) {

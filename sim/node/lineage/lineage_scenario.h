@@ -11,7 +11,7 @@
 #include "core/node/config.h"
 #include "core/node/restore/restore.h"
 #include "core/node/server/application.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 

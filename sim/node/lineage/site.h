@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/hash.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 

@@ -54,10 +54,11 @@ std::unique_ptr<io::sim::Program> Operators::start(io::sim::Node& node, ClientSe
                                            counts_, lines_.is_finished(client));
 }
 
-std::optional<Tenant::Waiting> Operators::unchanged() const {
+std::optional<SystemUnderTest::Waiting> Operators::unchanged() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(base::Duration::zero());
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"operator " + std::to_string(*client) + " has not finished, or a member that it started never became ready"};
+  return SystemUnderTest::Waiting{"operator " + std::to_string(*client) +
+                                  " has not finished, or a member that it started never became ready"};
 }
 
 void Operators::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -20,7 +20,7 @@ class Operators final : public ClientKind {
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& entry, base::Duration now) override;
   void at_end(base::Duration /*now*/) override { oracle_.at_end(); }
-  std::optional<Tenant::Waiting> unchanged() const override;
+  std::optional<SystemUnderTest::Waiting> unchanged() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
  private:

@@ -33,10 +33,10 @@ void QuotaOperators::on_committed(const base::Entry& entry, base::Duration /*now
   oracle_.on_committed(entry.id.index, space_.growth_of(entry));
 }
 
-std::optional<Tenant::Waiting> QuotaOperators::unanswered() const {
+std::optional<SystemUnderTest::Waiting> QuotaOperators::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"operator " + std::to_string(*client) + " has not freed space yet"};
+  return SystemUnderTest::Waiting{"operator " + std::to_string(*client) + " has not freed space yet"};
 }
 
 void QuotaOperators::add_counts(std::map<std::string, std::uint64_t>& counts) const {

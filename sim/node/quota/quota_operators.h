@@ -18,7 +18,7 @@ class QuotaOperators final : public ClientKind {
   bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& entry, base::Duration now) override;
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
  private:

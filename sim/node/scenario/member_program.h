@@ -14,7 +14,7 @@
 #include "sim/node/scenario/recorded_process.h"
 #include "sim/node/scenario/renewals.h"
 #include "sim/node/scenario/upgrades.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 

@@ -222,7 +222,7 @@ void NodeRun::on_state(base::LogIndex index, const base::Hash128& state) {
   for (const auto& kind : kinds_) kind->on_applied(index, state);
 }
 
-std::optional<Tenant::Waiting> NodeRun::first_waiting(std::optional<Waiting> (ClientKind::*waiting)() const) const {
+std::optional<SystemUnderTest::Waiting> NodeRun::first_waiting(std::optional<Waiting> (ClientKind::*waiting)() const) const {
   for (const auto& kind : kinds_) {
     if (std::optional<Waiting> found = ((*kind).*waiting)()) return found;
   }

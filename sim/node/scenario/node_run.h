@@ -16,17 +16,17 @@
 #include "sim/node/scenario/member_program.h"
 #include "sim/node/scenario/upgrades.h"
 #include "sim/node/sizes/sizes.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 
 // Fills in the settings that all members of the plan share, except for its sizes.
 void prepare_members(const Plan& plan, node::Config& config, node::Tuning& tuning);
 
-// The invariant of an oracle in sim/node, for Teller::promise(); empty for another oracle.
+// The invariant of an oracle in sim/node, for RunDescriber::promise(); empty for another oracle.
 std::string_view node_promise(std::string_view oracle);
 
-class NodeRun : public Tenant, protected CommittedListener {
+class NodeRun : public SystemUnderTest, protected CommittedListener {
  public:
   // Returns Code::invalid if no kind of client accepts the line. With an `owner`, which is one of the kinds, only that is offered the line.
   base::Status take(const Operation& line, const ClientKind* owner = nullptr);

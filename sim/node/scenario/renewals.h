@@ -13,7 +13,7 @@
 #include "core/base/log_entry.h"
 #include "core/node/level.h"
 #include "core/raft/configuration.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::inline lockstep_internal {
 

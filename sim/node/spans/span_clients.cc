@@ -166,10 +166,10 @@ std::unique_ptr<io::sim::Program> SpanClients::start(io::sim::Node& node, Client
   return std::make_unique<ClientProgram<Client>>(node, std::move(setting), *this);
 }
 
-std::optional<Tenant::Waiting> SpanClients::unanswered() const {
+std::optional<SystemUnderTest::Waiting> SpanClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"client " + std::to_string(*client) + " still waits for a response, or for the span of its request"};
+  return SystemUnderTest::Waiting{"client " + std::to_string(*client) + " still waits for a response, or for the span of its request"};
 }
 
 void SpanClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -56,7 +56,7 @@ class SpanClients final : public ClientKind {
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return collector_ == client || lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
   // The tracing settings for the member on that machine. Tracing is off in a run without a collector.

@@ -19,11 +19,10 @@
 #include "sim/alarms.h"
 #include "sim/node/client/stock_network.h"
 #include "sim/plan/draft.h"
-#include "sim/report/teller.h"
 #include "sim/service/clients/client_streams.h"
 #include "sim/service/model/action_run.h"
 #include "sim/service/oracles/oracle.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::service::inline lockstep_internal {
 

@@ -292,10 +292,10 @@ std::unique_ptr<io::sim::Program> CrashOperators::start(io::sim::Node& node, Cli
   return std::make_unique<CrashOperator>(node, lines_.of(setting.client), context_, *setting.machines);
 }
 
-std::optional<Tenant::Waiting> CrashOperators::unanswered() const {
+std::optional<SystemUnderTest::Waiting> CrashOperators::unanswered() const {
   const std::vector<std::string> disabled = context_.oracle.replay().disabled();
   if (disabled.empty()) return std::nullopt;
-  return Tenant::Waiting{"the operator has not been able to enable a handler (" + disabled.front() + ")"};
+  return SystemUnderTest::Waiting{"the operator has not been able to enable a handler (" + disabled.front() + ")"};
 }
 
 }  // namespace sim::service

@@ -51,7 +51,7 @@ class CrashOperators final : public ClientKind {
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
-  std::optional<Tenant::Waiting> unanswered() const override;
+  std::optional<SystemUnderTest::Waiting> unanswered() const override;
 
  private:
   const Context context_;

@@ -26,7 +26,7 @@
 #include "sim/service/model/exceptions.h"
 #include "sim/service/oracles/crash_oracle.h"
 #include "sim/service/oracles/oracle.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::service::inline lockstep_internal {
 

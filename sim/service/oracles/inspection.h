@@ -12,7 +12,7 @@
 #include "sim/oracles/left_store.h"
 #include "sim/service/model/rows.h"
 #include "sim/service/oracles/oracle.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 #include "sim/verdict.h"
 
 namespace sim::service::inline lockstep_internal {

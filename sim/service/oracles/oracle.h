@@ -35,7 +35,6 @@
 #include "core/rpc/status.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/plan/plan.h"
-#include "sim/report/teller.h"
 #include "sim/service/model/call.h"
 #include "sim/service/model/past_states.h"
 #include "sim/service/model/reference.h"
@@ -48,6 +47,7 @@
 #include "sim/service/oracles/stream_oracle.h"
 #include "sim/service/oracles/wait_oracle.h"
 #include "sim/service/oracles/work_oracle.h"
+#include "sim/system_under_test.h"
 #include "sim/verdict.h"
 
 namespace sim::service::inline lockstep_internal {

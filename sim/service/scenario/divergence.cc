@@ -239,7 +239,7 @@ class DivergenceClient final : public io::sim::Program {
   std::uint64_t acknowledged_ = 0;
 };
 
-class DivergenceRun final : public Tenant {
+class DivergenceRun final : public SystemUnderTest {
  public:
   DivergenceRun(const Plan& plan, Findings& findings) : run_{plan, findings} {}
 
@@ -318,7 +318,7 @@ class DivergenceScenario final : public Scenario {
     return plan;
   }
 
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+  base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     const Divergence run{plan, findings};
     if (2 * run.size(kDivergedCount) >= plan.members || plan.clients != 1 + run.size(kTakesCopies) || run.size(kArchiverDelay) > 20'000) {
       return base::fail(base::Code::invalid,

@@ -11,7 +11,7 @@
 
 #include <memory>
 
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::service::inline lockstep_internal {
 

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "sim/service/model/workload.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::service::inline lockstep_internal {
 

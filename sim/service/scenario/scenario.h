@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "sim/service/model/workload.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace sim::service::inline lockstep_internal {
 

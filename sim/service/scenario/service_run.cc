@@ -33,8 +33,8 @@
 #include "sim/service/oracles/change_comparison.h"
 #include "sim/service/oracles/inspection.h"
 #include "sim/service/oracles/oracle.h"
+#include "sim/service/scenario/describer.h"
 #include "sim/service/scenario/members.h"
-#include "sim/service/scenario/teller.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -76,12 +76,13 @@ class WorkloadClients final : public ClientKind {
 
   void on_started(std::uint32_t machine) override { context_.oracle.on_member_started(machine); }
 
-  std::optional<Tenant::Waiting> unanswered() const override {
+  std::optional<SystemUnderTest::Waiting> unanswered() const override {
     for (std::uint32_t client = 0; client < clients_.size(); ++client) {
       const ClientState& state = clients_[client];
       if (state.lines.empty() && !state.current) continue;
       if (context_.oracle.waits_for_space(client) && context_.findings.exempt(Exemption::limits_wait_for_alarm)) continue;
-      return Tenant::Waiting{"client " + std::to_string(client) + " has not received its last responses", {.operation = state.current}};
+      return SystemUnderTest::Waiting{"client " + std::to_string(client) + " has not received its last responses",
+                                      {.operation = state.current}};
     }
     return std::nullopt;
   }
@@ -176,7 +177,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     const auto& tables = workload_.definition().tables;
     return std::any_of(tables.begin(), tables.end(), std::mem_fn(&lockstep::detail::TableDefinition::has_tasks));
   }
-  Teller* teller() override { return &teller_; }
+  RunDescriber* teller() override { return &describer_; }
   bool has_written_in_calm() const override { return clients_->has_written_after_faults(); }
 
   void at_end(Findings& findings) override {
@@ -287,7 +288,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   }
 
   std::unique_ptr<io::sim::Program> start_with(io::sim::Node& node, ClientSetting setting) override {
-    setting.listener = teller_.listener();
+    setting.listener = describer_.listener();
     return NodeRun::start_with(node, std::move(setting));
   }
 
@@ -311,7 +312,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     if (difference.empty()) return;
     findings_.safety(StateOracle::kName,
                      "member " + member + " applied entry " + to_text(index) + " with a different result than when it was first applied (" +
-                         teller_.entry_words(index) + ": " + difference + ")",
+                         describer_.entry_words(index) + ": " + difference + ")",
                      {.member = member, .index = index});
   }
 
@@ -398,7 +399,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     ::service::AppliedNote on_disk;
   };
   std::map<std::uint32_t, Notes> notes_;  // by machine
-  ServiceTeller teller_{oracle_};
+  ServiceDescriber describer_{oracle_};
   ServiceBackups backups_;
   SpanClients* spans_ = nullptr;        // one of the kinds
   WorkloadClients* clients_ = nullptr;  // one of the kinds
@@ -406,7 +407,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
 
 }  // namespace
 
-base::Result<std::unique_ptr<Tenant>> make_run(const Plan& plan, const Workload& workload, Findings& findings) {
+base::Result<std::unique_ptr<SystemUnderTest>> make_run(const Plan& plan, const Workload& workload, Findings& findings) {
   const base::Result<Settings> settings = settings_of(plan);
   if (!settings) return base::fail(settings.error());
   auto run = std::make_unique<ServiceRun>(plan, workload, *settings, findings);

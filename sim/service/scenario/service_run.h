@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "sim/plan/plan.h"
 #include "sim/service/model/workload.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 #include "sim/verdict.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -16,6 +16,6 @@ namespace sim::service::inline lockstep_internal {
 inline constexpr std::string_view kTracedCall = "status";
 
 // `invalid` if the plan has an unknown size or line. All references outlive the result.
-base::Result<std::unique_ptr<Tenant>> make_run(const Plan& plan, const Workload& workload, Findings& findings);
+base::Result<std::unique_ptr<SystemUnderTest>> make_run(const Plan& plan, const Workload& workload, Findings& findings);
 
 }  // namespace sim::service

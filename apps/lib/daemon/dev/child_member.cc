@@ -18,7 +18,7 @@
 
 #include "core/base/assert.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -113,4 +113,4 @@ int ChildMember::reap() {
   return status;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -15,7 +15,7 @@
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class ChildMember {
  public:
@@ -53,4 +53,4 @@ class ChildMember {
   std::string partial_line_;
 };
 
-}  // namespace shell
+}  // namespace hosting

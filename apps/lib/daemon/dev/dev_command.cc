@@ -19,7 +19,7 @@
 #include "apps/lib/daemon/dev/local_cluster.h"
 #include "apps/lib/runs/command_table.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -201,4 +201,4 @@ int run_dev_command(const Program& program, std::vector<std::string> arguments) 
   return runs::dispatch({program.name(), "", {{"Commands", {command}}}}, std::move(arguments));
 }
 
-}  // namespace shell
+}  // namespace hosting

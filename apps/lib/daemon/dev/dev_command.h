@@ -6,9 +6,9 @@
 
 #include "apps/lib/settings/program.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // `arguments` begin with `dev`. Returns the exit code.
 int run_dev_command(const Program& program, std::vector<std::string> arguments);
 
-}  // namespace shell
+}  // namespace hosting

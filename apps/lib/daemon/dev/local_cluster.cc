@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -86,4 +86,4 @@ base::Status supervise(std::list<ChildMember>& members, const std::function<void
   return {};
 }
 
-}  // namespace shell
+}  // namespace hosting

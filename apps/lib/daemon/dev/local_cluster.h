@@ -6,9 +6,9 @@
 
 #include "apps/lib/daemon/dev/child_member.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Starts the members, and restarts those that die. It calls `on_ready` once, when all serve. It fails if one refuses its first start.
 base::Status supervise(std::list<ChildMember>& members, const std::function<void()>& on_ready);
 
-}  // namespace shell
+}  // namespace hosting

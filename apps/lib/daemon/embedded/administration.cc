@@ -41,10 +41,10 @@ Result<etcdserverpb::MemberListResponse> list_members(detail::EmbeddedMember* me
 
 Error file_error(const base::Error& error) { return client::client_error(Code::internal, "cannot save the backup: " + error.detail); }
 
-std::optional<Error> copy_backup(shell::OpenStream& stream, PartFile& file) {
+std::optional<Error> copy_backup(hosting::OpenStream& stream, PartFile& file) {
   for (etcdserverpb::SnapshotResponse part;;) {
-    const shell::OpenStream::Event event = stream.next(std::nullopt);
-    if (event.kind == shell::OpenStream::Event::Kind::end) return event.error;
+    const hosting::OpenStream::Event event = stream.next(std::nullopt);
+    if (event.kind == hosting::OpenStream::Event::Kind::end) return event.error;
     if (!part.ParseFromString(event.message)) return detail::invalid_response(part);
     if (const base::Status written = file.write(part.blob()); !written) return file_error(written.error());
   }
@@ -89,13 +89,13 @@ std::optional<Error> Member::transfer_leadership(std::uint64_t id) const {
 
 Result<std::string> Member::metrics() const {
   if (member_ == nullptr) return detail::member_moved_from();
-  if (std::optional<Error> error = shell::check_calling_thread()) return std::move(*error);
+  if (std::optional<Error> error = hosting::check_calling_thread()) return std::move(*error);
   const auto promise = std::make_shared<std::promise<std::string>>();
   std::future<std::string> future = promise->get_future();
-  const auto read = [promise](shell::LoopCalls* calls) { promise->set_value(calls != nullptr ? calls->metrics() : std::string()); };
-  if (!member_->caller().queue().post(read)) return shell::member_stopped();
+  const auto read = [promise](hosting::LoopCalls* calls) { promise->set_value(calls != nullptr ? calls->metrics() : std::string()); };
+  if (!member_->caller().queue().post(read)) return hosting::member_stopped();
 
-  const shell::Deadline deadline = shell::deadline_after(member_->caller().default_timeout());
+  const hosting::Deadline deadline = hosting::deadline_after(member_->caller().default_timeout());
   if (deadline && future.wait_until(*deadline) == std::future_status::timeout) {
     return client::client_error(Code::deadline_exceeded, "this member's loop does not respond; a handler or the disk may be stuck");
   }

@@ -8,7 +8,7 @@
 #include "apps/lib/client/call_check.h"
 #include "core/base/assert.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 lockstep::Error member_stopped() { return client::client_error(lockstep::Code::unavailable, "this member has stopped"); }
 
@@ -64,4 +64,4 @@ void CallQueue::close() {
   for (const Task& task : std::exchange(take(), {})) task(nullptr);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -16,7 +16,7 @@
 #include "io/real/descriptor.h"
 #include "lockstep/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class LoopCalls;
 
@@ -75,4 +75,4 @@ class CallQueue final : public std::enable_shared_from_this<CallQueue> {
   std::atomic<bool> is_refusing_ = false;
 };
 
-}  // namespace shell
+}  // namespace hosting

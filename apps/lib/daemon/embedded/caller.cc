@@ -12,7 +12,7 @@
 #include "core/base/utf8.h"
 #include "core/service/protocol.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -147,4 +147,4 @@ lockstep::Result<std::shared_ptr<OpenStream>> Caller::begin_stream(service::Stre
   return stream;
 }
 
-}  // namespace shell
+}  // namespace hosting

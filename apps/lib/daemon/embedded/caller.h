@@ -12,7 +12,7 @@
 #include "apps/lib/daemon/embedded/watchdog.h"
 #include "lockstep/member.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // A member's loop calls the first. The last then returns an error on that thread, where a call would be a handler's side effect.
 void mark_loop_thread();
@@ -57,4 +57,4 @@ class Caller {
   std::map<std::string, Method, std::less<>> methods_;
 };
 
-}  // namespace shell
+}  // namespace hosting

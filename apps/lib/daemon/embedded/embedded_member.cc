@@ -35,24 +35,24 @@ namespace {
 thread_local const EmbeddedMember* waiting_member = nullptr;
 
 // Also tells the watchdog which handler the loop runs.
-class WatchedNotes final : public shell::HandlerNotes {
+class WatchedNotes final : public hosting::HandlerNotes {
  public:
-  WatchedNotes(const EmbeddedMember& member, shell::Watchdog& watchdog) : member_(member), watchdog_(watchdog) {}
+  WatchedNotes(const EmbeddedMember& member, hosting::Watchdog& watchdog) : member_(member), watchdog_(watchdog) {}
 
   void enter(const service::RunningHandler& handler) override {
     HandlerNotes::enter(handler);
     if (handler.may_block) waiting_member = &member_;
-    if (shell::is_loop_thread()) watchdog_.set_handler(handler.kind, handler.name);
+    if (hosting::is_loop_thread()) watchdog_.set_handler(handler.kind, handler.name);
   }
   void leave() override {
-    if (shell::is_loop_thread()) watchdog_.set_handler({}, {});
+    if (hosting::is_loop_thread()) watchdog_.set_handler({}, {});
     waiting_member = nullptr;
     HandlerNotes::leave();
   }
 
  private:
   const EmbeddedMember& member_;
-  shell::Watchdog& watchdog_;
+  hosting::Watchdog& watchdog_;
 };
 
 // `lockstep member add` prints this variable.
@@ -110,9 +110,9 @@ EmbeddedMember::EmbeddedMember(MemberOptions options, ServiceFactory make_servic
       is_told_to_join_(is_told_to_join()) {}
 
 Result<std::unique_ptr<EmbeddedMember>> EmbeddedMember::start(MemberOptions options, ServiceFactory make_service) {
-  if (std::optional<Error> error = shell::check_calling_thread()) return std::move(*error);
+  if (std::optional<Error> error = hosting::check_calling_thread()) return std::move(*error);
   if (options.open_calls_max == 0) return Error{Code::invalid_argument, "MemberOptions::open_calls_max must not be 0"};
-  const base::Result<std::unique_ptr<Service>> sample = shell::make_valid_service(make_service);
+  const base::Result<std::unique_ptr<Service>> sample = hosting::make_valid_service(make_service);
   if (!sample) return Error{Code::invalid_argument, sample.error().detail};
   if (!sqlite::allows_threads()) return Error{Code::failed_precondition, "a member needs threads; remove SQLITE_CONFIG_SINGLETHREAD"};
   // A member in a static variable still runs when OpenSSL would free its state.
@@ -131,12 +131,12 @@ Result<std::unique_ptr<EmbeddedMember>> EmbeddedMember::start(MemberOptions opti
 std::optional<Error> EmbeddedMember::start_threads(const Definition& definition) {
   Result<io::real::Descriptor> event = open_event_descriptor();
   if (!event) return event.error();
-  queue_ = std::make_shared<shell::CallQueue>(std::move(*event), options_->open_calls_max, options_->open_bytes_max);
+  queue_ = std::make_shared<hosting::CallQueue>(std::move(*event), options_->open_calls_max, options_->open_bytes_max);
 
   // The program's code runs with the mask that the program's own threads would inherit.
   ::pthread_sigmask(SIG_BLOCK, nullptr, &guest_.call_mask);
-  callbacks_ = shell::TaskThread::start("callbacks", guest_.call_mask);
-  parser_ = shell::TaskThread::start("responses", guest_.call_mask);
+  callbacks_ = hosting::TaskThread::start("callbacks", guest_.call_mask);
+  parser_ = hosting::TaskThread::start("responses", guest_.call_mask);
   std::optional<io::real::Thread> thread;
   if (callbacks_ != nullptr && parser_ != nullptr) {
     caller_.emplace(definition, options_->timeout, queue_, *callbacks_, *parser_, watchdog_);
@@ -153,7 +153,7 @@ EmbeddedMember::~EmbeddedMember() {
   thread_.join();
 }
 
-bool EmbeddedMember::can_wait_for_end() const { return ::getpid() == process_ && !shell::is_loop_thread() && waiting_member != this; }
+bool EmbeddedMember::can_wait_for_end() const { return ::getpid() == process_ && !hosting::is_loop_thread() && waiting_member != this; }
 
 bool EmbeddedMember::is_in_own_directory(const std::filesystem::path& file) const {
   std::error_code missing;
@@ -176,8 +176,8 @@ void EmbeddedMember::stop() {
 }
 
 std::optional<Error> EmbeddedMember::wait_until_ready(std::optional<Duration> timeout) {
-  if (std::optional<Error> error = shell::check_calling_thread()) return error;
-  const shell::Deadline deadline = shell::deadline_after(timeout.value_or(options_->timeout));
+  if (std::optional<Error> error = hosting::check_calling_thread()) return error;
+  const hosting::Deadline deadline = hosting::deadline_after(timeout.value_or(options_->timeout));
   std::unique_lock lock(mutex_);
   const auto is_settled = [this] { return stage_ >= Stage::ready; };
   if (!deadline) stage_changed_.wait(lock, is_settled);
@@ -186,17 +186,17 @@ std::optional<Error> EmbeddedMember::wait_until_ready(std::optional<Duration> ti
                                 "this member is not ready; its log says whether it waits for a quorum or for an operator");
   }
   if (stage_ == Stage::ready) return std::nullopt;
-  return failure_.value_or(shell::member_stopped());
+  return failure_.value_or(hosting::member_stopped());
 }
 
 // --- on the loop's thread -----------------------------------------------------------------------------
 
 void EmbeddedMember::run() {
-  shell::mark_loop_thread();
+  hosting::mark_loop_thread();
   io::real::wait_out_shortages();
   {
     const sqlite::GuestOfLibrary guest_of_sqlite;
-    shell::ServiceProgram program(program_invocation_short_name, service_, version_, make_service_, has_authenticator_);
+    hosting::ServiceProgram program(program_invocation_short_name, service_, version_, make_service_, has_authenticator_);
     notes_ = std::make_shared<WatchedNotes>(*this, watchdog_);
     program.use_monitor(notes_);
     program.embed([this](const io::World& world, service::Options& options) {
@@ -211,29 +211,29 @@ void EmbeddedMember::run() {
 }
 
 // Returns an error only if it has not called report_end().
-std::optional<Error> EmbeddedMember::run_program(shell::ServiceProgram& program) {
-  const shell::Parsed<shell::Settings> settings = shell::read_embedded_settings(program, options_->settings);
+std::optional<Error> EmbeddedMember::run_program(hosting::ServiceProgram& program) {
+  const hosting::Parsed<hosting::Settings> settings = hosting::read_embedded_settings(program, options_->settings);
   if (!settings) return Error{Code::invalid_argument, settings.error().text};
   if (is_told_to_join_ && !settings->is_set("initial-cluster-state")) {
     return Error{Code::invalid_argument,
                  "LOCKSTEP_INITIAL_CLUSTER_STATE says to join a cluster, but this member takes no settings from the environment, and would "
                  "found a new one; set \"initial-cluster-state\" and \"initial-cluster\" in MemberOptions::settings"};
   }
-  const shell::Host host{shell::default_host(), shell::machine_memory_bytes()};
-  shell::Parsed<shell::Member> member = program.make_member(*settings, host, false);
-  if (!member) return Error{Code::invalid_argument, shell::located(member.error(), *settings).text};
-  if (const auto open = shell::open_administration_warning(*settings, *member, false)) member->options.warnings.push_back(*open);
+  const hosting::Host host{hosting::default_host(), hosting::machine_memory_bytes()};
+  hosting::Parsed<hosting::Member> member = program.make_member(*settings, host, false);
+  if (!member) return Error{Code::invalid_argument, hosting::located(member.error(), *settings).text};
+  if (const auto open = hosting::open_administration_warning(*settings, *member, false)) member->options.warnings.push_back(*open);
 
-  shell::LogOptions& log = member->options.log;
+  hosting::LogOptions& log = member->options.log;
   const auto write_line = [this](LogLevel level, std::string_view line) {
     if (std::exchange(waiting_member, this) == nullptr) ::pthread_sigmask(SIG_SETMASK, &guest_.call_mask, nullptr);
     options_->log(level, line);
   };
-  const auto writer = shell::open_embedded_log(*settings, log, options_->log ? write_line : decltype(MemberOptions::log)());
+  const auto writer = hosting::open_embedded_log(*settings, log, options_->log ? write_line : decltype(MemberOptions::log)());
   if (!writer) return failure_of(writer.error());
   log.writer = *writer;
   const io::real::FatalLog thread_log(log.writer, log.format, program.name(), io::real::FatalLog::Scope::thread);
-  const base::Result<shell::MemberDirectories> directories = shell::prepare_member(*settings, *member);
+  const base::Result<hosting::MemberDirectories> directories = hosting::prepare_member(*settings, *member);
   if (!directories) return Error{Code::failed_precondition, directories.error().detail};
   for (const std::string& path : {member->options.data_directory, member->options.data_directory + "/wal"}) {
     std::error_code missing;
@@ -242,12 +242,12 @@ std::optional<Error> EmbeddedMember::run_program(shell::ServiceProgram& program)
 
   const auto deliveries = std::make_shared<std::promise<void>>();
   guest_.call_token = std::shared_ptr<void>(deliveries.get(), [deliveries](void* /*token*/) { deliveries->set_value(); });
-  shell::Handover handover;
+  hosting::Handover handover;
   io::real::Thread watchdog_thread = io::real::start_thread("watchdog", [&] {
     const io::real::FatalLog own_log(log.writer, log.format, program.name(), io::real::FatalLog::Scope::thread);
     watchdog_.run();
   });
-  const std::optional<Error> failure = failure_at(shell::run_member(*settings, host, *directories, *member, handover, *this));
+  const std::optional<Error> failure = failure_at(hosting::run_member(*settings, host, *directories, *member, handover, *this));
   watchdog_.stop();
   watchdog_thread.join();
   if (failure) io::real::log_fatal("the member has stopped", failure->message);
@@ -266,7 +266,7 @@ std::optional<Error> EmbeddedMember::run_program(shell::ServiceProgram& program)
   return std::nullopt;
 }
 
-std::optional<Error> EmbeddedMember::failure_at(const shell::MemberEnd& end) const {
+std::optional<Error> EmbeddedMember::failure_at(const hosting::MemberEnd& end) const {
   if (!end.status) return failure_of(end.status.error());
   if (end.is_removed) return Error{Code::not_found, "the member has been permanently removed from the cluster; delete its data directory"};
   if (!is_corrupt_) return std::nullopt;
@@ -292,7 +292,7 @@ void EmbeddedMember::set_stage(Stage stage) {
 }
 
 template <typename Callback, typename... Arguments>
-shell::TaskThread::Task EmbeddedMember::event(Callback MemberOptions::*callback, Arguments... arguments) const {
+hosting::TaskThread::Task EmbeddedMember::event(Callback MemberOptions::*callback, Arguments... arguments) const {
   return [weak = std::weak_ptr(options_), callback, arguments...] {
     if (const auto options = weak.lock()) (*options.*callback)(arguments...);
   };
@@ -303,9 +303,9 @@ void EmbeddedMember::notify(Callback MemberOptions::*callback, Arguments... argu
   if (*options_.*callback) callbacks_->post(event(callback, std::move(arguments)...));
 }
 
-void EmbeddedMember::on_starting(shell::Daemon& daemon) { calls_.emplace(daemon.world(), *queue_, *port_, has_authenticator_); }
+void EmbeddedMember::on_starting(hosting::Daemon& daemon) { calls_.emplace(daemon.world(), *queue_, *port_, has_authenticator_); }
 
-void EmbeddedMember::on_turn_over(shell::Daemon& daemon) {
+void EmbeddedMember::on_turn_over(hosting::Daemon& daemon) {
   constexpr Duration kStopGrace = std::chrono::seconds(1);
   if (stage_ == Stage::starting && daemon.is_listening()) set_stage(Stage::listening);
   notes_->end_caution_if_due();
@@ -313,7 +313,7 @@ void EmbeddedMember::on_turn_over(shell::Daemon& daemon) {
   if (is_corrupt_) queue_->refuse_calls();
   if (!queue_->is_refusing() || daemon.is_ending()) return;
   // A ready member has a turn at least once in each heartbeat interval.
-  if (!stop_at_) stop_at_ = shell::deadline_after(kStopGrace);
+  if (!stop_at_) stop_at_ = hosting::deadline_after(kStopGrace);
   const bool waits_for_calls = stage_ == Stage::ready && calls_->is_busy() && std::chrono::steady_clock::now() < *stop_at_;
   if (!waits_for_calls) daemon.stop();
 }
@@ -323,11 +323,11 @@ void EmbeddedMember::on_ready() {
   notify(&MemberOptions::on_ready);
 }
 
-void EmbeddedMember::on_ended(shell::Daemon& daemon) {
+void EmbeddedMember::on_ended(hosting::Daemon& daemon) {
   if (stage_ == Stage::ready) set_stage(Stage::listening);
   on_leader(base::MemberId::none, false, base::Term(leadership_.term));
   calls_->end_all(daemon.needs_restart() ? client::client_error(Code::unavailable, "this member restarts to repair itself")
-                                         : shell::member_stopped());
+                                         : hosting::member_stopped());
   calls_.reset();
 }
 

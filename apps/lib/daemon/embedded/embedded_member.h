@@ -33,7 +33,7 @@ namespace lockstep::detail {
 MemberInfo info_of(const etcdserverpb::Member& member);
 Error member_moved_from();
 
-class EmbeddedMember final : private shell::Owner, private service::ClusterListener {
+class EmbeddedMember final : private hosting::Owner, private service::ClusterListener {
  public:
   static Result<std::unique_ptr<EmbeddedMember>> start(MemberOptions options, ServiceFactory make_service);
   EmbeddedMember(const EmbeddedMember&) = delete;
@@ -48,7 +48,7 @@ class EmbeddedMember final : private shell::Owner, private service::ClusterListe
   bool is_in_own_directory(const std::filesystem::path& file) const;
   std::optional<Error> wait_until_ready(std::optional<Duration> timeout);
 
-  shell::Caller& caller() { return *caller_; }
+  hosting::Caller& caller() { return *caller_; }
 
  private:
   enum class Stage : std::uint8_t { starting, listening, ready, ended, released };
@@ -56,21 +56,21 @@ class EmbeddedMember final : private shell::Owner, private service::ClusterListe
   EmbeddedMember(MemberOptions options, ServiceFactory make_service, const Definition& definition);
   std::optional<Error> start_threads(const Definition& definition);
   void run();
-  std::optional<Error> run_program(shell::ServiceProgram& program);
-  std::optional<Error> failure_at(const shell::MemberEnd& end) const;
+  std::optional<Error> run_program(hosting::ServiceProgram& program);
+  std::optional<Error> failure_at(const hosting::MemberEnd& end) const;
   void report_end(std::optional<Error> failure);
   void set_stage(Stage stage);
   // The event is dropped if an earlier callback has destroyed the member.
   template <typename Callback, typename... Arguments>
-  shell::TaskThread::Task event(Callback MemberOptions::*callback, Arguments... arguments) const;
+  hosting::TaskThread::Task event(Callback MemberOptions::*callback, Arguments... arguments) const;
   template <typename Callback, typename... Arguments>
   void notify(Callback MemberOptions::*callback, Arguments... arguments);
 
   const io::real::Guest* guest() const override { return &guest_; }
-  void on_starting(shell::Daemon& daemon) override;
-  void on_turn_over(shell::Daemon& daemon) override;
+  void on_starting(hosting::Daemon& daemon) override;
+  void on_turn_over(hosting::Daemon& daemon) override;
   void on_ready() override;
-  void on_ended(shell::Daemon& daemon) override;
+  void on_ended(hosting::Daemon& daemon) override;
 
   void on_leader(base::MemberId leader, bool is_self, base::Term term) override;
   void on_members(const google::protobuf::RepeatedPtrField<etcdserverpb::Member>& members) override;
@@ -85,11 +85,11 @@ class EmbeddedMember final : private shell::Owner, private service::ClusterListe
   const pid_t process_ = ::getpid();
   const bool is_told_to_join_;  // by the environment
   std::vector<std::filesystem::path> directories_;
-  shell::Watchdog watchdog_;
-  std::shared_ptr<shell::CallQueue> queue_;
-  std::unique_ptr<shell::TaskThread> callbacks_;
-  std::unique_ptr<shell::TaskThread> parser_;
-  std::optional<shell::Caller> caller_;
+  hosting::Watchdog watchdog_;
+  std::shared_ptr<hosting::CallQueue> queue_;
+  std::unique_ptr<hosting::TaskThread> callbacks_;
+  std::unique_ptr<hosting::TaskThread> parser_;
+  std::optional<hosting::Caller> caller_;
   io::real::Thread thread_;
 
   std::mutex mutex_;
@@ -100,10 +100,10 @@ class EmbeddedMember final : private shell::Owner, private service::ClusterListe
 
   // Only the loop's thread uses the rest.
   io::real::Guest guest_;
-  std::shared_ptr<shell::HandlerNotes> notes_;
+  std::shared_ptr<hosting::HandlerNotes> notes_;
   service::LocalPort* port_ = nullptr;  // these two belong to one start, whose application owns the port
-  std::optional<shell::LoopCalls> calls_;
-  shell::Deadline stop_at_;  // until then a stop waits for the open calls
+  std::optional<hosting::LoopCalls> calls_;
+  hosting::Deadline stop_at_;  // until then a stop waits for the open calls
   bool is_corrupt_ = false;
   Leadership leadership_;
 };

@@ -8,7 +8,7 @@
 
 #include "apps/lib/settings/config_file.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -70,4 +70,4 @@ base::Result<std::shared_ptr<io::real::LogWriter>> open_embedded_log(const Setti
   return std::make_shared<io::real::LogWriter>(std::move(*targets), writer_options);
 }
 
-}  // namespace shell
+}  // namespace hosting

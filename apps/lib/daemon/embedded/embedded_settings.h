@@ -8,7 +8,7 @@
 #include "apps/lib/settings/options.h"
 #include "lockstep/member.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // The values are checked like a daemon's flags, and `config-file` works. The environment does not count.
 Parsed<Settings> read_embedded_settings(const Program& program, const std::map<std::string, std::string>& values);
@@ -17,4 +17,4 @@ Parsed<Settings> read_embedded_settings(const Program& program, const std::map<s
 base::Result<std::shared_ptr<io::real::LogWriter>> open_embedded_log(const Settings& settings, const LogOptions& options,
                                                                      const decltype(lockstep::MemberOptions::log)& callback);
 
-}  // namespace shell
+}  // namespace hosting

@@ -10,7 +10,7 @@
 #include "io/slice.h"
 #include "io/work_list.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -156,4 +156,4 @@ void LoopCalls::end_all(const lockstep::Error& error) {
   while (!readers_.empty()) readers_.begin()->second->end(error);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -13,7 +13,7 @@
 #include "core/service/local/local_port.h"
 #include "io/real/world.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class LoopCalls final : private io::real::Source {
  public:
@@ -55,4 +55,4 @@ class LoopCalls final : private io::real::Source {
 
 lockstep::Error call_cancelled();
 
-}  // namespace shell
+}  // namespace hosting

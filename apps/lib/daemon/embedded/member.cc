@@ -13,19 +13,19 @@ namespace {
 // The stream for a reader that blocks.
 class WaitingReader final : public detail::StreamSource {
  public:
-  explicit WaitingReader(Result<std::shared_ptr<shell::OpenStream>> stream) : stream_(std::move(stream)) {}
+  explicit WaitingReader(Result<std::shared_ptr<hosting::OpenStream>> stream) : stream_(std::move(stream)) {}
   WaitingReader(const WaitingReader&) = delete;
   WaitingReader& operator=(const WaitingReader&) = delete;
   ~WaitingReader() override {
-    if (stream_) (*stream_)->cancel(shell::call_cancelled());
+    if (stream_) (*stream_)->cancel(hosting::call_cancelled());
   }
 
   bool next(google::protobuf::Message& message, std::optional<Duration> timeout, std::optional<Error>& error) override {
-    error = stream_ ? shell::check_calling_thread() : stream_.error();
+    error = stream_ ? hosting::check_calling_thread() : stream_.error();
     if (error) return false;
 
-    using Kind = shell::OpenStream::Event::Kind;
-    shell::OpenStream::Event event = (*stream_)->next(shell::deadline_after(timeout.value_or(Duration::max())));
+    using Kind = hosting::OpenStream::Event::Kind;
+    hosting::OpenStream::Event event = (*stream_)->next(hosting::deadline_after(timeout.value_or(Duration::max())));
     switch (event.kind) {
       case Kind::message:
         if (message.ParseFromString(event.message)) return true;
@@ -38,14 +38,14 @@ class WaitingReader final : public detail::StreamSource {
   }
 
  private:
-  const Result<std::shared_ptr<shell::OpenStream>> stream_;
+  const Result<std::shared_ptr<hosting::OpenStream>> stream_;
 };
 
-Result<std::shared_ptr<shell::OpenStream>> begin_stream_of(detail::EmbeddedMember* member, std::string_view method,
-                                                           const google::protobuf::Message& request, CallOptions options,
-                                                           detail::ResponseSink sink) {
+Result<std::shared_ptr<hosting::OpenStream>> begin_stream_of(detail::EmbeddedMember* member, std::string_view method,
+                                                             const google::protobuf::Message& request, CallOptions options,
+                                                             detail::ResponseSink sink) {
   if (member == nullptr) return detail::member_moved_from();
-  Result<shell::Caller::Request> found = member->caller().find(method, request, *sink.type, true);
+  Result<hosting::Caller::Request> found = member->caller().find(method, request, *sink.type, true);
   if (!found) return found.error();
   return member->caller().begin_stream({std::move(found->path)}, request, std::move(options), std::move(sink));
 }
@@ -95,7 +95,7 @@ std::optional<Error> Member::wait_until_ready(std::optional<Duration> timeout) c
 std::optional<Error> Member::begin_call(std::string_view method, const google::protobuf::Message& request, CallOptions options,
                                         detail::ResponseSink sink) const {
   if (member_ == nullptr) return detail::member_moved_from();
-  Result<shell::Caller::Request> found = member_->caller().find(method, request, *sink.type, false);
+  Result<hosting::Caller::Request> found = member_->caller().find(method, request, *sink.type, false);
   if (!found) return found.error();
   found->bytes = request.SerializeAsString();
   return member_->caller().begin_call(std::move(*found), std::move(options), std::move(sink));

@@ -15,7 +15,7 @@
 #include "core/service/local/client_pool.h"
 #include "lockstep/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Each start of the member has another io::Clock, and a call may wait across a restart.
 using Deadline = std::optional<std::chrono::steady_clock::time_point>;
@@ -54,4 +54,4 @@ struct OpenCall {
   bool is_cancelled = false;
 };
 
-}  // namespace shell
+}  // namespace hosting

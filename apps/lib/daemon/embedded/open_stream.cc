@@ -4,7 +4,7 @@
 
 #include "apps/lib/daemon/embedded/loop_calls.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -84,4 +84,4 @@ void OpenStream::notify(std::unique_lock<std::mutex>& lock) {
   if (was_waiting && on_readable) on_readable(shared_from_this());
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -17,7 +17,7 @@
 #include "apps/lib/daemon/embedded/open_call.h"
 #include "core/service/client/stream_client.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class OpenStream final : public std::enable_shared_from_this<OpenStream> {
  public:
@@ -69,4 +69,4 @@ class OpenStream final : public std::enable_shared_from_this<OpenStream> {
   OnStop on_stop_;  // last, because its destructor waits for a cancel() that is running
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 
 #include "core/base/assert.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct TaskThread::Shared {
   static thread_local Shared* current;
@@ -106,4 +106,4 @@ void TaskThread::finish() const {
   if (caller != nullptr) caller->begin_waiting_for(nullptr);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 
 #include "io/real/thread.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class TaskThread {
  public:
@@ -38,4 +38,4 @@ class TaskThread {
   io::real::Thread thread_;
 };
 
-}  // namespace shell
+}  // namespace hosting

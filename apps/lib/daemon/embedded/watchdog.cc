@@ -9,7 +9,7 @@
 #include "apps/lib/daemon/embedded/loop_calls.h"
 #include "io/real/log_fatal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -81,4 +81,4 @@ void Watchdog::check_handler() {
   io::real::log_from_any_thread(io::Level::warn, "a handler has run for 5 seconds; the member does nothing else until it returns", fields);
 }
 
-}  // namespace shell
+}  // namespace hosting

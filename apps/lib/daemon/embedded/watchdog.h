@@ -12,7 +12,7 @@
 #include "apps/lib/daemon/embedded/open_call.h"
 #include "apps/lib/daemon/embedded/open_stream.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Any thread may use it.
 class Watchdog {
@@ -51,4 +51,4 @@ class Watchdog {
   std::int64_t handler_checks_ = 0;
 };
 
-}  // namespace shell
+}  // namespace hosting

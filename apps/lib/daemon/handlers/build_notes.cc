@@ -12,7 +12,7 @@
 #include "io/real/errors.h"
 #include "io/real/log_fatal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 BuildNotes::BuildNotes(const std::string& data_directory, io::real::FileMirror& mirror)
     : directory_(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {
@@ -41,4 +41,4 @@ void BuildNotes::copy_schema(const std::string& text) {
   });
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 #include "io/real/file_mirror.h"
 #include "io/real/thread.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // The path is relative to the data directory. Only --check reads it, and it is never synced.
 inline constexpr const char* kSchemaCopyPath = "crashes/schema-1";
@@ -32,4 +32,4 @@ class BuildNotes {
   io::real::Thread writer_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -13,7 +13,7 @@
 #include "io/real/errors.h"
 #include "io/real/log_fatal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 using service::RunningNote;
 
@@ -129,4 +129,4 @@ void CrashFiles::on_stopping() {
   std::atomic_ref(file_->kill_count) = 0;
 }
 
-}  // namespace shell
+}  // namespace hosting

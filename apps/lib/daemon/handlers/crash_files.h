@@ -16,7 +16,7 @@
 #include "io/real/file_mirror.h"
 #include "lockstep/definition.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class CrashFiles {
  public:
@@ -66,4 +66,4 @@ class CrashFiles {
   std::mutex deliveries_mutex_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -16,7 +16,7 @@
 #include "io/real/data_directory.h"
 #include "io/real/log_target.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -257,4 +257,4 @@ void HandlerMonitor::interrupt(std::uint64_t run, HandlerReport::Event event) {
   ::pthread_kill(loop_thread_, kWatchdogSignal);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -26,7 +26,7 @@
 #include "core/base/time.h"
 #include "core/service/state/observers.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Only one may exist at a time. The thread that creates it runs all handlers that may not block.
 class HandlerMonitor final : public HandlerNotes, private flight::CrashListener {
@@ -84,4 +84,4 @@ class HandlerMonitor final : public HandlerNotes, private flight::CrashListener 
   flight::FatalSignals signals_{*this};
 };
 
-}  // namespace shell
+}  // namespace hosting

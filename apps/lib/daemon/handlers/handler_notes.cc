@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -44,4 +44,4 @@ void HandlerNotes::on_stopping() {
   if (files_) files_->on_stopping();
 }
 
-}  // namespace shell
+}  // namespace hosting

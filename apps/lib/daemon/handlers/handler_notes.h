@@ -13,7 +13,7 @@
 #include "core/service/state/observers.h"
 #include "io/real/file_mirror.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class HandlerNotes : public service::HandlerWatch {
  public:
@@ -45,4 +45,4 @@ class HandlerNotes : public service::HandlerWatch {
   std::optional<BuildNotes> notes_;
 };
 
-}  // namespace shell
+}  // namespace hosting

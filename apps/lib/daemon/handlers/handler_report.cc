@@ -5,7 +5,7 @@
 #include "core/base/text.h"
 #include "io/real/log_fatal.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -73,4 +73,4 @@ std::string HandlerReport::text() const {
          details + ")\n";
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -11,7 +11,7 @@
 #include "apps/lib/daemon/handlers/stack_trace.h"
 #include "core/service/state/observers.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // A signal handler fills it without allocating, and it stays valid after the service's handler has returned.
 class HandlerReport {
@@ -57,4 +57,4 @@ class HandlerReport {
   StackTrace stack_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -12,7 +12,7 @@
 
 #include "core/base/text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -70,4 +70,4 @@ std::vector<StackTrace::Frame> StackTrace::frames() const {
   return frames;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class StackTrace {
  public:
@@ -28,4 +28,4 @@ class StackTrace {
   const void* signal_frame_ = nullptr;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Holds the first 4 KiB of the process lifetime and drops the rest.
 class AllocatorMessages {
@@ -33,4 +33,4 @@ class AllocatorMessages {
   std::size_t taken_ = 0;
 };
 
-}  // namespace shell
+}  // namespace hosting

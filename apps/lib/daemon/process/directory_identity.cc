@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <system_error>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -56,4 +56,4 @@ base::Status check_open_files(const std::string& data_path) {
   return {};
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/real/data_directory.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct DirectoryIdentity {
   flight::FileId data;
@@ -26,4 +26,4 @@ base::Status check_wal(const DirectoryIdentity& identity, const io::real::DataDi
 // Fails if this process has a file of its WAL or its store open that has been deleted.
 base::Status check_open_files(const std::string& data_path);
 
-}  // namespace shell
+}  // namespace hosting

@@ -12,7 +12,7 @@
 #include "apps/lib/flight/file_calls.h"
 #include "core/base/assert.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -71,4 +71,4 @@ base::Error execute_again(const std::vector<std::string>& arguments, const Setti
   return flight::system_failure("execute /proc/self/exe").value();
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -11,7 +11,7 @@
 #include "core/base/result.h"
 #include "io/real/listener.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct Handover {
   std::uint64_t renewals = 0;
@@ -26,4 +26,4 @@ std::optional<Handover> take_handover(Settings& settings);
 // Neither a new file at the executable's path nor an edit of the configuration file takes effect. Returns only on failure.
 base::Error execute_again(const std::vector<std::string>& arguments, const Settings& settings, const Handover& handover);
 
-}  // namespace shell
+}  // namespace hosting

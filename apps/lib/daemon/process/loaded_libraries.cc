@@ -5,7 +5,7 @@
 #include <optional>
 #include <system_error>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -35,4 +35,4 @@ base::Status LoadedLibraries::check_unchanged() const {
   return {};
 }
 
-}  // namespace shell
+}  // namespace hosting

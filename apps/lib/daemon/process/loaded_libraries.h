@@ -10,7 +10,7 @@
 #include "apps/lib/flight/file_calls.h"
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class LoadedLibraries {
  public:
@@ -24,4 +24,4 @@ class LoadedLibraries {
   std::map<std::string, flight::FileId> files_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -15,7 +15,7 @@
 
 #include "io/real/descriptor.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 std::string default_host() {
   // A datagram socket that is connected has an address of its own, and no packet has left.
@@ -67,4 +67,4 @@ void end_by_signal(int signal) {
   std::_Exit(128 + signal);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // The address of the interface that the default route leaves by, empty without one. Sends nothing.
 std::string default_host();
@@ -20,4 +20,4 @@ void open_missing_descriptors();
 // with exit code 0 (behaviour reference §11.6).
 [[noreturn]] void end_by_signal(int signal);
 
-}  // namespace shell
+}  // namespace hosting

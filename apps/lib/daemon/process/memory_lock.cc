@@ -12,7 +12,7 @@
 
 #include "io/real/errors.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // A process with CAP_IPC_LOCK is exempt from RLIMIT_MEMLOCK.
@@ -37,4 +37,4 @@ base::Status lock_memory() {
   return base::fail(io::real::error_of(errno, "--memory-mlock: cannot lock the memory; remove the flag"));
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -3,10 +3,10 @@
 
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Locks all current and future memory of the process (keys, caches and code), so that it is never swapped out. Fails with `invalid` if the
 // amount of locked memory is limited, because the process would later run out of memory.
 base::Status lock_memory();
 
-}  // namespace shell
+}  // namespace hosting

@@ -16,7 +16,7 @@
 
 #include "apps/lib/settings/release.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 // Linux 6.2 and later report the count as the size of the directory. Otherwise count the entries, at about a microsecond each.
@@ -113,4 +113,4 @@ node::ProcessStats ProcessFiles::read_stats() {
   return stats;
 }
 
-}  // namespace shell
+}  // namespace hosting

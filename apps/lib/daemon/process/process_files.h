@@ -7,7 +7,7 @@
 
 #include "core/node/metrics/process_stats.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class ProcessFiles final : public node::ProcessMonitor {
  public:
@@ -24,4 +24,4 @@ class ProcessFiles final : public node::ProcessMonitor {
   std::optional<double> boot_time_;  // the time at which the machine booted; cached
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace shell {
+namespace hosting {
 
 TEST_CASE("a process reads its own statistics from /proc") {
   const node::ProcessStats stats = ProcessFiles().read_stats();
@@ -32,4 +32,4 @@ TEST_CASE("missing /proc files yield zeros") {
   CHECK_EQ(stats.descriptors, 0);
 }
 
-}  // namespace shell
+}  // namespace hosting

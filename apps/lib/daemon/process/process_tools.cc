@@ -10,7 +10,7 @@
 #include "io/real/profile_text.h"
 #include "io/real/symbols.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 void ProcessTools::set_log_level(io::Level level) {
   io::real::RealObserver& observer = world_.observer();
@@ -53,4 +53,4 @@ std::string ProcessTools::end_profile(ProfileForm form) {
   return form == ProfileForm::pprof ? pprof_bytes(profile, symbols) : folded_stacks(profile, symbols);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 #include "io/real/cpu_profiler.h"
 #include "io/real/world.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class ProcessTools final : public node::ProcessTools {
  public:
@@ -31,4 +31,4 @@ class ProcessTools final : public node::ProcessTools {
   io::real::CpuProfiler profiler_;
 };
 
-}  // namespace shell
+}  // namespace hosting

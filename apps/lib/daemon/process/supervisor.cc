@@ -5,7 +5,7 @@
 #include "apps/lib/daemon/process/machine.h"
 #include "core/base/time.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -30,4 +30,4 @@ void Supervisor::on_timer() {
   clock_.arm(*this, clock_.now() + kInterval);
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 
 #include "io/clock.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class Supervisor final : private io::Timer {
  public:
@@ -27,4 +27,4 @@ class Supervisor final : private io::Timer {
   io::Clock& clock_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -12,9 +12,9 @@ bool is_about_recording(std::span<const std::string> arguments) {
   });
 }
 
-base::Result<std::vector<IncidentLog>> incident_named(const shell::Program& daemon, const Wording& wording, const runs::Flags& flags) {
-  const base::Result<std::vector<flight::Recording>> recordings = shell::recordings_named(flags);
-  const base::Result<std::uint64_t> until = shell::positive_flag(flags, "until");
+base::Result<std::vector<IncidentLog>> incident_named(const hosting::Program& daemon, const Wording& wording, const runs::Flags& flags) {
+  const base::Result<std::vector<flight::Recording>> recordings = hosting::recordings_named(flags);
+  const base::Result<std::uint64_t> until = hosting::positive_flag(flags, "until");
   if (!recordings || !until) return base::fail(recordings ? until.error() : recordings.error());
   base::Result<std::vector<IncidentLog>> incident_logs = incident_logs_of(daemon, wording, *recordings, *until);
   if (incident_logs) align_clocks(*incident_logs);

@@ -16,7 +16,7 @@ namespace lockstep {
 bool is_about_recording(std::span<const std::string> arguments);
 
 // Replays the named recordings up to --until, and aligns their clocks.
-base::Result<std::vector<IncidentLog>> incident_named(const shell::Program& daemon, const Wording& wording, const runs::Flags& flags);
+base::Result<std::vector<IncidentLog>> incident_named(const hosting::Program& daemon, const Wording& wording, const runs::Flags& flags);
 base::Result<std::string> output_flag(const runs::Flags& flags);
 
 }  // namespace lockstep

@@ -109,7 +109,7 @@ class IncidentLogger final : public ReplayObserver {
 
 }  // namespace
 
-base::Result<std::vector<IncidentLog>> incident_logs_of(const shell::Program& daemon, const Wording& wording,
+base::Result<std::vector<IncidentLog>> incident_logs_of(const hosting::Program& daemon, const Wording& wording,
                                                         const std::vector<flight::Recording>& recordings, std::uint64_t until_turn) {
   std::vector<IncidentLog> all;
   for (const flight::Recording& recording : recordings) {
@@ -123,8 +123,8 @@ base::Result<std::vector<IncidentLog>> incident_logs_of(const shell::Program& da
       if (other.recording.head.began == recording.head.began) return base::fail(base::Code::invalid, recording.path + " is listed twice");
     }
     IncidentLogger incident_logger(wording, began, incident);
-    base::Result<shell::Played> played =
-        shell::play(daemon, recording, {.until_turn = all.empty() ? until_turn : 0, .replay_observer = &incident_logger});
+    base::Result<hosting::Played> played =
+        hosting::play(daemon, recording, {.until_turn = all.empty() ? until_turn : 0, .replay_observer = &incident_logger});
     if (!played) return base::fail(played.error());
     const nlohmann::json found = nlohmann::json::from_cbor(std::exchange(played->findings, {}));
     all.push_back(

@@ -39,7 +39,7 @@ struct Note {
 
 struct IncidentLog {
   flight::Recording recording;
-  shell::Played played;
+  hosting::Played played;
   std::uint64_t self = 0;        // the member's id
   std::vector<Note> notes;       // by turn
   std::int64_t detail_from = 0;  // before this time, the notes cover only process state, leadership and votes
@@ -47,7 +47,7 @@ struct IncidentLog {
 };
 
 // The incident is the end of the first recording, or its turn `until_turn`. The others are replayed to that time.
-base::Result<std::vector<IncidentLog>> incident_logs_of(const shell::Program& daemon, const Wording& wording,
+base::Result<std::vector<IncidentLog>> incident_logs_of(const hosting::Program& daemon, const Wording& wording,
                                                         const std::vector<flight::Recording>& recordings, std::uint64_t until_turn);
 
 }  // namespace lockstep

@@ -22,7 +22,7 @@ struct Wording {
   std::string (*command)(std::string_view bytes) = nullptr;
 };
 
-class ReplayObserver : public shell::ReplayListener, protected node::GatewayObserver {
+class ReplayObserver : public hosting::ReplayListener, protected node::GatewayObserver {
  public:
   explicit ReplayObserver(const Wording& wording);
   ~ReplayObserver() override;

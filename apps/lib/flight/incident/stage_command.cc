@@ -14,7 +14,7 @@ namespace {
 bool fails_like(const IncidentLog& incident, const sim::Verdict& verdict) {
   const flight::End& end = incident.recording.end;
   const bool is_crash = verdict.kind == sim::VerdictKind::crash;
-  if (end.kind != flight::EndKind::crashed || incident.played.end == shell::Played::End::early)
+  if (end.kind != flight::EndKind::crashed || incident.played.end == hosting::Played::End::early)
     return is_crash || verdict.kind == sim::VerdictKind::safety;
   const auto mentions = [&](std::string_view text) { return verdict.message.find(text) != std::string::npos; };
   return is_crash && (end.text.starts_with("SIG") ? !mentions("ASSERT(") : mentions(end.text));
@@ -33,7 +33,7 @@ void print_staged(const std::vector<IncidentLog>& incident_logs, const Staged& s
 
 base::Result<int> stage_with(const runs::Program& program, const StageHooks& hooks, const runs::Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
-  const base::Result<std::uint64_t> seeds = shell::positive_flag(flags, "seeds");
+  const base::Result<std::uint64_t> seeds = hosting::positive_flag(flags, "seeds");
   if (!to || !seeds) return base::fail(to ? seeds.error() : to.error());
   const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(hooks.daemon, hooks.wording, flags);
   if (!incident_logs) return base::fail(incident_logs.error());

@@ -15,7 +15,7 @@
 namespace lockstep {
 
 struct StageHooks {
-  const shell::Program& daemon;
+  const hosting::Program& daemon;
   Wording wording;
   std::function<base::Result<node::Config>(const flight::Head& head)> config_of;
   StageRequests stage_requests;

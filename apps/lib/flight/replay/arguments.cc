@@ -10,10 +10,10 @@
 #include "apps/lib/flight/recording_directory.h"
 #include "apps/lib/settings/options.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 std::string recording_directory_at(const std::string& path) {
-  const std::filesystem::path directory = std::filesystem::path(path) / shell::kFlightDirectoryName;
+  const std::filesystem::path directory = std::filesystem::path(path) / hosting::kFlightDirectoryName;
   std::error_code ignored;
   return std::filesystem::is_directory(directory, ignored) ? directory.string() : path;
 }
@@ -54,4 +54,4 @@ base::Result<std::uint64_t> positive_flag(const runs::Flags& flags, std::string_
   return number;
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 #include "apps/lib/flight/recording.h"
 #include "apps/lib/runs/flags.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Opens the recordings that the positional arguments name; fails if there is none. A data directory means its current recording.
 base::Result<std::vector<flight::Recording>> recordings_named(const runs::Flags& flags);
@@ -20,4 +20,4 @@ std::string recording_directory_at(const std::string& path);
 // The flag's value, which must be at least 1. Returns 0 if the flag is not given and has no default.
 base::Result<std::uint64_t> positive_flag(const runs::Flags& flags, std::string_view name);
 
-}  // namespace shell
+}  // namespace hosting

@@ -11,7 +11,7 @@
 
 #include "apps/lib/runs/stderr_tap.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 struct CloseFile {
@@ -60,4 +60,4 @@ base::Result<std::string> text_from_child(const std::function<std::string()>& wo
   return base::fail(base::Code::io, runs::crash_text(status, said.text()));
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -6,11 +6,11 @@
 
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Returns the result of `work`. If the child dies instead, the error describes how, and includes its last output on stderr.
 base::Result<std::string> text_from_child(const std::function<std::string()>& work);
 // Call it from anywhere within `work` to exit the child as if `work` had returned `text`.
 [[noreturn]] void end_child_with(const std::string& text);
 
-}  // namespace shell
+}  // namespace hosting

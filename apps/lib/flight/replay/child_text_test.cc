@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-namespace shell {
+namespace hosting {
 
 TEST_CASE("a child returns its whole result, or its last output if it dies") {
   std::string large(300'000, 'x');
@@ -20,4 +20,4 @@ TEST_CASE("a child returns its whole result, or its last output if it dies") {
   CHECK_NE(dead.error().detail.find("store.cc:17: ASSERT(is_whole)"), std::string::npos);
 }
 
-}  // namespace shell
+}  // namespace hosting

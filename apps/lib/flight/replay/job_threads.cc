@@ -5,7 +5,7 @@
 
 #include "io/real/thread.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 void JobThreads::start(std::uint64_t strand, std::function<void()> job) {
   auto idle = std::find_if(threads_.begin(), threads_.end(), [](const Runner& one) { return one.strand == io::recording::kLoopStrand; });
@@ -47,4 +47,4 @@ void JobThreads::serve(Runner& runner) {
   }
 }
 
-}  // namespace shell
+}  // namespace hosting

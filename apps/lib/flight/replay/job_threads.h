@@ -10,7 +10,7 @@
 
 #include "io/recording/medium.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // Must live until the process exits, because a recording may end in the middle of a job.
 class JobThreads final : public io::recording::JobStacks {
@@ -34,4 +34,4 @@ class JobThreads final : public io::recording::JobStacks {
   std::list<Runner> threads_;
 };
 
-}  // namespace shell
+}  // namespace hosting

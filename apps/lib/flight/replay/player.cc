@@ -23,7 +23,7 @@
 #include "core/node/server/server.h"
 #include "io/real/log_line.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Played, end, words, turn, nanoseconds, standing, state, last_lines, findings)
 
@@ -199,4 +199,4 @@ base::Error play_here(const Program& program, const flight::Recording& recording
   return Player(program, recording, options, trap_turn).run();
 }
 
-}  // namespace shell
+}  // namespace hosting

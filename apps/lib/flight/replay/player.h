@@ -8,7 +8,7 @@
 #include "apps/lib/flight/replay/replay_listener.h"
 #include "apps/lib/settings/program.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct PlayOptions {
   std::uint64_t until_turn = 0;  // stop after this turn; 0: at the end of the recording
@@ -46,4 +46,4 @@ base::Result<Played> play(const Program& program, const flight::Recording& recor
 // replayed.
 base::Error play_here(const Program& program, const flight::Recording& recording, const PlayOptions& options, std::uint64_t trap_turn);
 
-}  // namespace shell
+}  // namespace hosting

@@ -13,7 +13,7 @@
 #include "core/base/report_text.h"
 #include "io/real/log_line.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 base::Result<int> debug(const Program& program, const runs::Flags& flags, const flight::Recording& recording, const PlayOptions& options) {
@@ -105,4 +105,4 @@ runs::Command replay_command(const Program& program) {
       .run = [&program](const runs::Flags& flags) { return replay(program, flags, nullptr); }};
 }
 
-}  // namespace shell
+}  // namespace hosting

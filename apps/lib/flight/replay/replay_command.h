@@ -5,11 +5,11 @@
 #include "apps/lib/runs/command_table.h"
 #include "apps/lib/settings/program.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // `program` must outlive the command.
 runs::Command replay_command(const Program& program);
 // What that command runs. `listener` may be null. Returns the exit code.
 base::Result<int> replay(const Program& program, const runs::Flags& flags, ReplayListener* listener);
 
-}  // namespace shell
+}  // namespace hosting

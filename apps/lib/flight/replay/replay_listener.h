@@ -10,7 +10,7 @@
 #include "io/observer.h"
 #include "io/recording/context.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 // A listener runs in the replay's child process. Only the result of findings() reaches the parent.
 class ReplayListener : public io::recording::TrafficObserver {
@@ -27,4 +27,4 @@ class ReplayListener : public io::recording::TrafficObserver {
   virtual node::GatewayObserver* gateway_observer() { return nullptr; }
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -6,7 +6,7 @@
 #include "core/base/overloaded.h"
 #include "core/base/report_text.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 void ReplayedState::on_event(const io::Event& event) {
   const auto take_store = [this](const base::StoreMark& store, const base::Hash128& state) {
@@ -43,4 +43,4 @@ std::string ReplayedState::text() const {
          to_text(committed_) + ", applied " + to_text(applied_) + ", durable in the store " + to_text(stored_) + "\n";
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -5,7 +5,7 @@
 
 #include "io/observer.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class ReplayedState {
  public:
@@ -24,4 +24,4 @@ class ReplayedState {
   base::Hash128 state_;
 };
 
-}  // namespace shell
+}  // namespace hosting

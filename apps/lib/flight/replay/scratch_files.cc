@@ -7,7 +7,7 @@
 
 #include "io/real/file.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 namespace {
 
@@ -60,4 +60,4 @@ base::Status ScratchFiles::remove(std::string_view path) {
   return {};
 }
 
-}  // namespace shell
+}  // namespace hosting

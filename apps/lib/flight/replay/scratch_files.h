@@ -11,7 +11,7 @@
 #include "apps/lib/flight/recording.h"
 #include "io/recording/medium.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class ScratchFiles final : public io::recording::FileCopies {
  public:
@@ -25,4 +25,4 @@ class ScratchFiles final : public io::recording::FileCopies {
   std::map<std::string, flight::Descriptor, std::less<>> files_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -11,7 +11,7 @@
 
 #include "apps/lib/runs/program.h"
 #include "sim/plan/trace.h"
-#include "sim/tenant.h"
+#include "sim/system_under_test.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -28,7 +28,7 @@ class EarlierTrace final : public sim::Scenario {
 
   std::string_view name() const override { return trace_.plan.scenario; }
   sim::Plan draw_plan(std::uint64_t /*seed*/) const override { return trace_.plan; }
-  base::Result<std::unique_ptr<sim::Tenant>> make_tenant(const sim::Plan& plan, sim::Findings& findings) const override {
+  base::Result<std::unique_ptr<sim::SystemUnderTest>> make_tenant(const sim::Plan& plan, sim::Findings& findings) const override {
     return scenario_->make_tenant(plan, findings);
   }
 

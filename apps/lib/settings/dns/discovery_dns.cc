@@ -13,7 +13,7 @@
 #include "io/real/socket_address.h"
 #include "io/real/thread.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 std::vector<std::string> system_addresses(const std::string& host) {
@@ -166,4 +166,4 @@ void DnsFinder::on_ready(std::uint32_t /*events*/) {
   listener.on_cluster_found(node::FoundCluster{std::move(findings.members), token_});
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -13,7 +13,7 @@
 #include "io/real/loop.h"
 #include "io/world.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct DnsDiscovery {
   std::string domain;
@@ -63,4 +63,4 @@ class DnsFinder final : public node::ClusterFinder, private io::real::Source {
   node::FoundClusterListener* listener_ = nullptr;
 };
 
-}  // namespace shell
+}  // namespace hosting

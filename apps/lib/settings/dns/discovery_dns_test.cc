@@ -4,7 +4,7 @@
 
 #include <map>
 
-using namespace shell;
+using namespace hosting;
 
 namespace {
 

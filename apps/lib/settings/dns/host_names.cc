@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 SystemHostNames::~SystemHostNames() {
   for (const std::unique_ptr<Waiting>& one : waiting_) resolver_.cancel(*one);
@@ -31,4 +31,4 @@ void SystemHostNames::Waiting::on_resolved(base::Result<std::vector<io::real::So
   to.on_addresses(std::move(hosts));
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -9,7 +9,7 @@
 #include "io/real/loop.h"
 #include "io/real/resolver.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 class SystemHostNames final : public node::HostNames {
  public:
@@ -32,4 +32,4 @@ class SystemHostNames final : public node::HostNames {
   std::vector<std::unique_ptr<Waiting>> waiting_;
 };
 
-}  // namespace shell
+}  // namespace hosting

@@ -5,7 +5,7 @@
 
 #include "io/real/dns_query.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 namespace {
 
 base::Result<std::vector<ServiceRecord>> sorted_services(const base::Result<std::vector<io::real::DnsRecord>>& found) {
@@ -31,4 +31,4 @@ base::Result<std::vector<ServiceRecord>> parse_service_answer(std::span<const un
   return sorted_services(io::real::parse_dns_response(answer, io::real::DnsType::srv));
 }
 
-}  // namespace shell
+}  // namespace hosting

@@ -8,7 +8,7 @@
 
 #include "core/base/result.h"
 
-namespace shell::inline lockstep_internal {
+namespace hosting::inline lockstep_internal {
 
 struct ServiceRecord {
   std::string target;  // a host name, without the dot at its end
@@ -28,4 +28,4 @@ base::Result<std::vector<ServiceRecord>> look_up_service(const std::string& name
 // Parses a DNS response in wire format. Fails with `damaged` if it is malformed.
 base::Result<std::vector<ServiceRecord>> parse_service_answer(std::span<const unsigned char> answer);
 
-}  // namespace shell
+}  // namespace hosting

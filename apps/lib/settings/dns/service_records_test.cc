@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-using namespace shell;
+using namespace hosting;
 
 namespace {
 

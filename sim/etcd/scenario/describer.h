@@ -1,27 +1,27 @@
-// sim/service/scenario/teller.h: describes a service's messages, log entries and rows for the report of a run, in protobuf text.
+// sim/etcd/scenario/describer.h: what etcd's part of a run is called, for whoever tells the story of one.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "sim/etcd/kv/kv_oracle.h"
 #include "sim/report/teller.h"
-#include "sim/service/oracles/oracle.h"
 
-namespace sim::service::inline lockstep_internal {
+namespace sim::etcd::inline lockstep_internal {
 
-class ServiceTeller final : public Teller {
+struct ApplicationKind;
+
+class EtcdDescriber final : public Teller {
  public:
-  // `oracle` outlives it.
-  explicit ServiceTeller(ServiceOracle& oracle) : oracle_(oracle) {}
-
-  // Returns null unless the run is reported.
-  OperationListener* listener() const { return listener_; }
+  // `application` may be null, and outlives it.
+  EtcdDescriber(KvOracle& oracle, const ApplicationKind* application) : oracle_(oracle), application_(application) {}
 
   void tell(OperationListener& listener) override {
     listener_ = &listener;
-    oracle_.report_to(listener);
+    oracle_.tell(listener);
   }
+  OperationListener* listener() const { return listener_; }  // null: nobody wants to know
   std::string message_words(std::string_view path, bool is_answer, std::string_view message) const override;
   std::string state_words(base::LogIndex applied) const override;
   std::string entry_words(base::LogIndex index) const override;
@@ -29,8 +29,9 @@ class ServiceTeller final : public Teller {
   std::string_view promise(std::string_view oracle) const override;
 
  private:
-  ServiceOracle& oracle_;
+  KvOracle& oracle_;
+  const ApplicationKind* const application_;
   OperationListener* listener_ = nullptr;
 };
 
-}  // namespace sim::service
+}  // namespace sim::etcd

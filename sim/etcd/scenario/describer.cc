@@ -1,4 +1,4 @@
-#include "sim/etcd/scenario/teller.h"
+#include "sim/etcd/scenario/describer.h"
 
 #include "sim/etcd/application/application.h"
 #include "sim/etcd/auth/auth_oracle.h"
@@ -14,11 +14,11 @@
 
 namespace sim::etcd::inline lockstep_internal {
 
-std::string EtcdTeller::message_words(std::string_view path, bool is_answer, std::string_view message) const {
+std::string EtcdDescriber::message_words(std::string_view path, bool is_answer, std::string_view message) const {
   return is_answer ? answer_words(path, message) : request_words(path, message);
 }
 
-std::string EtcdTeller::state_words(base::LogIndex applied) const {
+std::string EtcdDescriber::state_words(base::LogIndex applied) const {
   const std::optional<ModelPosition> position = oracle_.position(applied);
   if (!position) return {};  // not committed yet
   std::string out = "revision " + std::to_string(position->revision);
@@ -28,12 +28,12 @@ std::string EtcdTeller::state_words(base::LogIndex applied) const {
   return out;
 }
 
-std::string EtcdTeller::entry_words(base::LogIndex index) const {
+std::string EtcdDescriber::entry_words(base::LogIndex index) const {
   const ToldCommand* const command = oracle_.command_at(index);
   return command == nullptr ? std::string() : command_words({command->kind, command->message}, command->keys);
 }
 
-std::string_view EtcdTeller::promise(std::string_view oracle) const {
+std::string_view EtcdDescriber::promise(std::string_view oracle) const {
   if (oracle == KvOracle::kName) {
     return "every response matches a single store that executes one request at a time, and no acknowledged result is ever undone";
   }

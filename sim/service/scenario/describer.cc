@@ -1,4 +1,4 @@
-#include "sim/service/scenario/teller.h"
+#include "sim/service/scenario/describer.h"
 
 #include <algorithm>
 #include <iterator>
@@ -11,7 +11,7 @@
 
 namespace sim::service::inline lockstep_internal {
 
-std::string ServiceTeller::message_words(std::string_view path, bool is_answer, std::string_view message) const {
+std::string ServiceDescriber::message_words(std::string_view path, bool is_answer, std::string_view message) const {
   std::string name(path.substr(std::min<std::size_t>(path.size(), 1)));
   std::replace(name.begin(), name.end(), '/', '.');
   const google::protobuf::MethodDescriptor* const method = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(name);
@@ -25,7 +25,7 @@ std::string ServiceTeller::message_words(std::string_view path, bool is_answer, 
   return (is_answer ? "" : std::string(method->name()) + subject) + lockstep::detail::message_text(*parsed);
 }
 
-std::string ServiceTeller::state_words(base::LogIndex applied) const {
+std::string ServiceDescriber::state_words(base::LogIndex applied) const {
   const Replay::Effect* const effect = oracle_.effect_of(applied);
   if (effect == nullptr) return {};
   Changes own;
@@ -34,7 +34,7 @@ std::string ServiceTeller::state_words(base::LogIndex applied) const {
   return own.empty() ? std::string() : changes_text(oracle_.definition(), own);
 }
 
-std::string ServiceTeller::entry_words(base::LogIndex index) const {
+std::string ServiceDescriber::entry_words(base::LogIndex index) const {
   const Replay::Effect* const effect = oracle_.effect_of(index);
   if (effect == nullptr) return {};
   switch (effect->fate) {
@@ -59,7 +59,7 @@ std::string ServiceTeller::entry_words(base::LogIndex index) const {
   return text;
 }
 
-std::string_view ServiceTeller::promise(std::string_view oracle) const {
+std::string_view ServiceDescriber::promise(std::string_view oracle) const {
   if (const std::string_view of_node = node_promise(oracle); !of_node.empty()) return of_node;
   return oracle == Inspection::kName ? "a member's files hold exactly the rows that the log implies" : ServiceOracle::promise(oracle);
 }

@@ -3,7 +3,7 @@
 
 What both can do lockstepd does as etcd 3.7.1 does it, where one is given.
 
-usage: doors_test.py LOCKSTEPD [ETCD]
+usage: listeners_test.py LOCKSTEPD [ETCD]
 """
 import http.client
 import os
@@ -54,7 +54,7 @@ def at(port: int) -> http.client.HTTPConnection:
     return http.client.HTTPConnection('127.0.0.1', port, timeout=SECONDS_MAX)
 
 
-class Doors(unittest.TestCase):
+class Listeners(unittest.TestCase):
     """Each on servers without data."""
 
     def setUp(self) -> None:
@@ -117,8 +117,8 @@ class Doors(unittest.TestCase):
                         for certificate in (here, elsewhere):
                             trusting = ssl.create_default_context(cafile=self.path('ca', 'ca.crt'))
                             trusting.load_cert_chain(*certificate)
-                            door = http.client.HTTPSConnection('127.0.0.1', port, timeout=SECONDS_MAX, context=trusting)
-                            statuses.append(ask(door, '/health')[0])
+                            connection = http.client.HTTPSConnection('127.0.0.1', port, timeout=SECONDS_MAX, context=trusting)
+                            statuses.append(ask(connection, '/health')[0])
                     self.assertEqual(statuses, [200, 200, 200, 0])
 
     def test_host_and_origin_are_checked_before_any_endpoint(self) -> None:
