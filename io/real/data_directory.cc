@@ -50,7 +50,7 @@ base::Result<DataDirectory> DataDirectory::open_unlocked(const std::string& path
 
 base::Status DataDirectory::lock(int operation) const {
   if (::flock(lock_.get(), operation | LOCK_NB) == 0) return {};
-  if (errno == EWOULDBLOCK) return base::fail(base::Code::unavailable, "data directory " + path_ + " is in use by another process");
+  if (errno == EWOULDBLOCK) return base::fail(base::Code::unavailable, "data directory " + path_ + " is in use by another process or member");
   return base::fail(refused(errno, path_, "cannot be locked"));
 }
 

@@ -71,10 +71,10 @@ TEST_CASE("a data directory has one user at a time") {
   const std::string path = parent.path("member");
   base::Result<DataDirectory> first = DataDirectory::open(path);
   REQUIRE(first.has_value());
-  CHECK_EQ(refusal(path), "data directory " + path + " is in use by another process");
+  CHECK_EQ(refusal(path), "data directory " + path + " is in use by another process or member");
   {
     const DataDirectory moved = std::move(*first);
-    CHECK_EQ(refusal(path), "data directory " + path + " is in use by another process");
+    CHECK_EQ(refusal(path), "data directory " + path + " is in use by another process or member");
   }
   CHECK_EQ(refusal(path), "opened");
 }

@@ -8,11 +8,11 @@
 // none, the write waits for it: it is not done yet, and nothing is lost.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <atomic>
 #include <span>
 #include <vector>
 

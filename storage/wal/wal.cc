@@ -93,7 +93,6 @@ class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, ScrubL
   // To the operator, until a segment of the usual length finds room again.
   bool is_put_off_told_ = false;
   bool is_full_told_ = false;
-  bool is_room_given_up_ = false;
   io::Completion* closing_ = nullptr;
   WriteOperation operation_;
   base::Instant written_at_;  // what is under way, or was last
@@ -349,7 +348,7 @@ void Wal::Impl::on_prepared(base::Status status) {
 
 // Nothing is lost, and nobody was promised anything: the append waits like one on a slow disk.
 void Wal::Impl::wait_for_room(const base::Error& error) {
-  if (is_room_given_up_) return fail(error);
+  if (operation_.is_given_up()) return fail(error);
   if (!std::exchange(no_room_, error)) return pump();  // a smaller one may fit
   if (!std::exchange(is_full_told_, true)) {
     world_.observer.log(io::Level::error, "the disk is full; WAL writes are blocked until space is freed", {{"error", error.detail}});
@@ -358,7 +357,6 @@ void Wal::Impl::wait_for_room(const base::Error& error) {
 }
 
 void Wal::Impl::give_up_waiting() {
-  is_room_given_up_ = true;
   operation_.give_up_waiting();
   if (stage_ == Stage::waiting && no_room_ && !housekeeping_.is_preparing() && !operation_.is_running()) fail(*no_room_);
 }

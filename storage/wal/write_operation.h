@@ -41,6 +41,7 @@ class WriteOperation final : private io::Completion {
     is_given_up_ = true;
     if (is_running()) file_->give_up_waiting();
   }
+  bool is_given_up() const { return is_given_up_; }
 
  private:
   enum class Stage : std::uint8_t { idle, writing, syncing };

@@ -143,6 +143,17 @@ TEST_CASE("the process survives a lack of descriptors, and a limit on the size o
   value_of(member.call<Row>("Get", row("a")).get());
 }
 
+TEST_CASE("a backup beyond the limit on the size of files fails, and the process survives") {
+  const Rig rig;
+  const lockstep::Member member = rig.start();
+  value_of(member.call<Row>("Put", row("a", std::string(1000, 'v'))).get());
+  const std::filesystem::path path = rig.directory / "backup";
+  const std::optional<lockstep::Error> error = with_limit(RLIMIT_FSIZE, 100, [&] { return member.save_backup(path); });
+  CHECK(text_of(error).find("cannot save the backup") != std::string::npos);
+  CHECK_FALSE(std::filesystem::exists(path));
+  CHECK(text_of(member.save_backup(path)) == "none");
+}
+
 TEST_CASE("a member stops while its WAL waits for space") {
   const Rig rig;
   lockstep::Member member = rig.start();

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Embedded members in processes of their own, and a daemon whose main() goes on after serve().
 
-usage: processes_test.py HOST SERVE_MAIN [TEST...]
+usage: processes_test.py HOST SERVE_MAIN LOCKSTEP [TEST...]
 """
 import os
 import signal
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -15,7 +16,7 @@ from property_tests.process.embedded.hosts import TIMEOUT_SECONDS, Host, cluster
 from property_tests.support.forms import IS_SHORT
 from property_tests.support.member import READY, ServerProcess, wait_until
 
-PROGRAM, SERVE_MAIN = sys.argv[1:3]
+PROGRAM, SERVE_MAIN, LOCKSTEP = sys.argv[1:4]
 QUICK_ELECTIONS = {'heartbeat-interval': '30', 'election-timeout': '300'}
 
 
@@ -50,7 +51,7 @@ class ProcessesTest(unittest.TestCase):
         [settings] = cluster_settings(self.folder, 1)
         with Host(PROGRAM, settings) as host:
             self.assertFalse(host.run('crash'))
-        for _ in range(10):
+        for _ in range(5):  # docs/service/embedding.md has this number
             with Host(PROGRAM, settings) as host:
                 wait_until(lambda: host.process.poll() is not None or 'lockstep crashes' in self.log(), 'a death or advice',
                            TIMEOUT_SECONDS, details=self.log)
@@ -60,6 +61,21 @@ class ProcessesTest(unittest.TestCase):
                     return
                 self.assertEqual(host.process.returncode, -signal.SIGKILL)
         self.fail('the member still runs the handler')
+
+    def test_the_tool_names_a_member_that_has_no_client_port(self) -> None:
+        all_settings = cluster_settings(self.folder, 3)
+        del all_settings[2]['listen-client-urls']
+        for settings in all_settings:
+            self.enterContext(Host(PROGRAM, settings))
+        endpoints = ','.join(settings['listen-client-urls'] for settings in all_settings[:2])
+
+        def tool(*words: str) -> str:
+            done = subprocess.run([LOCKSTEP, *words, '--endpoints', endpoints], capture_output=True, text=True, check=False)
+            return done.stdout + done.stderr
+
+        wait_until(lambda: 'm2 is running but has no client port' in tool('doctor'), 'the finding', details=lambda: tool('doctor'))
+        self.assertIn('m2 has no client port, so its crashes are left out', tool('crashes', 'list'))
+        self.assertIn('m2 has not started, or has no client port', tool('upgrade', 'finalize'))
 
     def test_serve_returns_and_leaves_the_program_its_sqlite(self) -> None:
         [settings] = cluster_settings(self.folder, 1)
@@ -78,4 +94,4 @@ class ProcessesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    unittest.main(argv=sys.argv[:1] + sys.argv[4:])

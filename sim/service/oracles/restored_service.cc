@@ -14,6 +14,7 @@
 #include "core/service/client/stream_client.h"
 #include "core/service/protocol.h"
 #include "core/service/server/application.h"
+#include "sim/exemptions.h"
 #include "sim/node/backup/second_restore.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/service/model/upgrades_in_turn.h"

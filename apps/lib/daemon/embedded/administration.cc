@@ -1,4 +1,5 @@
 // Defines the functions of lockstep::Member that block: membership, metrics and backups (lockstep/member.h).
+#include <csignal>
 #include <future>
 #include <utility>
 
@@ -41,7 +42,30 @@ Result<etcdserverpb::MemberListResponse> list_members(detail::EmbeddedMember* me
 
 Error file_error(const base::Error& error) { return client::client_error(Code::internal, "cannot save the backup: " + error.detail); }
 
+// While it exists, a write of this thread beyond `ulimit -f` fails, and its signal does not end the process.
+class FileLimitGuard {
+ public:
+  FileLimitGuard() {
+    sigemptyset(&signal_);
+    sigaddset(&signal_, SIGXFSZ);
+    ::pthread_sigmask(SIG_BLOCK, &signal_, &before_);
+  }
+  FileLimitGuard(const FileLimitGuard&) = delete;
+  FileLimitGuard& operator=(const FileLimitGuard&) = delete;
+  ~FileLimitGuard() {
+    if (sigismember(&before_, SIGXFSZ) == 1) return;  // the program takes this signal itself
+    constexpr timespec kNoWait{};
+    ::sigtimedwait(&signal_, nullptr, &kNoWait);
+    ::pthread_sigmask(SIG_UNBLOCK, &signal_, nullptr);
+  }
+
+ private:
+  sigset_t signal_{};
+  sigset_t before_{};
+};
+
 std::optional<Error> copy_backup(hosting::OpenStream& stream, PartFile& file) {
+  const FileLimitGuard guard;
   for (etcdserverpb::SnapshotResponse part;;) {
     const hosting::OpenStream::Event event = stream.next(std::nullopt);
     if (event.kind == hosting::OpenStream::Event::Kind::end) return event.error;

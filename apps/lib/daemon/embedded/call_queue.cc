@@ -37,10 +37,14 @@ lockstep::Result<CallQueue::Permit> CallQueue::admit(std::size_t request_bytes) 
 }
 
 bool CallQueue::post(Task task) {
-  const std::lock_guard lock(mutex_);
+  const std::shared_lock keeps_open(event_mutex_);
   if (!event_.is_open()) return false;
+
+  std::unique_lock lock(posted_mutex_);
   posted_.push_back(std::move(task));
-  if (posted_.size() == 1) ASSERT(::eventfd_write(event_.get(), 1) == 0);
+  const bool is_first = posted_.size() == 1;
+  lock.unlock();  // otherwise the loop would wake up only to wait for it
+  if (is_first) ASSERT(::eventfd_write(event_.get(), 1) == 0);
   return true;
 }
 
@@ -49,7 +53,7 @@ void CallQueue::refuse_calls() {
 }
 
 std::deque<CallQueue::Task>& CallQueue::take() {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(posted_mutex_);
   for (Task& task : posted_) taken_.push_back(std::move(task));
   posted_.clear();
   return taken_;
@@ -58,7 +62,7 @@ std::deque<CallQueue::Task>& CallQueue::take() {
 void CallQueue::close() {
   is_refusing_ = true;
   {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(event_mutex_);
     event_.reset();
   }
   for (const Task& task : std::exchange(take(), {})) task(nullptr);

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <shared_mutex>
 #include <vector>
 
 #include "io/real/descriptor.h"
@@ -63,8 +64,9 @@ class CallQueue final : public std::enable_shared_from_this<CallQueue> {
   void close();
 
  private:
-  std::mutex mutex_;
-  io::real::Descriptor event_;  // closed: so is the queue
+  std::shared_mutex event_mutex_;  // only close() takes it exclusively
+  io::real::Descriptor event_;     // closed: so is the queue
+  std::mutex posted_mutex_;
   std::vector<Task> posted_;
   std::deque<Task> taken_;
 

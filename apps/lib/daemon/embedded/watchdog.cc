@@ -7,16 +7,16 @@
 
 #include "apps/lib/client/call_check.h"
 #include "apps/lib/daemon/embedded/loop_calls.h"
+#include "apps/lib/daemon/handlers/handler_notes.h"
 #include "io/real/log_fatal.h"
 
 namespace hosting::inline lockstep_internal {
 
 namespace {
 
-// It counts its own intervals instead of reading a clock, so a pause of the whole process does not make the loop late.
+// The loop's grace and a handler's time are counted in these intervals, so a pause of the whole process uses up neither.
 constexpr std::chrono::milliseconds kCheckInterval(250);
 constexpr int kLateChecksMax = 2;
-constexpr std::chrono::seconds kStuckHandlerTime(5);
 
 lockstep::Error loop_is_late() {
   return client::client_error(lockstep::Code::deadline_exceeded, "the deadline passed; a handler or the disk holds up this member's loop");
@@ -47,7 +47,9 @@ void Watchdog::run() {
   std::unique_lock lock(mutex_);
   while (!stopped_.wait_for(lock, kCheckInterval, [this] { return is_stopped_; })) {
     check_calls();
+    lock.unlock();  // the log may be slow, and new calls must not wait for it
     check_handler();
+    lock.lock();
   }
 }
 
@@ -74,9 +76,11 @@ void Watchdog::check_calls() {
 }
 
 void Watchdog::check_handler() {
-  const std::lock_guard lock(handler_mutex_);
-  if (handler_kind_.empty() || ++handler_checks_ != kStuckHandlerTime / kCheckInterval) return;
+  std::unique_lock lock(handler_mutex_);
+  if (handler_kind_.empty() || ++handler_checks_ != kSlowHandlerTime / kCheckInterval) return;
   const std::string handler = std::string(handler_kind_).append(" ").append(handler_name_);
+  lock.unlock();  // the loop needs it when the handler returns
+
   const std::array<io::LogField, 1> fields = {{{"handler", handler}}};
   io::real::log_from_any_thread(io::Level::warn, "a handler has run for 5 seconds; the member does nothing else until it returns", fields);
 }

@@ -23,7 +23,6 @@ namespace {
 // By default it is ignored, so a late one harms nothing.
 constexpr int kWatchdogSignal = SIGURG;
 constexpr base::Duration kWatchdogInterval = std::chrono::milliseconds(100);
-constexpr base::Duration kSlowHandlerTime = std::chrono::seconds(5);
 constexpr base::Duration kReportTimeout = std::chrono::seconds(3);
 
 std::atomic<HandlerMonitor*> the_monitor = nullptr;

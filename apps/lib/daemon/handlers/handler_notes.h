@@ -15,6 +15,9 @@
 
 namespace hosting::inline lockstep_internal {
 
+// A member logs a handler that has held up its loop for so long.
+inline constexpr base::Duration kSlowHandlerTime = std::chrono::seconds(5);
+
 class HandlerNotes : public service::HandlerWatch {
  public:
   // The notes go into this data directory from now on. Call it for each start of the member. `handler_timeout` is for a derived class.
