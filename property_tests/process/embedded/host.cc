@@ -1,4 +1,4 @@
-// A program with one embedded member, for processes_test.py and for bench.py.
+// A program with one embedded member, for processes_test.py and for bench/service/embedded.py.
 //
 // usage: embedded_host NAME=VALUE...
 //
@@ -10,13 +10,14 @@
 //   feed            prints `executed KEY` for each put so far
 //   backup FILE     saves a backup
 //   crash           makes a write whose handler kills the process
-//   bench WAY METHOD THREADS SECONDS    prints the CPU time of the process per call; WAY is `local` or the member's client URL
+//   bench WAY METHOD CALLERS SECONDS    prints the CPU time of the process per call; WAY is `futures`, `callbacks` or the client URL
 #include <sys/resource.h>
 
 #include <atomic>
 #include <chrono>
 #include <csignal>
 #include <iostream>
+#include <latch>
 #include <memory>
 #include <mutex>
 #include <sstream>
@@ -123,30 +124,53 @@ class Host {
     member()->call<Row>("Put", row).wait();
   }
 
-  void bench(const std::string& way, std::istream& words) {
+  // Each caller has one call open at a time.
+  struct Load {
     std::string method;
-    int thread_count = 0;
-    int seconds = 0;
-    words >> method >> thread_count >> seconds;
-    const std::shared_ptr<lockstep::Member> own = member();
-    const Row request = row_of("key", "");
-    own->call<Row>("Put", request).wait();
-
+    Row request = row_of("key", "");
     std::atomic<std::uint64_t> count = 0;
+    std::stop_source stop;
+  };
+
+  void call_from_thread(Load& load, const std::string& way) {
+    const std::shared_ptr<lockstep::Member> own = member();
+    lockstep::Client client("features.Rows", {.endpoints = {way}});
+    for (; !load.stop.stop_requested(); ++load.count) {
+      const lockstep::Result<Row> result =
+          way == "futures" ? own->call<Row>(load.method, load.request).get() : client.call<Row>(load.method, load.request);
+      if (!result) return check(result.error());
+    }
+  }
+
+  void call_from_callbacks(Load& load, std::latch& ended) {
+    const std::optional<lockstep::Error> refusal =
+        member_->call<Row>(load.method, load.request, {}, [this, &load, &ended](const lockstep::Result<Row>& result) {
+          if (!result) check(result.error());
+          ++load.count;
+          load.stop.stop_requested() ? ended.count_down() : call_from_callbacks(load, ended);
+        });
+    check(refusal);
+    if (refusal) ended.count_down();
+  }
+
+  void bench(const std::string& way, std::istream& words) {
+    Load load;
+    int caller_count = 0;
+    int seconds = 0;
+    words >> load.method >> caller_count >> seconds;
+    member_->call<Row>("Put", load.request).wait();
+
     const double before = cpu_microseconds();
-    std::vector<std::jthread> threads(static_cast<std::size_t>(thread_count));
-    for (std::jthread& thread : threads) {
-      thread = std::jthread([&](const std::stop_token& stop) {
-        lockstep::Client client("features.Rows", {.endpoints = {way}});
-        while (!stop.stop_requested()) {
-          const lockstep::Result<Row> result = way == "local" ? own->call<Row>(method, request).get() : client.call<Row>(method, request);
-          if (!result) return check(result.error());
-          ++count;
-        }
-      });
+    std::latch ended(way == "callbacks" ? caller_count : 0);
+    std::vector<std::jthread> threads;
+    for (int i = 0; i < caller_count; ++i) {
+      if (way == "callbacks") call_from_callbacks(load, ended);
+      else threads.emplace_back([&] { call_from_thread(load, way); });
     }
     std::this_thread::sleep_for(std::chrono::seconds(seconds));
-    print("microseconds " + std::to_string((cpu_microseconds() - before) / static_cast<double>(count)) + " " + std::to_string(count));
+    print("microseconds " + std::to_string((cpu_microseconds() - before) / static_cast<double>(load.count)));
+    load.stop.request_stop();
+    ended.wait();
   }
 
   const lockstep::MemberOptions options_;
