@@ -1,17 +1,12 @@
-example_build = '-DEXAMPLE_BUILD="' + build_text + '"'
-
-# Tenants of the framework that are not etcd's, and know nothing of it.
+# Services, which link nothing of etcd's.
 subdir('queue')
 subdir('orders')
 subdir('counter')
 subdir('embedded')
 subdir('kv')
 subdir('ledger')
-subdir('bank')
 subdir('sharded')
 subdir('profiles')
-subdir('planted')
-subdir('seats')
 test('your_service_page', python, suite: 'tree', args: [files('pages_test.py', '../../docs/service/writing.md', 'queue/queue.h', 'queue/main.cc')])
 test('your_application_page', python, suite: 'tree', args: [files('pages_test.py', '../../docs/service/application.md', 'orders/orders.h')])
 test('readme_page', python, suite: 'tree', args: [files('pages_test.py', '../../README.md', 'kv/main.cc')])

@@ -40,6 +40,11 @@ tool_dep = declare_dependency(link_with: [tool_lib, tool_client_lib], include_di
 lockstep_exe = executable('lockstep', 'main.cc', implicit_include_directories: false, dependencies: tool_dep,
   override_options: light_optimization, install: true)
 
+# A custom_target with this command and the paths of patches and sources writes a source file that has those planted bugs.
+plant_exe = executable('plant', 'mutation/plant_main.cc', 'mutation/mutations.cc', 'mutation/patch_switches.cc', 'mutation/planted_bugs.cc',
+  implicit_include_directories: false, dependencies: [base_dep, without_lines], override_options: 'optimization=0')
+plant = [find_program('env'), plant_exe, meson.project_source_root(), '@OUTPUT@', '@DEPFILE@']  # with `env`, a cross build can be configured
+
 test('tool', executable('tool_test',
   'bench/lease_report_test.cc', 'bench/lease_test.cc', 'bench/lease_tracker_test.cc', 'bench/load_test.cc', 'bench/options_test.cc',
   'bench/report_test.cc', 'bench/run_test.cc', 'bench/watch_report_test.cc', 'bench/watch_test.cc', 'bench/watch_tracker_test.cc',

@@ -31,7 +31,7 @@ def follow_tutorial(project: Path, section: str) -> None:
 def copy_seats(project: Path) -> None:
     project.mkdir()
     for name in ('seats.h', 'seatsd.cc', 'seats_sim.cc'):
-        text = (ROOT / 'apps/examples/seats' / name).read_text(encoding='utf-8')
+        text = (ROOT / 'property_tests/compat/released/1778173/apps/examples/seats' / name).read_text(encoding='utf-8')
         (project / name).write_text(text.replace('apps/examples/seats/', ''), encoding='utf-8')
     (project / 'meson.build').write_text(code_block('meson'), encoding='utf-8')
 

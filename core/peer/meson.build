@@ -11,7 +11,7 @@ peer_sources = files('acceptor.cc', 'bootstrap.cc', 'bootstrap_check.cc', 'dial.
   'seen_peers.cc', 'snapshot_receiver.cc', 'snapshot_sender.cc', 'transport.cc', 'tunnel.cc')
 peer_lib = static_library('lockstep_peer', peer_sources, peer_generated, kwargs: library_settings, dependencies: peer_deps + [protobuf_dep])
 peer_dep = declare_dependency(link_with: peer_lib, include_directories: root_inc, dependencies: peer_deps)
-# By itself: a planted bug (apps/examples/seats) puts another plain_server.cc in the place of this one.
+# By itself: a planted bug (sim/bugs/low_level) puts another plain_server.cc in the place of this one.
 plain_server_lib = static_library('lockstep_plain_server', 'plain_server.cc', kwargs: library_settings, link_with: peer_lib, dependencies: peer_deps)
 plain_server_dep = declare_dependency(link_with: plain_server_lib, dependencies: peer_dep)
 

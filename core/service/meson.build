@@ -5,7 +5,7 @@ service_client_lib = static_library('lockstep_service_client',
   kwargs: library_settings, dependencies: service_client_deps)
 service_client_dep = declare_dependency(link_with: service_client_lib, include_directories: root_inc, dependencies: service_client_deps)
 
-# The generated code is a library of its own, because apps/examples/planted replaces all other sources.
+# The generated code is a library of its own, because planted_sim replaces all other sources.
 subdir('reflection')
 subdir('crash')
 subdir('evolution')

@@ -12,7 +12,7 @@ import sys
 SKIPPED = 77  # to meson
 
 root = sys.argv[1]
-patches = sorted(glob.glob(os.path.join(root, 'sim', 'bugs', '*.patch')))
+patches = sorted(glob.glob(os.path.join(root, 'sim', 'bugs', '**', '*.patch'), recursive=True))
 if not patches:
     sys.exit('there are no patches in sim/bugs')
 if shutil.which('git') is None:

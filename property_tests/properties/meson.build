@@ -1,5 +1,6 @@
 subdir('digests')
 subdir('node')
+subdir('planted')
 subdir('preload')
 subdir('serializability')
 subdir('worlds')

@@ -24,8 +24,8 @@ else
 endif
 
 # The README's first bug. Unlike planted_sim, this program compiles no part of the framework again.
-double_charge = custom_target('double_charge', input: ['orders.h', 'simulation.h', 'sim_main.cc'], output: 'double_charge.cc',
-  command: [python, files('../plant.py'), 'orders-no-key', '@INPUT@', '@OUTPUT@'])
+double_charge = custom_target('double_charge', output: 'double_charge.cc', depfile: 'double_charge.d', command: [plant,
+  'sim/bugs/examples/orders-no-key.patch', 'apps/examples/orders/orders.h', 'apps/examples/orders/simulation.h', 'apps/examples/orders/sim_main.cc'])
 double_charge_sim_exe = executable('double_charge_sim', double_charge, dependencies: [orders_dep, simulation_dep, without_lines],
   override_options: light_optimization)
 test('readme_commands', python, args: [files('readme_test.py', '../../../README.md'), double_charge_sim_exe], suite: 'sim', timeout: 300)

@@ -10,10 +10,8 @@ foreach name : workloads
     args: ['sim', '--seeds', '1001..1200', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 endforeach
 
-# The queue with a mistake, which its own check has to find.
-queue_mistaken = custom_target('queue_repeats', input: 'queue_sim.cc', output: 'queue_repeats.cc',
-  command: [python, files('../plant.py'), 'repeats', '@INPUT@', '@OUTPUT@'])
-queue_sim_repeats_exe = executable('queue_sim_repeats', queue_mistaken, cpp_args: workload_args, implicit_include_directories: false,
+# The queue with a planted bug, which its own check must find.
+queue_repeats = custom_target('queue_repeats', output: 'queue_repeats.cc', depfile: 'queue_repeats.d',
+  command: [plant, 'sim/bugs/low_level/queue-job-is-repeated.patch', 'apps/examples/workloads/queue_sim.cc'])
+queue_sim_repeats_exe = executable('queue_sim_repeats', queue_repeats, cpp_args: workload_args, implicit_include_directories: false,
   dependencies: [workload_deps, without_lines])
-test('queue_mistake_repeats', python, suite: 'sim', timeout: 300,
-  args: [files('../mistakes_test.py'), queue_sim_repeats_exe, 'queue'])

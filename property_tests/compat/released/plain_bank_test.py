@@ -7,7 +7,7 @@ import sys
 import unittest
 from typing import Any
 
-from property_tests.process.etcd import bank_test
+from property_tests.compat.released import bank_test
 
 
 class PlainMember(bank_test.BankMember):

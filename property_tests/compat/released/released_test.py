@@ -163,7 +163,7 @@ class EarlierServices(Released):
         self.build_and_check('cmake', '-B', 'build', '-G', 'Ninja')
         self.check_whole_life()
         self.check_queue()
-        self.start('bankd')
+        self.output(sys.executable, HERE / 'bank_test.py', self.project / 'build/bankd', self.project / 'build/bank', '5')
         self.start('kvd')
 
     def test_the_fourth_release_with_meson(self) -> None:

@@ -3,7 +3,7 @@
 
 usage: admin_test.py LOCKSTEP SERVER [TEST...]
 
-SERVER is lockstepd, etcd, bankd or ordersd. Only ordersd has an authenticator.
+SERVER is lockstepd, etcd, queued or ordersd. Only ordersd has an authenticator.
 """
 import json
 import os
@@ -27,7 +27,7 @@ from property_tests.support.forms import only_if, slow
 from property_tests.support.member import WAIT_SECONDS_MAX, ServerProcess, environment, free_port, retry, wait_until
 
 LOCKSTEP, SERVER = (Path(path).absolute() for path in sys.argv[1:3])
-IS_SERVICE = SERVER.name in ('bankd', 'ordersd')
+IS_SERVICE = SERVER.name in ('queued', 'ordersd')
 HAS_AUTHENTICATOR = SERVER.name == 'ordersd'
 PATH = f'{LOCKSTEP.parent}:{SERVER.parent}:{os.environ["PATH"]}'
 SECRET = b'the secret of this test, which signs its tokens'

@@ -37,7 +37,7 @@ test('doctor_incidents_etcd', needs, suite: 'long', timeout: 600, args: with_etc
 # `lockstep status`, `member` and `alarm` at each kind of cluster.
 admin_test = [files('admin_test.py'), lockstep_exe]
 test('admin_lockstepd', python, suite: 'process', timeout: 300, args: admin_test + [lockstepd_exe])
-test('admin_service', python, suite: 'process', timeout: 300, args: admin_test + [bankd_exe])
+test('admin_service', python, suite: 'process', timeout: 300, args: admin_test + [queued_exe])
 test('admin_tokens', needs, suite: 'process', timeout: 300, args: with_ordersd + admin_test + [ordersd_exe, 'Rights.test_bearer_tokens'])
 test('admin_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_7 + admin_test + [etcd_3_7])
 bench_users_test = [files('bench_users_test.py'), lockstep_exe]
@@ -104,5 +104,3 @@ test('shortages_100', python, args: [files('shortage_test.py'), lockstepd_exe, '
 test('replay_directory', python, args: [files('replay_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('kill', python, args: [files('kill_test.py'), lockstepd_exe, '5'], suite: 'process', timeout: 300)
 test('kill_100', python, args: [files('kill_test.py'), lockstepd_exe, '100'], suite: 'long', timeout: 1200)
-test('bank_processes', python, args: [files('bank_test.py'), bankd_exe, bank_exe, '5'], suite: 'process', timeout: 300)
-test('bank_processes_60', python, args: [files('bank_test.py'), bankd_exe, bank_exe, '60'], suite: 'long', timeout: 1200)

@@ -1,4 +1,4 @@
-// lockstep::Simulation without a cluster: its checks, and its errors for bugs in a workload. apps/examples/planted has more.
+// lockstep::Simulation without a cluster: its checks, and its errors for bugs in a workload. ../../properties/planted has more.
 #include <doctest/doctest.h>
 
 #include <chrono>

@@ -9,5 +9,5 @@ test('preload', python, args: [files('preload_test.py'), preload_subject, preloa
 test('sim_preload', python, args: [files('sim_preload_test.py'), lockstep_exe, preload_lib, '100'], suite: 'preload',
   timeout: 600)
 
-test('bank_preload', python, args: [files('sim_preload_test.py'), bank_sim_exe, preload_lib, '10'], suite: 'preload',
+test('service_preload', python, args: [files('sim_preload_test.py'), jobs_sim_exe, preload_lib, '10'], suite: 'preload',
   timeout: 600)
