@@ -51,4 +51,4 @@ printf 'build-arm64/%s\n' "${programs[@]}"
 
 configure build ''
 quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build "${programs[@]}"
-exec python3 apps/packages/arm64_test.py "$root/build" "$build"
+exec build/python apps/packages/arm64_test.py "$root/build" "$build"
