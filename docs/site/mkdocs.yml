@@ -29,62 +29,64 @@ validation:
 
 # Paths begin at the root of the repository, and may contain `*`.
 nav:
-  - Getting started:
-      - Overview: README.md
-      - docs/replace-etcd/tutorial.md
-      - docs/operating/install.md
-      - docs/replace-etcd/migrating.md
-      - docs/replace-etcd/kubernetes.md
-      - docs/reference/comparison.md
-  - Framework:
+  - Overview: README.md
+  - Start: docs/start.md
+  - Concepts: docs/concepts.md
+  - Build a service:
       - docs/service/writing.md
       - docs/service/unit-tests.md
-      - docs/start.md
       - docs/service/clients.md
       - docs/service/application.md
-      - docs/service/embedding.md
       - docs/service/changing.md
-      - docs/operating/deploying-a-service.md
-      - docs/operating/looking-inside.md
-      - docs/operating/editing-rows.md
-      - docs/operating/crashes.md
+      - docs/service/embedding.md
+      - docs/service/campaigns.md
       - docs/service/sharding.md
       - docs/service/raw-state-machine.md
       - apps/examples/README.md
       - apps/examples/counter/README.md
-  - Operating:
+  - Replace etcd:
+      - docs/replace-etcd/tutorial.md
+      - docs/replace-etcd/migrating.md
+      - docs/replace-etcd/standby.md
+      - docs/replace-etcd/kubernetes.md
+      - docs/replace-etcd/compatibility.md
+      - docs/replace-etcd/guarantees.md
+      - docs/replace-etcd/testing-clients.md
+  - Operate:
+      - docs/operating/install.md
       - docs/operating/configuration.md
       - docs/operating/clustering.md
+      - docs/operating/deploying-a-service.md
       - docs/operating/security.md
       - docs/operating/maintenance.md
       - docs/operating/archive.md
+      - docs/operating/upgrading.md
       - docs/operating/monitoring.md
-      - docs/operating/repair.md
-      - docs/replace-etcd/standby.md
       - docs/operating/troubleshooting.md
+      - docs/operating/repair.md
+      - docs/operating/crashes.md
+      - docs/operating/looking-inside.md
+      - docs/operating/editing-rows.md
       - docs/operating/flight-recorder.md
-  - Simulator:
-      - docs/internals/simulator.md
-      - docs/service/campaigns.md
-      - docs/internals/oracles.md
-      - docs/replace-etcd/testing-clients.md
-      - docs/internals/fault-model.md
-      - docs/internals/data/faults.md
-      - docs/internals/determinism.md
-      - docs/internals/scoreboard.md
-      - docs/internals/data/scoreboard.md
   - Reference:
       - C++ API: api/index.html
       - docs/reference/service.md
       - docs/reference/simulation.md
       - docs/reference/python-client.md
       - docs/reference/cli.md
-      - docs/replace-etcd/compatibility.md
-      - docs/replace-etcd/guarantees.md
       - docs/benchmarks.md
+      - docs/reference/comparison.md
       - docs/reference/glossary.md
   - Internals:
       - docs/architecture.md
+      - Simulator:
+          - docs/internals/simulator.md
+          - docs/internals/oracles.md
+          - docs/internals/fault-model.md
+          - docs/internals/data/faults.md
+          - docs/internals/determinism.md
+          - docs/internals/scoreboard.md
+          - docs/internals/data/scoreboard.md
       - CONTRIBUTING.md
       - SECURITY.md
       - Tests:
