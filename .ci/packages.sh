@@ -34,6 +34,7 @@ set_up() {
   activate_conda_environment "$root/build-conda"
   export CXX=${CXX:-$root/build-conda/bin/g++} LOCKSTEP_PYTHON=$root/build-conda/bin/python3
   export CCACHE_DIR=$root/build-conda-cache/ccache CCACHE_TEMPDIR=$root/build-conda-cache/ccache/tmp
+  export CCACHE_COMPILERCHECK=content  # each installation gives the compiler another time
   note_conda_use yes
 }
 
@@ -247,11 +248,20 @@ create_conda_environment() {
   fi
   [ ! -f "$prefix/conda-meta/history" ] || action=install
   echo "downloading about 300 MB from conda-forge into ${prefix#"$root"/}/, which will hold 1.5 GB: ${packages[*]}"
-  # The installer's caches stay beside the environment, and it registers nothing in the home directory.
-  quietly "$prefix-cache/install.log" env MAMBA_ROOT_PREFIX="$prefix-cache" CONDA_PKGS_DIRS="$prefix-cache/pkgs" \
-    XDG_CACHE_HOME="$prefix-cache" CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false \
-    "$installer" $action --yes --prefix "$prefix" --override-channels --channel conda-forge "${packages[@]}" || return
+  run_conda_installer "$installer" $action "$prefix" "${packages[@]}" || return
   printf '%s\n' "${packages[@]}" >"$list"
+}
+
+# run_conda_installer PROGRAM ACTION PREFIX PACKAGE...: it writes only into PREFIX and PREFIX-cache. micromamba registers each environment in
+# the home directory, and no setting prevents that. So it gets a home of its own, with links to the user's settings for mirrors and proxies.
+run_conda_installer() {
+  local cache=$3-cache settings
+  mkdir -p "$cache/home/.conda"
+  for settings in .condarc .mambarc .conda/.condarc .config .netrc; do
+    [ ! -e "${HOME-}/$settings" ] || ln -sfn "${HOME-}/$settings" "$cache/home/$settings"
+  done
+  quietly "$cache/install.log" env HOME="$cache/home" MAMBA_ROOT_PREFIX="$cache" CONDA_PKGS_DIRS="$cache/pkgs" XDG_CACHE_HOME="$cache" \
+    "$1" "$2" --yes --prefix "$3" --override-channels --channel conda-forge "${@:4}"
 }
 
 # activate_conda_environment PREFIX: makes builds use its programs and libraries. The caller chooses the compiler.

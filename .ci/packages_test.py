@@ -9,8 +9,8 @@ from pathlib import Path
 
 from builds import ROOT
 
-TOOLS = ('bash', 'cat', 'cut', 'dirname', 'env', 'grep', 'head', 'mkdir', 'nproc', 'rm', 'sed', 'sort', 'tail', 'tee', 'touch', 'true',
-         'uname')
+TOOLS = ('bash', 'cat', 'cut', 'dirname', 'env', 'grep', 'head', 'ln', 'mkdir', 'nproc', 'rm', 'sed', 'sort', 'tail', 'tee', 'touch',
+         'true', 'uname')
 PACKAGES = '''\
 build  builder>=2  conda-builder  program:builder>=2
 build  helper      -              -
@@ -42,7 +42,7 @@ class SetUp(unittest.TestCase):
         self.recorder('apt-get', f'[ "$1" = update ] || {shutil.which("cp")} {self.root}/bin/new-builder {self.root}/bin/builder')
 
     def add_conda(self) -> None:
-        self.recorder('micromamba', 'mkdir -p "$4"')
+        self.recorder('micromamba', 'mkdir -p "$4" "$HOME/.conda"; echo "$4" >>"$HOME/.conda/environments.txt"')
 
     def shell(self, commands: str, **variables: str) -> tuple[int, str, list[str]]:
         """Returns the exit code, the output, and the recorded calls."""
@@ -76,6 +76,15 @@ class SetUp(unittest.TestCase):
                                  'conda-builder conda-client'])
         self.assertRegex(output, rf'downloading .* conda-builder conda-client\n{self.root}/build-conda/bin/g\+\+\n')
         self.assertEqual(self.shell('set_up build test; echo "$CXX"', CXX='own++'), (0, 'own++\n', []))
+
+    def test_the_installer_reads_the_settings_in_the_home_directory_and_writes_nothing_there(self) -> None:
+        home = self.root / 'home'
+        home.mkdir()
+        (home / '.condarc').write_text('proxy_servers: {}', encoding='utf-8')
+        self.add_conda()
+        self.assertEqual(self.shell('set_up build', HOME=str(home))[0], 0)
+        self.assertEqual(list(home.iterdir()), [home / '.condarc'])
+        self.assertEqual((self.root / 'build-conda-cache/home/.condarc').read_text(encoding='utf-8'), 'proxy_servers: {}')
 
     def test_a_system_that_has_the_requirements_is_left_alone(self) -> None:
         self.program('builder', 'echo 2.0')
