@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <memory>
 #include <system_error>
@@ -57,6 +58,7 @@ base::Result<std::string> text_from_child(const std::function<std::string()>& wo
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return all_of(answer.get());
+  if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE) return base::fail(base::Code::io, "the reader of the output has closed its pipe");
   return base::fail(base::Code::io, runs::crash_text(status, said.text()));
 }
 

@@ -20,4 +20,13 @@ TEST_CASE("a child returns its whole result, or its last output if it dies") {
   CHECK_NE(dead.error().detail.find("store.cc:17: ASSERT(is_whole)"), std::string::npos);
 }
 
+TEST_CASE("a closed pipe is not blamed on the code in the child") {
+  const base::Result<std::string> dead = text_from_child([] {
+    std::signal(SIGPIPE, SIG_DFL);
+    return std::to_string(std::raise(SIGPIPE));
+  });
+  REQUIRE_FALSE(dead);
+  CHECK_EQ(dead.error().detail, "the reader of the output has closed its pipe");
+}
+
 }  // namespace hosting
