@@ -8,5 +8,5 @@ embedded_host_exe = executable('embedded_host', 'host.cc', implicit_include_dire
   dependencies: [features_dep, embedded_dep, allocator_dep, without_lines], override_options: light_optimization)
 serve_main_exe = executable('serve_main', 'serve_main.cc', implicit_include_directories: false,
   dependencies: [features_dep, daemon_dep, sqlite_dep, without_lines], override_options: 'optimization=0')
-test('embedded_processes', python, args: [files('processes_test.py'), embedded_host_exe, serve_main_exe, lockstep_exe],
-  suite: 'process', timeout: 600)
+test('embedded_processes', python, args: [files('processes_test.py'), embedded_host_exe, serve_main_exe], suite: 'process', timeout: 600)
+test('embedded_tool', python, args: [files('tool_test.py'), embedded_host_exe, lockstep_exe], suite: 'process', timeout: 300)

@@ -1,11 +1,10 @@
 #!/usr/bin/python3
 """Embedded members in processes of their own, and a daemon whose main() goes on after serve().
 
-usage: processes_test.py HOST SERVE_MAIN LOCKSTEP [TEST...]
+usage: processes_test.py HOST SERVE_MAIN [TEST...]
 """
 import os
 import signal
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -16,7 +15,7 @@ from property_tests.process.embedded.hosts import TIMEOUT_SECONDS, Host, cluster
 from property_tests.support.forms import IS_SHORT
 from property_tests.support.member import READY, ServerProcess, wait_until
 
-PROGRAM, SERVE_MAIN, LOCKSTEP = sys.argv[1:4]
+PROGRAM, SERVE_MAIN = sys.argv[1:3]
 QUICK_ELECTIONS = {'heartbeat-interval': '30', 'election-timeout': '300'}
 
 
@@ -62,21 +61,6 @@ class ProcessesTest(unittest.TestCase):
                 self.assertEqual(host.process.returncode, -signal.SIGKILL)
         self.fail('the member still runs the handler')
 
-    def test_the_tool_names_a_member_that_has_no_client_port(self) -> None:
-        all_settings = cluster_settings(self.folder, 3)
-        del all_settings[2]['listen-client-urls']
-        for settings in all_settings:
-            self.enterContext(Host(PROGRAM, settings))
-        endpoints = ','.join(settings['listen-client-urls'] for settings in all_settings[:2])
-
-        def tool(*words: str) -> str:
-            done = subprocess.run([LOCKSTEP, *words, '--endpoints', endpoints], capture_output=True, text=True, check=False)
-            return done.stdout + done.stderr
-
-        wait_until(lambda: 'm2 is running but has no client port' in tool('doctor'), 'the finding', details=lambda: tool('doctor'))
-        self.assertIn('m2 has no client port, so its crashes are left out', tool('crashes', 'list'))
-        self.assertIn('m2 has not started, or has no client port', tool('upgrade', 'finalize'))
-
     def test_serve_returns_and_leaves_the_program_its_sqlite(self) -> None:
         [settings] = cluster_settings(self.folder, 1)
         flags = [f'--{name}={value}' for name, value in settings.items() if name != 'log-outputs']
@@ -94,4 +78,4 @@ class ProcessesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[4:])
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
