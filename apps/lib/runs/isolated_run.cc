@@ -69,6 +69,7 @@ Json json_of_report(const RunReport& report) {
     const auto mark = static_cast<base::Mark>(i);
     if (outcome.marks[mark] > 0) json["marks"][std::string(base::to_text(mark))] = outcome.marks[mark];
   }
+  json["exemptions"] = outcome.exemptions;
   return json;
 }
 
@@ -81,7 +82,6 @@ std::string to_json_line(const RunReport& report) { return json_as_line(json_of_
 std::string to_worker_line(const RunReport& report) {
   Json json = json_of_report(report);
   json["events"] = report.outcome.events;
-  json["exemptions"] = report.outcome.exemptions;
   json["features"] = report.outcome.features;
   return json_as_line(json);
 }
@@ -121,7 +121,7 @@ RunReport from_json_line(const std::string& line) {
     outcome.marks.add(mark, json["marks"].value(std::string(base::to_text(mark)), std::uint64_t{0}));
   }
   if (json.contains("events")) outcome.events = json["events"].get<sim::EventCounts>();
-  if (json.contains("exemptions")) outcome.exemptions = json["exemptions"].get<std::vector<std::string>>();
+  outcome.exemptions = json["exemptions"].get<std::vector<std::string>>();
   if (json.contains("features")) outcome.features = json["features"].get<std::map<std::string, bool>>();
   return report;
 }

@@ -25,7 +25,7 @@ struct RunReport {
 };
 
 std::string to_json_line(const RunReport& report);
-std::string to_worker_line(const RunReport& report);  // also has the events, exemptions and features for a campaign
+std::string to_worker_line(const RunReport& report);  // also has the events and features for a campaign
 RunReport from_json_line(const std::string& line);
 // The report of a run whose process has crashed or hung.
 RunReport report_of_failed(const ChildProcess& child, std::uint64_t seed);

@@ -85,4 +85,10 @@ TEST_CASE("marks travel with a run's report from one process to the other") {
   }
 }
 
+TEST_CASE("a run's report names the exemptions that applied") {
+  RunReport report;
+  report.outcome.exemptions = {"archive_gap", "too_much_damage"};
+  CHECK(from_json_line(to_json_line(report)).outcome.exemptions == report.outcome.exemptions);
+}
+
 }  // namespace runs
