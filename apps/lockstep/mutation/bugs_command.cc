@@ -114,7 +114,11 @@ base::Result<JointSearch::Rivals> build_with(const std::vector<Bug>& bugs, const
   }
   copy.write("mutant.h", mutant_header());
   const fs::path log = fs::absolute(arguments.work) / "build.log";
-  if (copy.compile(arguments.only_traces ? std::set{std::string(kSimulatorProgram)} : programs_for(scenarios), log)) return rivals;
+  std::set<std::string> programs = arguments.only_traces ? std::set<std::string>() : programs_for(scenarios);
+  for (const Bug& bug : bugs) {
+    if (!bug.trace.empty()) programs.insert(bug.simulator);
+  }
+  if (copy.compile(programs, log)) return rivals;
   return base::fail(base::Code::invalid, "the copy does not build; see " + log.string());
 }
 
@@ -123,8 +127,8 @@ bool check_traces(const std::vector<Bug>& bugs, const SourceCopy& copy) {
   bool is_good = true;
   for (std::size_t i = 0; i < bugs.size(); ++i) {
     if (bugs[i].trace.empty()) continue;
-    const std::string replay =
-        shell_word((copy.build() / kSimulatorProgram).string()) + " replay " + shell_word((copy.tree() / bugs[i].trace).string());
+    const std::string simulator = bugs[i].variable + " " + shell_word((copy.build() / bugs[i].simulator).string());
+    const std::string replay = simulator + " replay " + shell_word((copy.tree() / bugs[i].trace).string());
     if (shell(replay, copy.log()) && !shell("LOCKSTEP_MUTANT=" + std::to_string(i + 1) + " " + replay, copy.log())) continue;
     std::fprintf(stderr, "lockstep: %s must pass without %s, and fail with it\n", bugs[i].trace.c_str(), bugs[i].name.c_str());
     is_good = false;

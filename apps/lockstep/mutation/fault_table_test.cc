@@ -37,6 +37,24 @@ TEST_CASE("a patch says what it is before its first file, and nothing behind tha
   CHECK_EQ(bugs()[1].fault, "");
 }
 
+TEST_CASE("a patch may name the simulator that replays its trace, and a variable for it") {
+  struct Case {
+    std::string header, simulator, variable;
+  };
+  const Case cases[] = {
+      {"", "apps/lockstep/lockstep", ""},
+      {"Simulator: apps/jobs_sim\n", "apps/jobs_sim", ""},
+      {"Simulator: TOTALS=1 apps/profiles_sim\n", "apps/profiles_sim", "TOTALS=1"},
+  };
+  for (const Case& c : cases) {
+    CAPTURE(c.header);
+    const Bug bug = bug_of("one.patch", "Bug: x\nTrace: traces/life/one.trace.json\n" + c.header + "\ndiff --git a/f b/f\n");
+    CHECK_EQ(bug.trace, "traces/life/one.trace.json");
+    CHECK_EQ(bug.simulator, c.simulator);
+    CHECK_EQ(bug.variable, c.variable);
+  }
+}
+
 TEST_CASE("the table has every kind, its count and what is found only with it") {
   const std::string text = document(bugs());
   CHECK_EQ(text.substr(0, 7), "before\n");

@@ -43,6 +43,12 @@ Bug bug_of(const fs::path& patch, std::string_view text) {
   bug.fault = field(text, "Fault");
   bug.trace = field(text, "Trace");
   if (std::string scenario = field(text, "Scenario"); !scenario.empty()) bug.scenario = std::move(scenario);
+  if (const std::string words = field(text, "Simulator"); !words.empty()) {
+    const std::size_t space = words.rfind(' ');
+    const bool has_variable = space != std::string::npos;
+    bug.simulator = has_variable ? words.substr(space + 1) : words;
+    if (has_variable) bug.variable = words.substr(0, space);
+  }
   return bug;
 }
 

@@ -6,10 +6,13 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/lockstep/mutation/strategies.h"
+
 namespace lockstep {
 
 // Each patch begins with lines `Bug:`, `Issue:`, `Oracle:`, with `Scenario:` unless that is single, and with `Fault:` if it is found only
-// where faults of that kind happen. `Trace:` names a regression trace that must fail with it.
+// where faults of that kind happen. `Trace:` names a regression trace that must fail with it. If that is a run of a service,
+// `Simulator: [NAME=VALUE] PATH` names the program that replays it.
 struct Bug {
   std::string name;
   std::filesystem::path patch;
@@ -19,6 +22,8 @@ struct Bug {
   std::string trace;   // in the source tree; empty: none
   std::string hash;    // of the patch
   std::string from;
+  std::string simulator{kSimulatorProgram};  // replays the trace; in the build directory
+  std::string variable;                      // NAME=VALUE, for a simulator that has several services; empty: none
 };
 
 // Empty when there is no such file.

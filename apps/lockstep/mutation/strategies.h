@@ -53,7 +53,7 @@ inline constexpr std::array<Strategy, 45> kStrategies = {{
     {"seeds", "life", kSimulatorProgram, "--scenario life", 1},
     {"seeds", "service", "apps/examples/queue/jobs_sim", "", 2},
     {"sweep", "service", "apps/examples/queue/jobs_sim", "--sweep", 1},
-    // No patch names this scenario. These services have the features that the queue lacks, so mutants of core/service need them.
+    // These services have the features that the queue lacks, so bugs and mutants of core/service need them.
     {"seeds", "features", "property_tests/process/service/features_sim", "--scenario cluster", 3},
     {"seeds", "features", "property_tests/process/service/features_sim", "--scenario crashes", 3},
     {"seeds", "features", "property_tests/process/service/features_sim", "--scenario archive", 1},
