@@ -155,4 +155,5 @@ if meson.is_subproject()
 elif not is_subproject
   subdir('property_tests')
   subdir('docs/site')
+  subdir('traces')  # last, because it needs the simulators
 endif

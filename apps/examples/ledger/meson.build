@@ -7,6 +7,3 @@ ledgerd_exe = executable('ledgerd', 'main.cc', dependencies: [ledger_dep, daemon
 ledger_sim_exe = executable('ledger_sim', 'sim_main.cc', dependencies: [ledger_dep, simulation_dep, without_lines],
   override_options: light_optimization)
 test('ledger_sim', simulate, suite: 'sim', timeout: 300, args: [ledger_sim_exe, '16'])
-foreach name : ['seed-7652972638619-listener-closed-after-a-crash', 'seed-2434994316734-each-crash-in-another-build']
-  test('ledger_' + name, ledger_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/life' / name + '.trace.json')])
-endforeach

@@ -7,5 +7,3 @@ peopled_exe = executable('peopled', 'main.cc', dependencies: [people_dep, daemon
 people_sim_exe = executable('people_sim', 'sim_main.cc', dependencies: [people_dep, simulation_dep, without_lines],
   override_options: light_optimization)
 test('people_life', simulate, args: [people_sim_exe, '8', '--scenario', 'life'], suite: 'sim', timeout: 300)
-test('people_founding', people_sim_exe, suite: 'sim',
-  args: ['replay', files('../../../traces/service/seed-9177314289715-damaged-request-founds-at-level-1.trace.json')])

@@ -16,5 +16,3 @@ foreach name, program : {'etcd': lockstep_exe, 'service': features_sim_exe}
   test('archive_sim_' + name + '_long', program, suite: 'long', timeout: 1800, is_parallel: false,
     args: ['sim', '--scenario', 'archive', '--seeds', '7..300', '--jobs', '2', '--traces', meson.current_build_dir()])
 endforeach
-test('archive_trace_wal_repair', features_sim_exe, suite: 'sim',
-  args: ['replay', files('../../../traces/archive/seed-13112178576660-wal-damage-found-during-its-repair.trace.json')])

@@ -18,11 +18,5 @@ test('service_proxies', python, suite: ['process', 'slow'], timeout: 300, args: 
 
 test('divergence_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '8', '--scenario', 'divergence'])
 test('crashes_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12', '--scenario', 'crashes'])
-# Failures that were fixed (traces/README.md).
-foreach name : ['seed-9649203211857-kill-while-a-record-is-removed', 'seed-5544423772804-handover-to-a-hung-voter',
-                'seed-9649203214757-stream-lost-after-a-goaway', 'seed-9649203211991-restart-before-readiness',
-                'seed-13059597612613-diverged-leader-blocks-a-repair', 'seed-4616414287394-endless-handover']
-  test('crashes_' + name, features_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/crashes' / name + '.trace.json')])
-endforeach
 test('crashes_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'crashes', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -7,18 +7,6 @@ test('profiles_life', simulate, args: profiles_life, suite: 'sim', timeout: 300)
 test('last_profiles_life', simulate, args: profiles_life, env: ['PROFILES_LAST=1'], suite: ['sim', 'slow'], timeout: 300)
 test('stock_life', simulate, args: profiles_life, env: ['STOCK=1'], suite: 'sim', timeout: 300)
 test('totals_life', simulate, args: profiles_life, env: ['TOTALS=1'], suite: ['sim', 'slow'], timeout: 300)
-foreach name : [
-  'seed-4437838492217-note-outlives-its-disk',
-  'seed-4437838492017-skip-outlives-its-reason',
-  'seed-13856658402314-old-state-applies-nothing',
-  'seed-13856658402140-old-state-keeps-its-log',
-]
-  test('life_' + name, profiles_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/life' / name + '.trace.json')])
-endforeach
-test('totals_restore_without_origin', profiles_sim_exe, suite: 'sim', env: {'TOTALS': '1'},
-  args: ['replay', files('../../../traces/life/seed-1-restore-without-origin.trace.json')])
-test('profiles_first_schema', profiles_sim_exe, suite: 'sim',
-  args: ['replay', files('../../../traces/service/seed-2025674800974-erasure-waits-for-the-first-schema.trace.json')])
 
 test('five_releases', python, args: [files('five_releases_test.py'), profilesd_exe, lockstep_exe, profiles_sim_exe], suite: 'process', timeout: 300)
 test('finalize', python, args: [files('finalize_test.py'), profilesd_exe, lockstep_exe], suite: 'process', timeout: 300)

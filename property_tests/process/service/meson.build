@@ -25,31 +25,6 @@ features_client_exe = executable('features_client', 'features_client.cc', depend
 test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
 test('orders', needs, args: with_ordersd + [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('features_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12'])
-test('features_silent_voter', features_sim_exe, suite: 'sim',
-  args: ['replay', files('../../../traces/service/seed-9025262731491-silent-voter-knows-a-promotion.trace.json')])
-test('features_hash_after_repair_notice', features_sim_exe, suite: 'sim',
-  args: ['replay', files('../../../traces/service/seed-102200067-hash-between-the-notice-and-the-fence.trace.json')])
-test('features_pages_during_repair', features_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/service/pages-during-a-repair.trace.json')])
-test('features_one_sync', features_sim_exe, suite: 'sim',
-  args: ['replay', files('../../../traces/service/seed-3200070810759-one-sync-counted-twice.trace.json')])
-test('features_refused_stream', features_sim_exe, suite: ['sim', 'slow'],
-  args: ['replay', files('../../../traces/service/seed-4650393116193-stream-refused-in-turn.trace.json')])
-# Failures that were fixed (traces/README.md).
-foreach name, program : {
-  'seed-16416023533094-tenth-kill-in-one-handler': jobs_sim_exe,
-  'seed-16078416867308-blocked-member-lacks-its-leader': keys_sim_exe,
-  'seed-9462203109380-write-waits-for-a-fill-without-space': keys_sim_exe,
-  'seed-102100034-fill-of-the-last-check-counts-as-run': keys_sim_exe,
-  'seed-344133438004-wrong-build-lacks-a-method': keys_sim_exe,
-  'seed-344133438776-refused-repair-succeeds-later': keys_sim_exe,
-  'seed-344133438919-skip-of-a-step-that-never-runs': keys_sim_exe,
-  'seed-4274687952968-successor-of-a-stopped-member': accounts_sim_exe,
-  'seed-4274687950759-crash-in-the-start-of-an-index': accounts_sim_exe,
-  'seed-2848106298520-new-member-hides-its-version': accounts_sim_exe,
-  'seed-2848106297959-backup-of-a-new-cluster': accounts_sim_exe,
-}
-  test('life_' + name, program, suite: ['sim', 'slow'], args: ['replay', files('../../../traces/life' / name + '.trace.json')])
-endforeach
 test('features_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])
 
