@@ -121,7 +121,7 @@ RunReport from_json_line(const std::string& line) {
     outcome.marks.add(mark, json["marks"].value(std::string(base::to_text(mark)), std::uint64_t{0}));
   }
   if (json.contains("events")) outcome.events = json["events"].get<sim::EventCounts>();
-  outcome.exemptions = json["exemptions"].get<std::vector<std::string>>();
+  if (json.contains("exemptions")) outcome.exemptions = json["exemptions"].get<std::vector<std::string>>();
   if (json.contains("features")) outcome.features = json["features"].get<std::map<std::string, bool>>();
   return report;
 }
