@@ -85,6 +85,7 @@ nav:
           - docs/internals/fault-model.md
           - docs/internals/data/faults.md
           - docs/internals/determinism.md
+          - docs/internals/older-words.md
           - docs/internals/scoreboard.md
           - docs/internals/data/scoreboard.md
       - CONTRIBUTING.md
