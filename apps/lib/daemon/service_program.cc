@@ -93,7 +93,8 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
       "client-cert-allowed-cn",
       {{"admin-names", Kind::text, Support::used, "",
         "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
-        "--client-cert-auth and --trusted-ca-file, except for the name `unix:`, which stands for all clients on a Unix socket; default: every client may"}});
+        "--client-cert-auth and --trusted-ca-file, except for the name `unix:`, which stands for all clients on a Unix socket, and for "
+        "the names that the service's authenticator returns; default: every client may, or none if the service has an authenticator"}});
   add_flags_after(
       "enable-pprof",
       {{"enable-ui-rows", Kind::boolean, Support::used, "false",
