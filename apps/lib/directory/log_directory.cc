@@ -90,7 +90,8 @@ base::Result<io::real::Descriptor> lock(const std::string& directory) {
   if (!descriptor.is_open()) return base::fail(io::real::error_of(errno, "WAL directory " + directory + " cannot be opened"));
   // Some file systems cannot lock directories. The data directory is locked in any case.
   if (::flock(descriptor.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return base::fail(base::Code::unavailable, "WAL directory " + directory + " is in use by another process or member; each needs its own");
+    return base::fail(base::Code::unavailable,
+                      "WAL directory " + directory + " is in use by another process or member; each needs its own");
   }
   return descriptor;
 }
