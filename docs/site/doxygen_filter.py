@@ -7,6 +7,7 @@ import sys
 import textwrap
 from pathlib import Path
 
+LINTER_DIRECTIVE = re.compile(r'^ *// NOLINT.*\n', re.MULTILINE)
 # This matches consecutive lines of comments, and the empty line after them if there is one.
 BLOCK = re.compile(r'^((?: *//.*\n)+)(\n)?', re.MULTILINE)
 TRAILING = re.compile(r'^( *[^/\s].*[;,] +)// (.*)$', re.MULTILINE)
@@ -57,6 +58,7 @@ def convert_block(block: re.Match[str]) -> str:
 
 
 def convert(header: str) -> str:
+    header = LINTER_DIRECTIVE.sub('', header)
     header = NOT_PUBLIC.sub('', PRIVATE_SECTION.sub('', header))
     header = FORWARD_DECLARATION.sub(r'\1 {};', header)
     header = DERIVED_CLASS.sub(copy_inherited_members, header)

@@ -110,7 +110,7 @@ def public_comments(header: Path) -> list[str]:
     text = re.sub(r'(?ms)^namespace (lockstep::)?detail \{.*?^\}  // namespace', '', text)
     text = re.sub(r'(?ms)^( *) private:.*?^\1\};', '', text)
     text = re.sub(r'(?m)^(  +)\S.*\).*\{\n(\1 .*\n)+', '', text)
-    return re.findall(r'// (?!namespace|.*ot public API)(.*)', text)
+    return re.findall(r'// (?!namespace|NOLINT|.*ot public API)(.*)', text)
 
 
 class Manual(unittest.TestCase):
@@ -129,6 +129,7 @@ class Manual(unittest.TestCase):
         reference = letters(''.join(map(api_text, pages)))
         comments = [comment for header in ROOT.glob('lockstep/*.h') for comment in public_comments(header)]
         self.assertGreater(len(comments), 300)
+        self.assertNotIn(letters('NOLINT'), reference)
         self.assertEqual([comment for comment in comments if letters(comment) not in reference], [])
 
     def test_the_api_reference_has_members_that_come_from_hidden_base_classes(self) -> None:
