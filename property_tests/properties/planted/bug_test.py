@@ -25,11 +25,15 @@ def check(folder: str) -> None:
     header = header_of(PATCH)
     oracle = header['Oracle']
     scenario = ['--scenario', header['Scenario']] if 'Scenario' in header else []
-    search = run('sim', *scenario, '--seeds', '1..300', '--jobs', '2', '--until-oracle', oracle, '--traces', folder, '--json')
+    seeds = header.get('Seeds', '1..300')
+    search = run('sim', *scenario, '--seeds', seeds, '--jobs', '2', '--until-oracle', oracle, '--traces', folder, '--json')
     summary = json.loads(search.stdout)
     found = next((failure for failure in summary['failures'] if failure['oracle'] == oracle), None)
     assert found, f'not found in {summary["runs"]} seeds; other failures: {summary["failures"]}'
     print(f'seed {found["seed"]}, after {summary["runs"]} runs and {summary["cpu_seconds"]:.1f} CPU-s: {found["message"]}')
+    if not found['trace']:  # a search saves only its first failures
+        alone = run('sim', *scenario, '--seeds', f'{found["seed"]}..{found["seed"]}', '--traces', folder, '--json')
+        [found] = json.loads(alone.stdout)['failures']
     if oracle == 'process':  # a run that has crashed has no digest
         assert run('replay', found['trace']).returncode == 1, 'the trace does not fail'
         return
