@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 """Every regression trace is replayed, and something notices when it stops reaching its bug. meson.build passes the lists."""
 import argparse
-import re
 import sys
 from pathlib import Path
 
+from property_tests.properties.planted.patch_header import header_of
+
 SUFFIX = '.trace.json'
-TRACE_HEADER = re.compile(rf'^Trace: traces/(.+){re.escape(SUFFIX)}$', re.MULTILINE)
 
 
 def main() -> None:
@@ -20,7 +20,8 @@ def main() -> None:
     replayed, probed, samples = set(arguments.replayed), set(arguments.probed), set(arguments.samples)
 
     stored = {f'{path.parent.name}/{path.name.removesuffix(SUFFIX)}' for path in root.glob(f'traces/*/*{SUFFIX}')}
-    planted = {name for patch in root.glob('sim/bugs/*.patch') for name in TRACE_HEADER.findall(patch.read_text(encoding='utf-8'))}
+    headers = map(header_of, root.glob('sim/bugs/*.patch'))
+    planted = {header['Trace'].removeprefix('traces/').removesuffix(SUFFIX) for header in headers if 'Trace' in header}
     problems = {
         'has no planted bug, probe or exemption; give it one, or delete it': stored - planted - probed - samples,
         'is not replayed; list it in traces/meson.build': stored - replayed - (samples - planted),
