@@ -57,7 +57,7 @@ use_conda_tools() {
     echo "no micromamba to install these with: ${tools[*]}. The tests that need them are skipped, unless they are in PATH"
   elif ! grep -qsxF "${tools[*]}" "$into/installed"; then
     rm -rf "$into"
-    quietly "$into.log" micromamba create --yes --prefix "$into" --override-channels --channel conda-forge "${tools[@]}" &&
+    run_conda_installer micromamba create "$into" "${tools[@]}" &&
       echo "${tools[*]}" >"$into/installed" || echo "these could not be installed: ${tools[*]}. The tests that need them are skipped"
   fi
   PATH=$PATH:$into/bin
