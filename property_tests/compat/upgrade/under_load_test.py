@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Clusters of the release 0.4.0 are upgraded under load, with a rollback: lockstepd, the job queue, and the orders with their archiver.
+"""Clusters of a release are upgraded under load, with a rollback: lockstepd, the job queue, and the orders with their archiver.
 
-usage: fourth_release_test.py SOURCE LOCKSTEPD LOCKSTEP QUEUED JOBS_SIM ORDERSD [TEST...]
+usage: under_load_test.py SOURCE LOCKSTEPD LOCKSTEP QUEUED JOBS_SIM ORDERSD COMMIT LEVEL [TEST...]
 
+COMMIT is the release, and LEVEL its newest feature level.
 The old programs are built from the history of the git repository SOURCE. Without it the tests are skipped.
 """
 import contextlib
@@ -28,8 +29,8 @@ from property_tests.support.cluster import Cluster
 
 SOURCE, LOCKSTEPD, LOCKSTEP, QUEUED, JOBS_SIM, ORDERSD = (Path(argument).resolve() for argument in sys.argv[1:7])
 
-RELEASE = 'd22e892d'
-RELEASED_LEVEL = 15
+RELEASE = sys.argv[7]
+RELEASED_LEVEL = int(sys.argv[8])
 SECRET = b'the secret of this test, which signs its tokens'
 AS_ADMIN = f'--auth-jwt-token={make_token(SECRET, "admin")}'
 
@@ -64,7 +65,7 @@ def orders_in(*source: object) -> list[Any]:
     return [json.loads(line)['value'] for line in lines if line.startswith('{')]
 
 
-class FourthReleaseTest(unittest.TestCase):
+class UpgradeUnderLoadTest(unittest.TestCase):
     builds: ClassVar[Path]
 
     @classmethod
@@ -125,4 +126,4 @@ class FourthReleaseTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[7:], verbosity=2, buffer=True)
+    unittest.main(argv=sys.argv[:1] + sys.argv[9:], verbosity=2, buffer=True)
