@@ -73,7 +73,7 @@ def other_values(folder: str) -> dict[str, list[str]]:
         'client-cert-allowed-hostname': ['a.invalid'], 'client-cert-allowed-cn': ['a'],
         'peer-cert-allowed-hostname': ['a.invalid'], 'peer-cert-allowed-cn': ['a'],
         'memory-limit': ['2000000000'],  # the default means no number
-        'self-repair': ['all'],
+        'self-repair': ['all'], 'upgrade-finalization': ['manual'],
         'standby-source': [own], 'standby-listen-urls': [own, source], 'standby-cacert': [authority.path('crt'), source],
         'standby-cert': [certificate, f'--standby-key={key}', source], 'standby-key': [key, f'--standby-cert={certificate}', source],
         'standby-user': ['a', '--standby-password=a', source], 'standby-password': ['a', '--standby-user=a', source],
