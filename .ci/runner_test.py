@@ -18,7 +18,8 @@ from stages import Stage, named
 class Running(SampleProjectTest):
     def setUp(self) -> None:
         super().setUp()
-        # The directory has its options already, so the runner does not configure it for the real tree.
+        # The directory has its options already, and keeps its compiler. So the runner does not configure it for the real tree.
+        self.enterContext(mock.patch.dict(os.environ, CXX=''))
         self.write('build/options.txt', '-Dtested_werror=true\n')
         self.build = replace(self.build, folder=os.path.relpath(self.build.directory, ROOT))
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))
