@@ -15,7 +15,9 @@ def build_released(source: Path, commit: str, folder: Path, target: str = 'apps/
     tree = folder / 'released'
     if not tree.exists():
         configure_released(source, commit, tree)
-    subprocess.run(['ninja', '-C', 'build', target], cwd=tree, check=True, stdout=subprocess.DEVNULL)
+    # The tree has a new path each time. With these settings, ccache finds what another test has compiled of this release.
+    environment = os.environ | {'CCACHE_BASEDIR': str(tree), 'CCACHE_NOHASHDIR': '1'}
+    subprocess.run(['ninja', '-C', 'build', target], cwd=tree, env=environment, check=True, stdout=subprocess.DEVNULL)
     return tree / 'build' / target
 
 
