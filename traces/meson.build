@@ -56,6 +56,7 @@ sample_traces = [
   'cluster/seed-39-hanging-leader',  # the report page, in property_tests/process/browser
   'membership/seed-830-removed-id-added-again',  # `replay --until`, in apps/lockstep
   'service/queue-with-protobuf-3.21',  # `service_trace`, in apps/examples/queue
+  'service/seed-10729112423505-local-call-at-a-learner',  # `local_call_at_a_learner`, in apps/examples/queue
 ]
 
 probed_traces = []

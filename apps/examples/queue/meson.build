@@ -11,5 +11,8 @@ jobs_sim_exe = executable('jobs_sim', 'sim_main.cc', dependencies: [jobs_dep, si
 test('jobs_property', executable('queue_test', 'queue_test.cc', dependencies: [jobs_dep, simulation_dep, test_dep]))
 test('jobs_sim', simulate, suite: 'sim', timeout: 300, args: [jobs_sim_exe, '20'])
 test('service_trace', jobs_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/service/queue-with-protobuf-3.21.trace.json')])
+# The trace has one call, in the process of a learner. It waits until its timeout, and no oracle may object.
+test('local_call_at_a_learner', jobs_sim_exe, suite: 'sim',
+  args: ['replay', files('../../../traces/service/seed-10729112423505-local-call-at-a-learner.trace.json')])
 test('jobs_sim_long', jobs_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '21..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -61,10 +61,11 @@ void WaitOracle::on_applied(base::Term term, const Replay::Effect& effect, locks
   cluster_time_ = cluster_time;
 }
 
-void WaitOracle::on_call_waiting(base::Duration since, base::Duration now) {
+void WaitOracle::on_call_waiting(std::uint32_t client, std::optional<std::uint32_t> member, base::Duration since, base::Duration now) {
   if (now - since <= kStallMax) return;
   if (busy_until_ > since && findings_.exempt(Exemption::call_waits_for_state)) since = busy_until_;
-  report_client_wait("a response", now - since);
+  // The judge needs the member, because a call in the process of a learner waits for its promotion.
+  report_client_wait({.client = client, .member = member.value_or(ClientWait::kLeader), .what = "a response", .waited = now - since});
 }
 
 std::optional<base::Duration> WaitOracle::take_stream_check(base::Duration now) {
@@ -73,17 +74,20 @@ std::optional<base::Duration> WaitOracle::take_stream_check(base::Duration now) 
   return now - kStreamInterval;
 }
 
-void WaitOracle::on_stream_waiting() { report_client_wait("a stream's next message", kStreamInterval); }
+void WaitOracle::on_stream_waiting() {
+  report_client_wait({.member = ClientWait::kLeader, .what = "a stream's next message", .waited = kStreamInterval});
+}
 
 // A client fails over by itself, so any member may have its call. Its longest timeout has passed when all members count as free.
-void WaitOracle::report_client_wait(std::string_view what, base::Duration waited) {
+void WaitOracle::report_client_wait(ClientWait wait) {
   if (!judge_) return;
   const bool may_be_refused = plan_.sizes.contains("held_call_bytes") || plan_.sizes.contains("memory_limit_bytes");
   if (may_be_refused && findings_.exempt(Exemption::waits_with_memory_limit)) return;
   // Clients have the addresses of all machines, and wait for their connection to one that is no member.
   if (plan_.spares > 0 && findings_.exempt(Exemption::call_at_lost_member)) return;
-  judge_(
-      {.member = ClientWait::kLeader, .what = what, .waited = waited, .survives_election = true, .needs = ClientWait::Needs::all_members});
+  wait.survives_election = true;
+  wait.needs = ClientWait::Needs::all_members;
+  judge_(wait);
 }
 
 }  // namespace sim::service

@@ -5,9 +5,9 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <optional>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -36,14 +36,14 @@ class WaitOracle {
   void advance(base::Duration now);
   // The replay has applied an entry of this term, after which the cluster's clock shows `cluster_time`.
   void on_applied(base::Term term, const Replay::Effect& effect, lockstep::Time cluster_time);
-  // Since then the call's handler would not have waited.
-  void on_call_waiting(base::Duration since, base::Duration now);
+  // Since then the call's handler would not have waited. `member` is set if the call cannot go to another one.
+  void on_call_waiting(std::uint32_t client, std::optional<std::uint32_t> member, base::Duration since, base::Duration now);
   // Returns the time from which a message counts as owed, or nullopt if it is not time to examine the streams.
   std::optional<base::Duration> take_stream_check(base::Duration now);
   void on_stream_waiting();
 
  private:
-  void report_client_wait(std::string_view what, base::Duration waited);
+  void report_client_wait(ClientWait wait);
 
   const Plan& plan_;
   const Replay& replay_;
