@@ -441,7 +441,7 @@ void ServiceOracle::report_waits(base::Duration now) {
     if (open.call.method->since > open.version_before) continue;
     if (open.is_orphaned && findings_.exempt(Exemption::call_at_lost_member)) continue;
     const std::optional<base::Duration> since = open.call.method->may_wait ? open.ready_since : open.began;
-    if (since) waits_.on_call_waiting(client, open.call.member, *since, now);
+    if (since) waits_.on_call_waiting(client, open.call.is_local ? open.call.member : std::nullopt, *since, now);
   }
   const std::optional<base::Duration> owed_since = waits_.take_stream_check(now);
   if (owed_since && streams_.has_starved_reader(*owed_since)) waits_.on_stream_waiting();

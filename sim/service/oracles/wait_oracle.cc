@@ -78,7 +78,7 @@ void WaitOracle::on_stream_waiting() {
   report_client_wait({.member = ClientWait::kLeader, .what = "a stream's next message", .waited = kStreamInterval});
 }
 
-// A client fails over by itself, so any member may have its call. Its longest timeout has passed when all members count as free.
+// A remote client may have its call at any member. Its longest timeout has passed when all members count as free.
 void WaitOracle::report_client_wait(ClientWait wait) {
   if (!judge_) return;
   const bool may_be_refused = plan_.sizes.contains("held_call_bytes") || plan_.sizes.contains("memory_limit_bytes");

@@ -36,7 +36,7 @@ class WaitOracle {
   void advance(base::Duration now);
   // The replay has applied an entry of this term, after which the cluster's clock shows `cluster_time`.
   void on_applied(base::Term term, const Replay::Effect& effect, lockstep::Time cluster_time);
-  // Since then the call's handler would not have waited. `member` is set if the call cannot go to another one.
+  // Since then the call's handler would not have waited. `member` is set for a call in that member's process.
   void on_call_waiting(std::uint32_t client, std::optional<std::uint32_t> member, base::Duration since, base::Duration now);
   // Returns the time from which a message counts as owed, or nullopt if it is not time to examine the streams.
   std::optional<base::Duration> take_stream_check(base::Duration now);
