@@ -147,11 +147,12 @@ def summary(etcd_version: str, saturated: list[Row], rates: list[Row], service: 
     def column(rows: list[Row], number: int) -> list[float]:
         return sorted(float(row[number].split()[0]) for row in rows)
 
-    cpu, throughput, rate_cpu = column(saturated, 2), column(saturated, 3), column(rates, 1)
+    cpu, throughput, rate_cpu, rate_p50 = column(saturated, 2), column(saturated, 3), column(rates, 1), column(rates, 2)
     write = next(row for row in service if row[:2] == ['write', 'in memory'])
     return (f'- With 1 to 1000 clients, `lockstepd` serves {throughput[0]:.1f} to {throughput[-1]:.1f} times the throughput of etcd '
             f'{etcd_version}, at {cpu[0]:.2f} to {cpu[-1]:.2f} of its CPU time per request.\n'
-            f"- At a moderate 2000 to 6000 puts per second, it needs {rate_cpu[0]:.2f} to {rate_cpu[-1]:.2f} of etcd's CPU time.\n"
+            f"- At a moderate 2000 to 6000 puts per second, it needs {rate_cpu[0]:.2f} to {rate_cpu[-1]:.2f} of etcd's CPU time, "
+            f"and its median latency is {rate_p50[0]:.2f} to {rate_p50[-1]:.2f} times etcd's.\n"
             f'- With 100 clients, a key-value service has {write[3].split()[0]} times the write throughput of the same service on '
             f'dragonboat, at {write[2].split()[0]} of its CPU time.')
 
