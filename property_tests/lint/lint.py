@@ -5,7 +5,7 @@ usage: lint.py [--fix] [--clang-tidy BUILD | --clang BUILD] [--changed] [ROOT] [
 
 Older files are left alone, wherever they have been moved to (new_files.py). --fix formats new C++ files first. With --clang-tidy, that is
 all that runs, with the flags of a build directory. --clang compiles each file of --only alone, old ones too.
---changed leaves out the files that are the same as in the newest release.
+--changed leaves out the files that are the same as in the commit CLANG_TIDY_BASE.
 Exit codes: 0 for nothing to say, 1 for findings, 77 (meson's for a skipped test) if some of the checks cannot run here.
 """
 import argparse
@@ -17,7 +17,7 @@ import subprocess
 import sys
 
 import clang_tidy
-from new_files import NEWEST_RELEASE, SINCE, NoHistory, changed_files, new_files
+from new_files import CLANG_TIDY_BASE, SINCE, NoHistory, changed_files, new_files
 
 SKIPPED = 77
 LINE_LENGTH = 140
@@ -108,8 +108,8 @@ def main() -> int:
     parser.add_argument('--clang-tidy', metavar='BUILD', help='run clang-tidy alone, with the flags of this build directory')
     parser.add_argument('--clang', metavar='BUILD', help='only compile the files of --only with Clang, with the flags of this directory')
     parser.add_argument('--only', nargs='+', metavar='PATH', help='check only these files, given by their paths from the root')
-    parser.add_argument('--changed', action='store_true', help='check only the files that have changed since the release')
-    parser.add_argument('--release', default=NEWEST_RELEASE, metavar='COMMIT', help='the release that --changed compares with')
+    parser.add_argument('--changed', action='store_true', help='check only the files that have changed since --base')
+    parser.add_argument('--base', default=CLANG_TIDY_BASE, metavar='COMMIT', help='the commit that --changed compares with')
     parser.add_argument('--since', default=SINCE, help='the commit')
     parser.add_argument('root', nargs='?', default=os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..'))
     options = parser.parse_args()
@@ -117,7 +117,7 @@ def main() -> int:
     try:
         paths = new_files(root, options.since)
         if options.changed:
-            paths = sorted(changed_files(root, options.release).intersection(paths))
+            paths = sorted(changed_files(root, options.base).intersection(paths))
     except NoHistory as why:
         print(f'SKIP: which files are new cannot be said: {why}')
         return SKIPPED

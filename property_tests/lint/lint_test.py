@@ -97,14 +97,14 @@ class New(InRepository):
     def test_only_other_contents_count_as_changed(self) -> None:
         for name in ('same', 'moved', 'edited', 'deleted'):
             self.write(f'{name}.cc', f'int {name};\n')
-        release = self.commit()
+        base = self.commit()
         self.git('mv', 'moved.cc', 'old/moved.cc')
         self.write('edited.cc', BAD_CPP)
         self.commit()
         os.remove(os.path.join(self.root, 'deleted.cc'))
         self.write('untracked.cc', 'int untracked;\n')
-        self.assertEqual(changed_files(self.root, release), {'edited.cc', 'untracked.cc'})
-        code, said = self.lint('--changed', '--release', release)
+        self.assertEqual(changed_files(self.root, base), {'edited.cc', 'untracked.cc'})
+        code, said = self.lint('--changed', '--base', base)
         self.assertEqual(code, 1, said)
         self.assertIn('lint: 2 files', said)
 
