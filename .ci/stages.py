@@ -39,9 +39,11 @@ ASAN_TESTS = ('base', 'rpc', 'peer', 'node', 'service', 'service_member', 'wal',
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
 # An embedded member has threads too, but needs most of the framework, so the nightly stage `tsan-embedded` builds it.
 TSAN_TESTS = ('io_real', 'sqlite_threads', 'worlds_real', 'worlds_tls_real', 'flight')
-# These simulations of etcd take a third of the time of all tests. CI runs their short form, and ./test --nightly the full one.
+# These tests repeat one check with many seeds or rounds. CI runs their short form, and ./test --nightly the full one.
 SLOWEST_TESTS = ('sim_etcd', 'single', 'cluster', 'membership', 'checks', 'sim_life', 'sim_renewal', 'sim_sparse', 'sim_standby',
-                 'small_etcd_sim')
+                 'small_etcd_sim', 'sim_preload', 'service_preload', 'features_sim', 'crashes_sim', 'jobs_sim', 'orders_sim', 'ledger_sim',
+                 'people_life', 'profiles_life', 'last_profiles_life', 'stock_life', 'totals_life', 'archive_sim_etcd', 'lock_sim',
+                 'service_migrations', 'embedded_processes')
 # What another protobuf could break, beyond the basic tests.
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.
@@ -104,9 +106,9 @@ FULL = Stage('full', GCC, lambda test: is_regular(test) and not test.is_slow, is
 
 TREE = Stage('tree', GCC, is_check)
 REGULAR = Stage('gcc', GCC, is_other_regular_test, EVERYTHING, extra_slots=3)
-ETCD_SIM = Stage('etcd-sim', GCC, named(*SLOWEST_TESTS), is_short=True)
+SLOWEST = Stage('slowest', GCC, named(*SLOWEST_TESTS), is_short=True)
 # Together they have the tests of ./test --full, and the suite `slow`.
-REGULAR_STAGES = (TREE, REGULAR, ETCD_SIM)
+REGULAR_STAGES = (TREE, REGULAR, SLOWEST)
 # The cheap stages come first. The last two use what `gcc` has built.
 ALL = (
     TREE,
@@ -114,14 +116,14 @@ ALL = (
     Stage('tsan', TSAN, named(*TSAN_TESTS)),
     Stage('asan', ASAN, named(*ASAN_TESTS), is_short=True),  # `asan-unit` has the full forms
     REGULAR,
-    ETCD_SIM,
+    SLOWEST,
     Stage('promises', GCC, suites('promise')),
 )
 
 # One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
 DIGESTS = Stage('digests', ASAN, named('digests'), gcc_targets=SIMULATOR)
 OTHER_NIGHTLY = (
-    Stage('etcd-sim-full', GCC, named(*SLOWEST_TESTS)),
+    Stage('slowest-full', GCC, named(*SLOWEST_TESTS)),
     DIGESTS,
     Stage('asan-unit', ASAN, suites('', 'corpus')),
     Stage('asan-sim', ASAN, suites('sim')),

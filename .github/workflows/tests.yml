@@ -29,7 +29,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stages: [tree clang-tidy, tsan, asan, gcc etcd-sim, promises]
+        stages: [tree clang-tidy, tsan, asan, gcc slowest, promises]
     steps:
       - uses: actions/checkout@v4
         with:
