@@ -1,6 +1,8 @@
 // io/hooks.h: whom to call, in the order of asking, each once.
 #pragma once
 
+#include <cstdint>  // Debian 12's Abseil needs it, and does not include it
+
 #include <absl/container/flat_hash_set.h>
 
 #include <algorithm>

@@ -66,6 +66,22 @@ base::Status remove_others(io::Disk& disk, base::StoreGeneration generation) {
 
 }  // namespace
 
+// The machine's: it may outlive the sink that it belongs to.
+struct FileMachine::SinkJob final : io::Job {
+  SinkJob(FileMachine& machine_, const base::StoreMark& mark, const std::string& state)
+      : machine(machine_), generation(mark.generation), file(encode_file(mark, state)) {}
+  void run() override { status = write_file(machine.world_.disk, generation, file); }
+  void finished() override {
+    const std::unique_ptr<SinkJob> self = machine.take_sink_job(*this);
+    if (done != nullptr) done->complete(std::move(status));
+  }
+  FileMachine& machine;
+  const base::StoreGeneration generation;
+  const std::string file;
+  io::Completion* done = nullptr;  // null: nobody waits any more
+  base::Status status;
+};
+
 FileMachine::FileMachine(const io::World& world, std::uint64_t write_after_bytes)
     : world_(world), write_after_bytes_(write_after_bytes), queue_(world.workers.open_queue("store")) {}
 
@@ -200,22 +216,6 @@ class FileMachine::Source final : public SnapshotSource {
   const base::LogIndex applied_;
   const std::string state_;
   std::size_t read_ = 0;
-};
-
-// The machine's: it may outlive the sink that it belongs to.
-struct FileMachine::SinkJob final : io::Job {
-  SinkJob(FileMachine& machine_, const base::StoreMark& mark, const std::string& state)
-      : machine(machine_), generation(mark.generation), file(encode_file(mark, state)) {}
-  void run() override { status = write_file(machine.world_.disk, generation, file); }
-  void finished() override {
-    const std::unique_ptr<SinkJob> self = machine.take_sink_job(*this);
-    if (done != nullptr) done->complete(std::move(status));
-  }
-  FileMachine& machine;
-  const base::StoreGeneration generation;
-  const std::string file;
-  io::Completion* done = nullptr;  // null: nobody waits any more
-  base::Status status;
 };
 
 // Keeps the pieces until all have come.

@@ -1,9 +1,10 @@
 // io/recording/loop.h: records and replays turns, end-of-turn and later-turn callbacks, and timers.
 #pragma once
 
+#include <cstdint>  // Debian 12's Abseil needs it, and does not include it
+
 #include <absl/container/flat_hash_map.h>
 
-#include <cstdint>
 #include <string_view>
 
 #include "io/clock.h"

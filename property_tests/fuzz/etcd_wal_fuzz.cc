@@ -81,7 +81,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const base::EntryId start{base::Term(in.below(4)), base::LogIndex(in.below(4))};
   etcd::EtcdWalReader reader(start, start.index);
-  const std::vector<TestWal::File> files = kind == 1 ? std::vector<TestWal::File>{{"", std::string(in.rest())}} : write_files(in);
+  std::vector<TestWal::File> files;
+  if (kind == 1) {
+    files.push_back({"", std::string(in.rest())});
+  } else {
+    files = write_files(in);
+  }
   for (const TestWal::File& file : files) {
     if (!reader.add_file(file.bytes, &file == &files.back())) return 0;
   }

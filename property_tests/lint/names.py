@@ -58,6 +58,7 @@ LANGUAGE_HEADERS = {'format': 'Clang 14 has no <format>', 'ranges': 'Clang 14 ha
                     'source_location': 'Clang 14 has no <source_location>', 'coroutine': 'no coroutines',
                     'random': 'use named draws (io/random.h)'}
 
+ABSEIL_HASH_HEADER = re.compile(r'absl/container/\w+_hash_')
 HASH_TABLE = re.compile(r'\b(?:std::unordered_(?:multi)?(?:map|set)|absl::(?:flat|node)_hash_(?:map|set))\s*<')
 
 # Split, so that this file does not find itself.
@@ -78,9 +79,13 @@ def check(source):
     yield from find(source, KEPT_BUFFER)
     yield from find(source, DEBUG_STRING)
     yield from find(source, ARENA_CREATE)
+    has_cstdint = False
     for line, path, is_ours in source.includes():
         if not is_ours and path in LANGUAGE_HEADERS:
             yield Finding(source.path, line, f'<{path}>: {LANGUAGE_HEADERS[path]}')
+        has_cstdint = has_cstdint or path == 'cstdint'
+        if ABSEIL_HASH_HEADER.match(path) and not has_cstdint:
+            yield Finding(source.path, line, f"<{path}>: include <cstdint> before it; Debian 12's Abseil needs that with GCC 16")
     if under(source.path, DETERMINISTIC) and room_of(source.path) != 'io/real':
         for rule in IN_BOTH_WORLDS:
             allowed = {THREADS: THREADS_ALLOWED, THROWS: THROWS_ALLOWED}.get(rule, {}).get(source.path)

@@ -84,6 +84,11 @@ class Names(Samples):
                 with self.subTest(code=code, folder=folder):
                     self.assertGreaterEqual(len(findings(f'{folder}/a.cc', code + '\n')), 1)
 
+    def test_abseils_hash_tables_need_cstdint_before_them(self):
+        abseil, cstdint = '#include <absl/container/flat_hash_map.h>\n', '#include <cstdint>\n'
+        self.assertEqual(len(findings('core/base/a.cc', abseil + cstdint)), 1)
+        self.assertEqual(findings('core/base/a.cc', cstdint + abseil), [])
+
     def test_look_alikes_are_not(self):
         for code in ('// the steady_clock of the machine', 'auto s = "std::mutex";', 'world.random.draw("x", {1});', 'int runtime(int x);',
                      'entry.time(0);', 'Error random_error;', 'int sleepless = 3;', 'retry(3);', 'std::string brand();', "char c = '\"'; int y = 1'000;",

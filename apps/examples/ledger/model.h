@@ -3,10 +3,11 @@
 // A real service must not do this: nothing stores, compares or backs up this state, so a restart loses it.
 #pragma once
 
+#include <cstdint>  // Debian 12's Abseil needs it, and does not include it
+
 #include <absl/container/flat_hash_map.h>
 
 #include <cstddef>
-#include <cstdint>
 #include <deque>
 
 #include <lockstep/service.h>

@@ -4,11 +4,12 @@
 // It evicts in the order of arrival, but a row that was found since its last turn goes to the end of the queue instead (CLOCK).
 #pragma once
 
+#include <cstdint>  // Debian 12's Abseil needs it, and does not include it
+
 #include <absl/container/flat_hash_set.h>
 
 #include <array>
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <string_view>
 #include <vector>
