@@ -1,4 +1,4 @@
-"""Starts the members of a service, sends them load, and measures them. It needs Linux and Go 1.26.
+"""Starts the members of a service, sends them load, and measures them. It needs Linux and Go 1.27.
 
 CPU per request is the user and system time of the servers, from idle to idle, so it includes deferred work.
 """

@@ -13,7 +13,7 @@ import tempfile
 from property_tests.support.member import Member, environment
 
 SECONDS_MAX = 300  # for the package to come, and for its tests
-WANTED = ('etcd3gw==2.8.0', 'oslotest==6.1.0')
+WANTED = ('etcd3gw==2.8.0', 'oslotest==6.2.0')
 
 
 def install(folder: str) -> str:

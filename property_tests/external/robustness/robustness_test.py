@@ -54,8 +54,8 @@ def missing_prerequisite() -> str | None:
     # In the module's directory, Go switches to the toolchain that go.mod requires, if its settings allow that.
     version = subprocess.run(['go', 'env', 'GOVERSION'], cwd=SOURCE, capture_output=True, text=True, check=False).stdout
     minor = re.search(r'go1\.(\d+)', version)
-    if not minor or int(minor[1]) < 26:
-        return "etcd's robustness suite needs Go 1.26 or newer"
+    if not minor or int(minor[1]) < 27:
+        return "etcd's robustness suite needs Go 1.27 or newer"
     if subprocess.run([*IN_NAMESPACES, 'true'], capture_output=True, check=False).returncode != 0:
         return 'this user cannot create network and PID namespaces'
     return None

@@ -17,23 +17,22 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 BUILD_SECONDS_MAX = 1200
 SECONDS_MAX = 60
-CARGO = os.environ.get('CARGO', 'cargo')
 
 
-def reads_the_lock_file() -> bool:
-    """Whether cargo is installed and new enough. Its version begins like `cargo 1.78.0`."""
-    if shutil.which(CARGO) is None:
+def has_current_cargo() -> bool:
+    """Whether cargo is installed and new enough. Its version begins like `cargo 1.100.1`."""
+    if shutil.which('cargo') is None:
         return False
-    version = subprocess.check_output([CARGO, '--version'], text=True).split()[1]
-    return tuple(map(int, version.split('.')[:2])) >= (1, 78)
+    version = subprocess.check_output(['cargo', '--version'], text=True).split()[1]
+    return tuple(map(int, version.split('.')[:2])) >= (1, 100)
 
 
 def main(server: str, folder: str) -> int:
     """Exit code."""
-    if not reads_the_lock_file() or shutil.which('protoc') is None:
-        print('SKIP: needs cargo 1.78 or newer (https://rustup.rs) and protoc (package protobuf-compiler)')
+    if not has_current_cargo() or shutil.which('protoc') is None:
+        print('SKIP: needs cargo 1.100 or newer (https://rustup.rs) and protoc (package protobuf-compiler)')
         return 77
-    subprocess.run([CARGO, 'build', '--locked', '--manifest-path', os.path.join(HERE, 'Cargo.toml'), '--target-dir', folder],
+    subprocess.run(['cargo', 'build', '--locked', '--manifest-path', os.path.join(HERE, 'Cargo.toml'), '--target-dir', folder],
                    timeout=BUILD_SECONDS_MAX, check=True)
     with tempfile.TemporaryDirectory() as data, Member(os.path.abspath(server), os.path.join(data, 'data')) as member:
         program = os.path.join(folder, 'debug', 'lockstep-interop')

@@ -6,7 +6,8 @@
   <version>1</version>
   <properties>
     <grpc.version>1.85.1</grpc.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <protobuf.version>4.36.2</protobuf.version>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
@@ -26,9 +27,14 @@
       <version>${grpc.version}</version>
     </dependency>
     <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+      <version>${protobuf.version}</version>
+    </dependency>
+    <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-      <version>2.13.2</version>
+      <version>2.15.0</version>
     </dependency>
   </dependencies>
   <build>
@@ -48,7 +54,7 @@
           <protoSourceRoot>${project.basedir}/..</protoSourceRoot>
           <includes><include>counter.proto</include></includes>
           <attachProtoSources>false</attachProtoSources>
-          <protocArtifact>com.google.protobuf:protoc:3.25.8:exe:${os.detected.classifier}</protocArtifact>
+          <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
           <pluginId>grpc-java</pluginId>
           <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
         </configuration>
