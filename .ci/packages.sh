@@ -75,7 +75,7 @@ default_compiler() {
   fi
 }
 
-# Prints the Python that runs the tests. Debian's own sees the modules that apt installs.
+# Prints the Python that runs the tests. Without set_up_python that is Debian's own, which sees the modules that apt installs.
 test_python() {
   echo "${LOCKSTEP_PYTHON:-$(command -v /usr/bin/python3 || echo python3)}"
 }

@@ -4,6 +4,7 @@
 # The caller has set `root` to the top of the tree, and `set -euo pipefail`.
 
 . "$(dirname "${BASH_SOURCE[0]}")/packages.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/python.sh"
 
 # unpack FOLDER PACKAGE PROGRAM: a package of Debian's release below build/. Unpacked, not installed: it would start a service of its own, on the
 # ports of ./run if it is etcd. Without it the tests that need it cannot run, and this says so.
@@ -43,16 +44,13 @@ make_etcd_3_7() (  # a shell of its own: it changes the directory
     go build -o "$into/etcdctl" "$module/etcdctl/v3" && go build -o "$into/etcdutl" "$module/etcdutl/v3" && go build -o "$into/etcd" "$module/server/v3"
 )
 
-# Kubernetes, an S3 server, rclone, actionlint, and the toolchains of the clients in other languages, from conda-forge into build/tools.
+# Kubernetes, an S3 server, rclone, actionlint, Node.js and Java, from conda-forge into build/tools.
 # They come last in PATH.
 use_conda_tools() {
   local into=$root/build/tools
   local tools=(kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-node=1.34 seaweedfs rclone actionlint)
-  command -v npm >/dev/null || tools+=(nodejs=20)
-  command -v mvn >/dev/null && command -v javac >/dev/null || tools+=(maven openjdk=17)
-  local cargo_minor
-  cargo_minor=$(cargo --version 2>/dev/null | grep -oE '^cargo 1\.[0-9]+' | cut -d. -f2 || true)
-  [ "${cargo_minor:-0}" -ge 78 ] || tools+=(rust)  # Debian's cargo cannot read our lock file
+  command -v npm >/dev/null || tools+=(nodejs=26)
+  command -v mvn >/dev/null && command -v javac >/dev/null || tools+=(maven openjdk=25)
   if ! command -v micromamba >/dev/null; then
     echo "no micromamba to install these with: ${tools[*]}. The tests that need them are skipped, unless they are in PATH"
   elif ! grep -qsxF "${tools[*]}" "$into/installed"; then
@@ -61,7 +59,6 @@ use_conda_tools() {
       echo "${tools[*]}" >"$into/installed" || echo "these could not be installed: ${tools[*]}. The tests that need them are skipped"
   fi
   PATH=$PATH:$into/bin
-  [ ! -x "$into/bin/cargo" ] || export CARGO=$into/bin/cargo RUSTC=$into/bin/rustc
 }
 
 # configure DIRECTORY COMPILER [MESON OPTION...]: creates a build directory, or gives an existing one these options. An empty COMPILER
@@ -69,6 +66,8 @@ use_conda_tools() {
 configure() {
   local directory=$root/$1 compiler=${2:-${CXX-}} before
   shift 2
+  # It counts as an option, because ./run may have configured the directory before ./test installed the tests' Python.
+  set -- "$@" ${LOCKSTEP_PYTHON:+"-Dpython=$LOCKSTEP_PYTHON"}
   mkdir -p "$directory"
   before=$(cat "$directory/compiler.txt" 2>/dev/null || true)
   if [ -f "$directory/build.ninja" ] && [ -n "$compiler" ] && [ "$compiler" != "$before" ]; then
@@ -78,8 +77,7 @@ configure() {
   if [ ! -f "$directory/build.ninja" ]; then
     compiler=${compiler:-$(default_compiler)}
     rm -rf "$directory/meson-private" "$directory/options.txt"
-    quietly "$directory/setup.log" env CXX="$(compiler_command "$compiler")" \
-      meson setup "$directory" "$root" ${LOCKSTEP_PYTHON:+"-Dpython=$LOCKSTEP_PYTHON"} "$@"
+    quietly "$directory/setup.log" env CXX="$(compiler_command "$compiler")" meson setup "$directory" "$root" "$@"
     echo "$compiler" >"$directory/compiler.txt"
   elif [ $# -gt 0 ] && [ "$*" != "$(cat "$directory/options.txt" 2>/dev/null)" ]; then
     quietly "$directory/setup.log" meson setup --reconfigure "$directory" "$root" "$@"

@@ -19,7 +19,7 @@ class Running(SampleProjectTest):
     def setUp(self) -> None:
         super().setUp()
         # The directory has its options already, and keeps its compiler. So the runner does not configure it for the real tree.
-        self.enterContext(mock.patch.dict(os.environ, CXX=''))
+        self.enterContext(mock.patch.dict(os.environ, CXX='', LOCKSTEP_PYTHON=''))
         self.write('build/options.txt', '-Dtested_werror=true\n')
         self.build = replace(self.build, folder=os.path.relpath(self.build.directory, ROOT))
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))

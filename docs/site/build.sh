@@ -25,11 +25,5 @@ esac
 
 require_packages python3-venv doxygen doxygen-awesome-css || exit 77
 tools=$root/build/site-tools
-requirements=$root/docs/site/requirements.txt
-if ! cmp -s "$requirements" "$tools/installed"; then
-  echo "installing MkDocs in $tools"
-  quietly "$tools.log" "$(command -v /usr/bin/python3 || command -v python3)" -m venv --clear "$tools" || exit 77
-  quietly "$tools.log" "$tools/bin/python" -m pip install --no-compile --requirement "$requirements" || exit 77
-  cp "$requirements" "$tools/installed"
-fi
+install_python_modules "$tools" "$root/docs/site/requirements.txt" || exit 77
 exec "$tools/bin/python" -m mkdocs "${command[@]}" --config-file "$root/docs/site/mkdocs.yml" "$@"

@@ -42,7 +42,7 @@ def expand_patterns(navigation: Any) -> Any:
         return {title: expand_patterns(entries) for title, entries in navigation.items()}
     if isinstance(navigation, str):
         return navigation
-    expanded = []
+    expanded: list[Any] = []
     for entry in navigation:
         is_pattern = isinstance(entry, str) and '*' in entry
         expanded += matching_paths(entry) if is_pattern else [expand_patterns(entry)]

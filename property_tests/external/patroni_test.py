@@ -3,9 +3,9 @@
 
 usage: patroni_test.py SERVER
 """
-import importlib.util
 import os
 import queue
+import subprocess
 import sys
 import tempfile
 import time
@@ -18,6 +18,7 @@ from property_tests.support.member import wait_until
 SERVER = os.path.abspath(sys.argv[1])
 TTL_SECONDS = 4
 NODE = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'patroni_node.py')
+PYTHON = '/usr/bin/python3'  # the one that sees Debian's package of Patroni
 SKIPPED = 77  # for meson
 
 
@@ -25,7 +26,7 @@ class Node(Lines):
     """A process of patroni_node.py; `role` is what it has said last."""
 
     def __init__(self, name: str, endpoints: str) -> None:
-        super().__init__(sys.executable, NODE, name, endpoints, str(TTL_SECONDS))
+        super().__init__(PYTHON, NODE, name, endpoints, str(TTL_SECONDS))
         self.name, self.role = name, ''
         self.said: list[str] = []
 
@@ -74,7 +75,7 @@ class Patroni(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    if importlib.util.find_spec('patroni') is None:
+    if not os.path.exists(PYTHON) or subprocess.run([PYTHON, '-c', 'import patroni'], capture_output=True, check=False).returncode != 0:
         print('SKIP: needs patroni: apt-get install --no-install-recommends patroni')
         sys.exit(SKIPPED)
     unittest.main(argv=sys.argv[:1])

@@ -21,8 +21,8 @@ from new_files import CLANG_TIDY_BASE, SINCE, NoHistory, changed_files, new_file
 
 SKIPPED = 77
 LINE_LENGTH = 140
-# Those of Debian 12. Other versions have other rules, which must not fail a correct tree.
-LINTER_VERSIONS = {'flake8': '5.0', 'mypy': '1.0'}
+# It fixes the linters' versions. Other versions have other rules, which must not fail a correct tree.
+REQUIREMENTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../.ci/requirements.txt')
 RELEASED_COPY = re.compile(r'property_tests/compat/released/[0-9a-f]{7,40}/')  # these never change
 PACKAGE = re.compile(r'apps/|property_tests/(?!lint/)')  # these import modules by their paths from the root
 TEXTS = ('.build', '.cc', '.css', '.h', '.html', '.js', '.json', '.md', '.mjs', '.proto', '.py', '.sh', '.txt')
@@ -69,8 +69,9 @@ def check_format(root: str, paths: list[str]) -> list[str]:
 
 
 def python_module(name: str) -> list[str]:
-    wanted = LINTER_VERSIONS[name]
-    if not any(found.version.startswith(wanted + '.') for found in importlib.metadata.distributions(name=name)):
+    with open(REQUIREMENTS, encoding='utf-8') as file:
+        [wanted] = re.findall(rf'^{name}==(.*)$', file.read(), re.MULTILINE)
+    if not any(found.version == wanted for found in importlib.metadata.distributions(name=name)):
         raise Missing(f'{name} {wanted} for {sys.executable}')
     return [sys.executable, '-m', name]
 

@@ -1,5 +1,5 @@
 name: setup
-description: Restores the compiler cache and installs Go. The scripts install Debian's packages themselves.
+description: Restores the compiler cache and installs Go and micromamba. The scripts install Debian's packages themselves.
 
 inputs:
   cache:
@@ -19,3 +19,7 @@ runs:
       with:
         go-version: stable
         cache: false
+    # With it, ./test installs Python, and at night Kubernetes, an S3 server, Node.js, Maven and other compilers.
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none

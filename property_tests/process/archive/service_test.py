@@ -72,7 +72,7 @@ class ServiceTest(unittest.TestCase):
         cluster, archiver = self.start(1)
         cluster.kill('m0')
         plain_command = cluster.command
-        cluster.command = lambda name: ['env', 'FAULTY_BUGS=null', FAULTY, *plain_command(name)[1:]]  # type: ignore[assignment]
+        cluster.command = lambda name: ['env', 'FAULTY_BUGS=null', FAULTY, *plain_command(name)[1:]]  # type: ignore[method-assign]
         cluster.start_all()
         command(*cluster.curl('m0', '/faulty.Rows/Put', {'key': 'null'}), code=52)
         cluster.processes['m0'].wait()
@@ -86,7 +86,7 @@ class ServiceTest(unittest.TestCase):
         cluster = ServiceCluster(FAULTY, str(self.folder), 3, flags=('--enable-log-api', *flags))
         plain_command = cluster.command
         bugs = {'m0': 'changed'}
-        cluster.command = lambda name: ['env', f'FAULTY_BUGS={bugs.get(name, "")}', *plain_command(name)]  # type: ignore[assignment]
+        cluster.command = lambda name: ['env', f'FAULTY_BUGS={bugs.get(name, "")}', *plain_command(name)]  # type: ignore[method-assign]
         self.enterContext(cluster).wait_until_ready()
         cluster.post('m1', '/faulty.Rows/Put', {'key': 'random', 'value': 'sound'})
         return cluster, cluster.client_url('m1')

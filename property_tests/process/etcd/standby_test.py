@@ -438,9 +438,9 @@ class StandbyTest(unittest.TestCase):
         self.standby.start('m0')
         self.wait_until_verified(*tls, '--user=root:secret')
         self.assertRaisesRegex(AssertionError, 'user name is empty', contents, own)
-        for change in (('role', 'add', 'r'), ('role', 'grant-permission', 'r', 'readwrite', 'a'), ('user', 'add', 'app:word'),
-                       ('user', 'grant-role', 'app', 'r')):
-            self.at_source(*tls, '--user=root:secret', *change)
+        for command in (('role', 'add', 'r'), ('role', 'grant-permission', 'r', 'readwrite', 'a'), ('user', 'add', 'app:word'),
+                        ('user', 'grant-role', 'app', 'r')):
+            self.at_source(*tls, '--user=root:secret', *command)
         retry_etcdctl(own, '--user=app:word', 'get', 'a', '--consistency=s')
         self.assertRaises(ConnectionRefusedError, socket.create_connection, ('127.0.0.1', self.standby.client_ports['m0']))
         self.promote(1, 'permission denied', '--user=app:word')

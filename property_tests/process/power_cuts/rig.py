@@ -114,7 +114,7 @@ class Rig(ExitStack):
             process.stop(signal.SIGKILL)
         self.processes = {}
 
-    def __exit__(self, *details: Any) -> bool:
+    def __exit__(self, *details: Any) -> bool | None:
         self.callback(self.kill)
         return super().__exit__(*details)
 

@@ -3,10 +3,11 @@
 
 usage: python_install_test.py PACKAGE FEATURESD ORDERSD [--fresh]
 
-The environment sees the system's grpcio and protobuf, and pip needs no network. With --fresh it starts empty, and pip fetches the newest.
+The environment sees this Python's grpcio and protobuf, and pip needs no network. With --fresh it starts empty, and pip fetches the newest.
 """
 import importlib.util
 import shutil
+import site
 import subprocess
 import sys
 import tempfile
@@ -19,9 +20,13 @@ def main(folder: Path, package: str, featuresd: str, ordersd: str, is_fresh: boo
     python = folder / 'environment/bin/python'
     # pip builds in the package's directory.
     source = shutil.copytree(package, folder / 'source', ignore=shutil.ignore_patterns('build', '*.egg-info'))
-    environment = [] if is_fresh else ['--system-site-packages', '--without-pip']
+    environment = [] if is_fresh else ['--without-pip']
     install = ['grpcio-tools'] if is_fresh else ['--no-index', '--no-build-isolation']
     subprocess.run([sys.executable, '-m', 'venv', *environment, folder / 'environment'], check=True)
+    if not is_fresh:
+        # This Python may itself be in an environment, whose modules --system-site-packages would not show.
+        [modules] = folder.glob('environment/lib/*/site-packages')
+        (modules / 'outer.pth').write_text('\n'.join(site.getsitepackages()), encoding='utf-8')
     subprocess.run([python, '-m', 'pip', 'install', '--quiet', *install, source], check=True)
     assert list(folder.glob('environment/lib/*/site-packages/lockstep_client/py.typed'))
     print_versions = 'import grpc, google.protobuf as p; print("grpcio", grpc.__version__, "protobuf", p.__version__)'

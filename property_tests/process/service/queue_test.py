@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Any
 
 import grpc
-from google.protobuf.wrappers_pb2 import StringValue  # type: ignore[import]
+from google.protobuf.wrappers_pb2 import StringValue
 
 from property_tests import ROOT
 from property_tests.support.certificates import Authority
