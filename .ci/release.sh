@@ -20,7 +20,8 @@ if [ -n "$tag" ] && [[ ! $(apps/packages/commit.py) =~ ^[0-9a-f]+$ ]]; then
   exit 2
 fi
 
-configure build ''
+# Every user can link a framework that Debian's compiler has built.
+configure build "${CXX:-/usr/bin/g++}"
 rm -rf build/release build/image
 quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build packages image
 mkdir build/release

@@ -5,6 +5,8 @@ import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 
+from apps.packages import gcc_runtime
+
 # The programs and the static library contain code from the headers of these packages.
 COMPILED_IN = ('libabsl-dev', 'libcxxopts-dev', 'libexpected-dev', 'libxxhash-dev', 'nlohmann-json3-dev')
 COMMON_LICENCES = Path('/usr/share/common-licenses')
@@ -19,6 +21,18 @@ def owner_of(pattern: str) -> str:
 def package_of(library: str) -> str:
     """Returns the Debian package that has the shared library with this file name."""
     return owner_of(f'*-linux-gnu/{library}')
+
+
+def linked_archives(programs: Iterable[Path]) -> set[Path]:
+    """relink.py has listed the system's archives beside each program."""
+    return {Path(line) for program in programs for line in Path(f'{program}.archives').read_text(encoding='utf-8').splitlines()}
+
+
+def linked_packages(programs: Iterable[Path]) -> list[str]:
+    """Returns the Debian packages that have the licences of the code in these programs."""
+    owners = {gcc_runtime.LICENCE_PACKAGE if gcc_runtime.is_foreign_archive(path) else owner_of(str(path))
+              for path in linked_archives(programs)}
+    return sorted({*owners, *COMPILED_IN})
 
 
 def source_of(package: str) -> tuple[str, str]:

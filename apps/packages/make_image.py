@@ -5,6 +5,7 @@ usage: make_image.py root|archive BUILD CPU SYSROOT STRIP
 
 The image holds the two programs, the shared libraries that they need from SYSROOT, and no shell.
 """
+import json
 import os
 import re
 import shutil
@@ -13,8 +14,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from commit import commit
-from licences import COMPILED_IN, copy_licences, package_of
+from apps.packages import gcc_runtime
+from apps.packages.commit import commit
+from apps.packages.licences import COMPILED_IN, copy_licences, package_of
 
 SOURCE = Path(__file__).resolve().parents[2]
 TAG = '3.7.1'  # the etcd version that the server reports; kubeadm replaces an image with a lower tag when it upgrades
@@ -47,6 +49,16 @@ def add_libraries(program: Path, sysroot: Path, cpu: str, root: Path) -> None:
         copy(sysroot / directory / Path(loader).name, root / loader)
 
 
+def add_foreign_runtime(build: Path, cpu: str, strip: str, root: Path) -> None:
+    """Debian's libstdc++ is too old for a later compiler's code, so the image gets that compiler's in its place."""
+    compiler = json.loads((build / 'meson-info/intro-compilers.json').read_text(encoding='utf-8'))['host']['cpp']['exelist']
+    if gcc_runtime.has_foreign_runtime(compiler):
+        for name in gcc_runtime.SHARED_LIBRARIES:
+            target = root / f'lib/{cpu}-linux-gnu' / name
+            copy(gcc_runtime.library_of(compiler, name), target)
+            run(strip, target)
+
+
 def make_root(build: Path, cpu: str, sysroot: Path, strip: str) -> Path:
     root = build / 'image-root'
     shutil.rmtree(root, ignore_errors=True)
@@ -55,6 +67,7 @@ def make_root(build: Path, cpu: str, sysroot: Path, strip: str) -> Path:
         copy(build / 'apps' / name / name, program)
         run(strip, program)
         add_libraries(program, sysroot, cpu, root)
+    add_foreign_runtime(build, cpu, strip, root)
     (root / 'usr/local/bin/etcd').symlink_to('lockstepd')
     copy(SOURCE / 'LICENSE', root / 'usr/share/doc/lockstep/copyright')
     copy(Path('/', CA_BUNDLE), root / CA_BUNDLE)

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from apps.packages.commit import commit
 from apps.packages.debian_depends import abi_of_headers, libraries_of_services, shared_libraries
-from apps.packages.licences import COMPILED_IN, copy_licences
+from apps.packages.licences import copy_licences, linked_packages
 from apps.packages.tarball import make_tarball
 
 HERE = Path(__file__).parent
@@ -101,7 +101,8 @@ def make_package(package: Package, build: Path, tree: Path, version: str, into: 
     documents = root / 'usr/share/doc' / package.name
     documents.mkdir(parents=True)
     shutil.copy2(HERE.parent.parent / 'LICENSE', documents / 'copyright')
-    copy_licences(COMPILED_IN, documents / 'third-party')
+    programs = [build / 'apps/packages/debian' / name for name in PROGRAMS if name == package.name]
+    copy_licences(linked_packages(programs), documents / 'third-party')
     control = root / 'DEBIAN'
     control.mkdir()
     size = sum(path.stat().st_size for path in root.rglob('*') if path.is_file()) // 1024

@@ -101,9 +101,16 @@ test('distribution', python, suite: 'promise', timeout: 300, args: [files('distr
 test('static', python, suite: 'promise', timeout: 300, args: [files('static/static_test.py'), static_programs])
 test('cmake_source', python, suite: 'promise', timeout: 300, args: files('cmake/source_build_test.py'))
 
+# The Clang that builds users' programs in tests. It must use the standard library that the framework was compiled with.
+users_clang = 'clang++'
+if cpp.get_id() == 'gcc' and cpp.version().version_compare('>=15')
+  libgcc = run_command(cpp.cmd_array(), '-print-libgcc-file-name', check: true).stdout().strip()
+  users_clang = 'clang++-22 --gcc-install-dir=' + fs.parent(libgcc)
+endif
+
 # A user's project on the installed framework, with this build's compiler.
 test('own_project', python, suite: 'promise', timeout: 600, depends: installed_targets,
-  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix')])
+  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix'), users_clang])
 
 # --- the container image ------------------------------------------------------------------------------
 image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.get_external_property('sys_root', '/'),

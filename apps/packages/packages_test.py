@@ -136,6 +136,13 @@ class PackagesTest(unittest.TestCase):
         for name in ('lockstepd', 'lockstep', 'liblockstep-dev'):
             self.assertIn(f'Built from commit {commit}.', subprocess.check_output(['dpkg-deb', '--field', package(name)], text=True))
 
+    def test_the_programs_need_only_debians_libraries(self) -> None:
+        """Without its cache, the loader does not find the libstdc++ of a compiler that was installed beside Debian's."""
+        self.install(package('lockstepd'), package('lockstep'))
+        (self.root.path / 'etc/ld.so.cache').unlink()
+        for name in ('lockstepd', 'lockstep'):
+            self.assertIn(VERSION, self.root.run('env', 'LD_BIND_NOW=1', name, '--version'))
+
     def test_the_tools_package_brings_the_libraries_of_a_service(self) -> None:
         depends = subprocess.check_output(['dpkg-deb', '--field', package('lockstep'), 'Depends'], text=True)
         self.assertIn('libjemalloc2', depends)
@@ -240,4 +247,6 @@ if __name__ == '__main__':
     enter_namespace()
     subprocess.run([sys.executable, HERE / 'make_packages.py', BUILD, VERSION], stdout=subprocess.DEVNULL, check=True)
     os.umask(0o022)
+    # The root's PATH has only Debian's compiler, which cannot link what a later one has compiled.
+    os.environ.setdefault('CXX', shutil.which('c++') or 'c++')
     unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Links a program again, with static libraries in place of shared ones. It runs in the build directory.
 
-usage: relink.py all|abseil OUTPUT PROGRAM [OBJECT...]
+usage: relink.py all|debian OUTPUT PROGRAM [OBJECT...]
 
 It changes the command that linked PROGRAM, so OUTPUT has the same code. OUTPUT.archives lists the system's archives that the linker read.
 """
@@ -10,6 +10,8 @@ import shlex
 import subprocess
 import sys
 from pathlib import Path
+
+from apps.packages.gcc_runtime import has_foreign_runtime
 
 # The static forms of these need more libraries than their shared forms name.
 MODULES_WITH_PRIVATE_LIBRARIES = ('libssl', 'libcrypto', 'protobuf', 'sqlite3')
@@ -39,11 +41,19 @@ def static_command(words: list[str]) -> list[str]:
     return [*kept, '-static-pie', *shlex.split(subprocess.check_output(query, text=True))]
 
 
+def debian_command(words: list[str]) -> list[str]:
+    """Debian's libstdc++ is too old for a later compiler's code. Protobuf exchanges that library's objects with us, so both go inside."""
+    words = with_archives(words, 'libabsl_')
+    if has_foreign_runtime(words[:words.index('-o')]):
+        return [*with_archives(words, 'libprotobuf'), '-static-libstdc++', '-static-libgcc']
+    return words
+
+
 def main(what: str, output: str, program: str, *objects: str) -> int:
     words = link_command(program)
     at = words.index('-o')
     words[at:at + 2] = ['-o', output, *objects]
-    words = static_command(words) if what == 'all' else with_archives(words, 'libabsl_')
+    words = static_command(words) if what == 'all' else debian_command(words)
     done = subprocess.run([*words, '-Wl,--trace'], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         # After a success the linker only warns of glibc's modules, which static/static_start.cc keeps out.

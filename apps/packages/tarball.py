@@ -5,8 +5,9 @@ import subprocess
 import tarfile
 from pathlib import Path
 
+from apps.packages import gcc_runtime
 from apps.packages.commit import commit
-from apps.packages.licences import COMPILED_IN, copy_licences, owner_of, source_of
+from apps.packages.licences import copy_licences, linked_archives, linked_packages, source_of
 
 SOURCE = Path(__file__).resolve().parents[2]
 NOTICE = '''\
@@ -23,10 +24,14 @@ in lgpl-sources-MACHINE.tar. To link again, install your builds of them, and run
 '''
 
 
-def linked_packages(programs: list[Path]) -> list[str]:
-    """relink.py has listed the system's archives beside each program."""
-    archives = {line for program in programs for line in Path(f'{program}.archives').read_text(encoding='utf-8').splitlines()}
-    return sorted({*map(owner_of, archives), *COMPILED_IN})
+def versions(programs: list[Path]) -> list[tuple[str, str, str]]:
+    """Returns each package with its source package and its version."""
+    sources = {package: source_of(package) for package in linked_packages(programs)}
+    for path in linked_archives(programs):
+        # GCC keeps this archive in a directory that is named after its version.
+        if path.name == 'libgcc.a' and gcc_runtime.is_foreign_archive(path):
+            sources[gcc_runtime.LICENCE_PACKAGE] = ("GCC, not Debian's", path.parent.name)
+    return [(package, *source) for package, source in sources.items()]
 
 
 def add_programs(programs: list[Path], root: Path) -> None:
@@ -34,9 +39,8 @@ def add_programs(programs: list[Path], root: Path) -> None:
     for program in programs:
         subprocess.run(['strip', '-o', root / 'bin' / program.name, program], check=True)
 
-    packages = linked_packages(programs)
-    copy_licences(packages, root / 'share')
-    rows = [('package', 'source package', 'version'), *((package, *source_of(package)) for package in packages)]
+    copy_licences(linked_packages(programs), root / 'share')
+    rows = [('package', 'source package', 'version'), *versions(programs)]
     table = '\n'.join(f'    {package:22} {source:22} {version}' for package, source, version in rows)
     (root / 'NOTICE').write_text(NOTICE.format(table=table), encoding='utf-8')
 

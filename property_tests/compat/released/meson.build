@@ -7,9 +7,9 @@ released_test = [files('released_test.py'), meson.project_build_root(), meson.pr
 test('released_gcc', python, suite: 'promise', timeout: 1800, priority: 1, depends: installed_targets, env: quick_packages + {'SHORT_TESTS': '1'},
   args: released_test + ['g++'])
 test('released_clang', python, suite: 'promise', timeout: 1800, priority: 1, depends: installed_targets, env: quick_packages,
-  args: released_test + ['clang++', 'NewestRelease'])
+  args: released_test + [users_clang, 'NewestRelease'])
 test('released_clang_earlier', python, suite: 'long', timeout: 1800, depends: installed_targets, env: quick_packages,
-  args: released_test + ['clang++', 'LowLevel', 'EarlierServices'])
+  args: released_test + [users_clang, 'LowLevel', 'EarlierServices'])
 
 # The released clients against today's members.
 foreach name, release : {'released_python': 'd22e892d', 'released_python_c1a1efbd': 'c1a1efbd'}

@@ -44,7 +44,7 @@ def unpack_package(folder: Path) -> Path:
     return prefix
 
 
-@unittest.skipUnless(shutil.which(COMPILER), f'{COMPILER} is not installed')
+@unittest.skipUnless(shutil.which(COMPILER.split()[0]), f'{COMPILER} is not installed')
 class Released(unittest.TestCase):
     """The package, and the checks that the tests of the releases share."""
     prefix: Path
@@ -129,8 +129,9 @@ class Released(unittest.TestCase):
 
     def check_own_flags(self, release: str, *flags: str) -> None:
         self.copy_sources(release)
-        self.output(COMPILER, '-std=c++20', '-I.', f'-I{self.prefix}/include/lockstep', *flags, 'apps/examples/seats/seatsd.cc', '-oseatsd',
-                    f'-L{self.libraries}', '-llockstep', *self.output('pkg-config', '--libs', *LIBRARIES).split(), '-lresolv', '-pthread')
+        libraries = self.output('pkg-config', '--libs', *LIBRARIES).split()
+        self.output(*COMPILER.split(), '-std=c++20', '-I.', f'-I{self.prefix}/include/lockstep', *flags, 'apps/examples/seats/seatsd.cc',
+                    '-oseatsd', f'-L{self.libraries}', '-llockstep', *libraries, '-lresolv', '-pthread')
         self.check_seats('seatsd')
 
 
