@@ -3,7 +3,7 @@ project('lockstep', 'cpp',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: [
-    'cpp_std=c++20',
+    'cpp_std=none',  # Debian 12's Meson has no name for C++23, so the flag is below
     'optimization=2',
     'debug=false',  # -g1 below instead
     'warning_level=3',
@@ -15,6 +15,9 @@ project('lockstep', 'cpp',
   ])
 
 cpp = meson.get_compiler('cpp')
+# The installed headers also compile as C++20 (docs/decisions/0032-toolchains.md). Clang 14 knows C++23 only by its draft's name.
+# With one hyphen, Meson would warn every project that includes this one.
+add_project_arguments(cpp.first_supported_argument('--std=c++23', '--std=c++2b'), language: 'cpp')
 add_project_arguments(cpp.get_supported_arguments(
     '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor',
     # doctest and absl are system headers; ours has to be clean.
@@ -39,7 +42,7 @@ if get_option('fuzzers')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
 endif
 # ./test makes warnings errors, but only with the compilers whose warnings we have seen.
-tested_compilers = {'gcc': ['12', '14'], 'clang': ['14', '18']}
+tested_compilers = {'gcc': ['12', '14', '16'], 'clang': ['14', '18']}
 if get_option('tested_werror') and cpp.version().split('.')[0] in tested_compilers.get(cpp.get_id(), [])
   add_project_arguments('-Werror', language: 'cpp')
 endif
@@ -48,6 +51,10 @@ if cpp.get_id() == 'gcc'
   add_project_arguments('-Wno-restrict', '-Wno-maybe-uninitialized', language: 'cpp')
   if cpp.version().version_compare('>=13')
     add_project_arguments('-Wno-stringop-overflow', '-Wno-error=dangling-pointer', language: 'cpp')
+  endif
+  # Debian's Abseil includes <ciso646>, which has a #warning since this version.
+  if cpp.version().version_compare('>=15')
+    add_project_arguments('-Wno-cpp', language: 'cpp')
   endif
 endif
 

@@ -1,4 +1,5 @@
 """What ./test runs: its build directories, and the stages of each mode. No list depends on the commit, the machine or the time."""
+import os
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
@@ -6,6 +7,8 @@ from builds import ROOT, Build, Test
 
 GCC = Build('build', '')
 CLANG = Build('build-clang', 'clang++')
+# The oldest toolchain that we support: Debian 12's GCC, CMake, Python and Python modules.
+GCC_12 = Build('build-gcc12', 'g++', launcher=('env', '-u', 'LOCKSTEP_PYTHON', f'PATH=/usr/bin:{os.environ["PATH"]}'))
 # Only a build file by file finds a missing include (docs/decisions/0007-unity-builds.md). Its programs never run, so it does not optimise.
 FILE_BY_FILE = Build('build-file-by-file', 'clang++', ('-Dunity=off', '-Doptimization=0'))
 
@@ -48,6 +51,8 @@ SLOWEST_TESTS = ('sim_etcd', 'single', 'cluster', 'membership', 'checks', 'sim_l
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.
 MIXED_PROTOBUF_TESTS = ('catalog_from_gcc', 'catalog_to_gcc')
+# It links the framework in a minimal Debian, with the compiler of that.
+DEBIAN_COMPILER_TESTS = ('new_image',)
 CATALOGS = ('property_tests/process/service/catalog_old', 'property_tests/process/service/catalog_new')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
 SIMULATOR = ('apps/lockstep/lockstep',)
@@ -130,6 +135,7 @@ OTHER_NIGHTLY = (
     Stage('asan-process', ASAN, suites('process')),
     Stage('tsan-embedded', TSAN, named('embedded', 'embedded_processes')),
     Stage('fuzzers', FUZZERS, suites('fuzz', 'corpus')),
+    Stage('gcc-12', GCC_12, lambda test: is_basic(test) or test.suite == 'promise', EVERYTHING),
     Stage('clang-14', CLANG, lambda test: is_basic(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
     Stage('file-by-file', FILE_BY_FILE, named('tidy'), PROGRAMS),
     Stage('gcc-14', GCC_14, lambda test: is_toolchain_test(test) or test.name in MIXED_PROTOBUF_TESTS, EVERYTHING, CATALOGS),
@@ -138,8 +144,9 @@ OTHER_NIGHTLY = (
 
 
 def nightly(tests: Sequence[Test]) -> list[Stage]:
-    """One stage for each long test of the GCC build, and then the other stages."""
-    return [*(Stage(test.name, GCC, named(test.name)) for test in tests if test.suite == 'long'), *OTHER_NIGHTLY]
+    """One stage for each long test, and then the other stages."""
+    long = [test.name for test in tests if test.suite == 'long']
+    return [*(Stage(name, GCC_12 if name in DEBIAN_COMPILER_TESTS else GCC, named(name)) for name in long), *OTHER_NIGHTLY]
 
 
 def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:

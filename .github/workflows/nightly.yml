@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         # GitHub ends a job after six hours, so the long tests run in four parts.
-        stages: [long-1, long-2, long-3, long-4, slowest-full digests, asan-unit asan-sim, asan-process, tsan-embedded, fuzzers, clang-14, file-by-file, gcc-14, clang-18]
+        stages: [long-1, long-2, long-3, long-4, slowest-full digests, asan-unit asan-sim, asan-process, tsan-embedded, fuzzers, gcc-12, clang-14, file-by-file, gcc-14, clang-18]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -33,10 +33,6 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.stages }}
-      # With it, ./test installs Kubernetes, an S3 server, Node.js, Maven, Rust and the newer compilers.
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: ./test --nightly ${{ matrix.stages }}
       - uses: actions/upload-artifact@v4
         if: failure()

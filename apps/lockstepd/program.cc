@@ -245,7 +245,7 @@ std::string EtcdProgram::version_text() const {
          "Git SHA: " +
          hosting::release_text() +
          "\n"
-         "Go Version: none, this is C++20\n"
+         "Go Version: none, this is C++23\n"
 #if defined(__x86_64__)
          "Go OS/Arch: linux/amd64\n";
 #elif defined(__aarch64__)

@@ -32,10 +32,15 @@ def sources_of(part: dict[str, list[str]]) -> list[str]:
     return sources
 
 
+def flags_of(part: dict[str, list[str]]) -> tuple[str, ...]:
+    """Clang 14 knows C++23 only by its draft's name."""
+    return tuple('--std=c++2b' if flag == '--std=c++23' else flag for flag in part['parameters'])
+
+
 def read_targets(root: str, build: str) -> list[Target]:
     with open(os.path.join(build, 'meson-info', 'intro-targets.json'), encoding='utf-8') as file:
         parts = [part for target in json.load(file) for part in target['target_sources'] if part.get('language') == 'cpp']
-    return [Target(tuple(part['parameters']), tuple(os.path.relpath(source, root) for source in sources_of(part))) for part in parts]
+    return [Target(flags_of(part), tuple(os.path.relpath(source, root) for source in sources_of(part))) for part in parts]
 
 
 def generate_headers(build: str) -> None:

@@ -15,7 +15,7 @@ from pathlib import Path
 SOURCE = Path(__file__).resolve().parents[3]
 # These name the files of the recorded command.
 FILE_OPTIONS = ('-o', '-c', '-MT', '-MF')
-# The framework is C++20, and `ar` may be unable to index the objects of link-time optimization.
+# The framework is C++23, and `ar` may be unable to index the objects of link-time optimization.
 DROPPED_OPTIONS = ('-MD', '-MMD', '-std=', '-flto', '-fno-fat-lto-objects')
 
 

@@ -51,7 +51,7 @@ class SourceBuildTest(unittest.TestCase):
         self.configure(f'-DCMAKE_CXX_COMPILER={compiler}', '-DCMAKE_CXX_FLAGS=-DFROM_VARIABLE=1', '-DCMAKE_BUILD_TYPE=MinSizeRel')
         command = self.compiler_command()
         self.assertTrue(command.startswith(f'{compiler} '), command)
-        for flag in ('-DFROM_VARIABLE=1', '-DFROM_DIRECTORY="a b"', ' -Os ', ' -w ', '-std=c++20'):
+        for flag in ('-DFROM_VARIABLE=1', '-DFROM_DIRECTORY="a b"', ' -Os ', ' -w ', '--std=c++2'):
             self.assertIn(flag, command)
 
         self.configure('-DCMAKE_CXX_FLAGS=-DFROM_VARIABLE=2')
