@@ -1,5 +1,6 @@
 # Handlers that really crash: on members, in the simulator and in the property test.
 faulty_exe = executable('faulty', 'faulty.cc', proto_code.process('faulty.proto'), implicit_include_directories: false,
+  link_args: '-Wl,--build-id',  # tests change the ID, and not every compiler adds one by itself
   dependencies: [daemon_dep, client_dep, simulation_dep, without_lines], override_options: 'optimization=0')
 crashes_test = [files('crashes_test.py'), faulty_exe, lockstep_exe]
 foreach part : ['Naming', 'Automatic', 'Operator']
