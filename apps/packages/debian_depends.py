@@ -17,8 +17,10 @@ def shared_libraries(programs: list[Path]) -> list[str]:
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, 'debian').mkdir()
         Path(folder, 'debian/control').write_text('Source: lockstep\n\nPackage: lockstep\nArchitecture: any\n', encoding='utf-8')
-        done = subprocess.run(['dpkg-shlibdeps', '--warnings=0', '-O', *programs], cwd=folder, stdout=subprocess.PIPE, text=True,
-                              check=True)
+        # Debian's directories come first, because the loader may prefer the libstdc++ of a compiler that no package owns.
+        triplet = subprocess.check_output(['dpkg-architecture', '--query', 'DEB_HOST_MULTIARCH'], text=True).strip()
+        command: list[str | Path] = ['dpkg-shlibdeps', f'-l/lib/{triplet}', f'-l/usr/lib/{triplet}', '--warnings=0', '-O', *programs]
+        done = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, text=True, check=True)
     return done.stdout.strip().removeprefix('shlibs:Depends=').split(', ')
 
 

@@ -12,6 +12,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from apps.packages import gcc_runtime
 from apps.packages.fresh_root import FreshRoot
 from apps.packages.licences import COMPILED_IN, package_of
 from apps.packages.make_image import make_root
@@ -36,7 +37,8 @@ def write_script(path: Path, commands: str) -> None:
 class BundledLibrariesTest(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        if any(not path.startswith(('/lib/', '/usr/lib/')) for path in self.libraries_of(PROGRAMS[0]).values()):
+        paths = [path for name, path in self.libraries_of(PROGRAMS[0]).items() if name not in gcc_runtime.SHARED_LIBRARIES]
+        if any(not path.startswith(('/lib/', '/usr/lib/')) for path in paths):
             self.skipTest("the programs use libraries that are not Debian's")
 
     @staticmethod
@@ -53,6 +55,7 @@ class BundledLibrariesTest(unittest.TestCase):
         for program in PROGRAMS:
             (self.folder / 'apps' / program.name).mkdir(parents=True)
             (self.folder / 'apps' / program.name / program.name).symlink_to(program)
+        (self.folder / 'meson-info').symlink_to(PROGRAMS[0].parents[2] / 'meson-info')
         root = make_root(self.folder, os.uname().machine, Path('/'), 'true')
         self.check_licences(root / 'usr/share', {'ca-certificates', *map(package_of, self.libraries_of(PROGRAMS[0]))})
 

@@ -49,9 +49,15 @@ def add_libraries(program: Path, sysroot: Path, cpu: str, root: Path) -> None:
         copy(sysroot / directory / Path(loader).name, root / loader)
 
 
+def compiler_of(build: Path) -> list[str]:
+    targets = json.loads((build / 'meson-info/intro-targets.json').read_text(encoding='utf-8'))
+    server = next(target for target in targets if target['name'] == 'lockstepd' and target['type'] == 'executable')
+    return list(server['target_sources'][0]['compiler'])
+
+
 def add_foreign_runtime(build: Path, cpu: str, strip: str, root: Path) -> None:
     """Debian's libstdc++ is too old for a later compiler's code, so the image gets that compiler's in its place."""
-    compiler = json.loads((build / 'meson-info/intro-compilers.json').read_text(encoding='utf-8'))['host']['cpp']['exelist']
+    compiler = compiler_of(build)
     if gcc_runtime.has_foreign_runtime(compiler):
         for name in gcc_runtime.SHARED_LIBRARIES:
             target = root / f'lib/{cpu}-linux-gnu' / name

@@ -11,16 +11,22 @@ import subprocess
 import sys
 from pathlib import Path
 
-from apps.packages.gcc_runtime import has_foreign_runtime
+from apps.packages.gcc_runtime import has_foreign_runtime, weak_thread_functions
 
 # The static forms of these need more libraries than their shared forms name.
 MODULES_WITH_PRIVATE_LIBRARIES = ('libssl', 'libcrypto', 'protobuf', 'sqlite3')
 # gold cannot make a static position-independent program, and such a program may have no search path.
 OPTIONS_OF_DYNAMIC_PROGRAMS = ('-pie', '-fuse-ld=gold', '-Wl,-rpath')
+# Their shared forms would load a second libstdc++, and two copies in one process corrupt each other's locale.
+USERS_OF_LIBSTDCXX = ('libabsl_', 'libprotobuf', 'libjemalloc')
 
 
 def link_command(program: str) -> list[str]:
     return shlex.split(subprocess.check_output(['ninja', '-t', 'commands', '-s', program], text=True))
+
+
+def compiler_of(words: list[str]) -> list[str]:
+    return words[:words.index('-o')]
 
 
 def archive_for(shared: Path) -> str:
@@ -30,23 +36,23 @@ def archive_for(shared: Path) -> str:
     sys.exit(f'{shared} has no static form. Build the packages on Debian, whose development packages have both forms.')
 
 
-def with_archives(words: list[str], prefix: str) -> list[str]:
-    """Replaces the shared libraries whose file names begin with `prefix`."""
-    return [archive_for(Path(word)) if word.endswith('.so') and Path(word).name.startswith(prefix) else word for word in words]
+def with_archives(words: list[str], *prefixes: str) -> list[str]:
+    """Replaces the shared libraries whose file names begin with one of the prefixes."""
+    return [archive_for(Path(word)) if word.endswith('.so') and Path(word).name.startswith(prefixes) else word for word in words]
 
 
 def static_command(words: list[str]) -> list[str]:
     kept = [word for word in with_archives(words, 'lib') if not word.startswith(OPTIONS_OF_DYNAMIC_PROGRAMS)]
     query = [os.environ.get('PKG_CONFIG', 'pkg-config'), '--static', '--libs', *MODULES_WITH_PRIVATE_LIBRARIES]
-    return [*kept, '-static-pie', *shlex.split(subprocess.check_output(query, text=True))]
+    required = [f'-Wl,--undefined={name}' for name in weak_thread_functions(compiler_of(words))]
+    return [*kept, '-static-pie', *required, *shlex.split(subprocess.check_output(query, text=True))]
 
 
 def debian_command(words: list[str]) -> list[str]:
-    """Debian's libstdc++ is too old for a later compiler's code. Protobuf exchanges that library's objects with us, so both go inside."""
-    words = with_archives(words, 'libabsl_')
-    if has_foreign_runtime(words[:words.index('-o')]):
-        return [*with_archives(words, 'libprotobuf'), '-static-libstdc++', '-static-libgcc']
-    return words
+    """Debian's libstdc++ is too old for a later compiler's code, so such a program contains its own."""
+    if has_foreign_runtime(compiler_of(words)):
+        return [*with_archives(words, *USERS_OF_LIBSTDCXX), '-static-libstdc++', '-static-libgcc']
+    return with_archives(words, 'libabsl_')
 
 
 def main(what: str, output: str, program: str, *objects: str) -> int:
