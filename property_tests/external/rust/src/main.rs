@@ -43,7 +43,7 @@ async fn keys(client: &mut Client) -> Result<(), Error> {
 }
 
 async fn watches_and_leases(client: &mut Client) -> Result<(), Error> {
-    let (_watcher, mut events) = client
+    let mut events = client
         .watch("watched/", Some(WatchOptions::new().with_prefix()))
         .await?;
     let lease = client.lease_grant(60, None).await?.id();
