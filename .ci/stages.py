@@ -51,7 +51,7 @@ SLOWEST_TESTS = ('sim_etcd', 'single', 'cluster', 'membership', 'checks', 'sim_l
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.
 MIXED_PROTOBUF_TESTS = ('catalog_from_gcc', 'catalog_to_gcc')
-# It links the framework in a minimal Debian, with the compiler of that.
+# These tests link the framework inside a minimal Debian, so Debian's compiler must have built it.
 DEBIAN_COMPILER_TESTS = ('new_image',)
 CATALOGS = ('property_tests/process/service/catalog_old', 'property_tests/process/service/catalog_new')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')

@@ -51,8 +51,9 @@ class SourceBuildTest(unittest.TestCase):
         self.configure(f'-DCMAKE_CXX_COMPILER={compiler}', '-DCMAKE_CXX_FLAGS=-DFROM_VARIABLE=1', '-DCMAKE_BUILD_TYPE=MinSizeRel')
         command = self.compiler_command()
         self.assertTrue(command.startswith(f'{compiler} '), command)
-        for flag in ('-DFROM_VARIABLE=1', '-DFROM_DIRECTORY="a b"', ' -Os ', ' -w ', '--std=c++2'):
+        for flag in ('-DFROM_VARIABLE=1', '-DFROM_DIRECTORY="a b"', ' -Os ', ' -w '):
             self.assertIn(flag, command)
+        self.assertRegex(command, r' --std=c\+\+(23|2b) ')
 
         self.configure('-DCMAKE_CXX_FLAGS=-DFROM_VARIABLE=2')
         self.assertIn('-DFROM_VARIABLE=2', self.compiler_command())
