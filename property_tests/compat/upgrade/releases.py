@@ -7,6 +7,9 @@ from pathlib import Path
 
 from property_tests.support.etcdctl import run_etcdctl
 
+# The releases were written for Debian's compiler, so it comes before a later one in PATH.
+ENVIRONMENT = os.environ | {'PATH': f'/usr/bin:{os.environ["PATH"]}'}
+
 
 def build_released(source: Path, commit: str, folder: Path, target: str = 'apps/lockstepd/lockstepd') -> Path:
     """Builds a program of this commit, unless a variable such as LOCKSTEPD_<commit> names it. Raises SkipTest without the commit."""
@@ -16,7 +19,7 @@ def build_released(source: Path, commit: str, folder: Path, target: str = 'apps/
     if not tree.exists():
         configure_released(source, commit, tree)
     # The tree has a new path each time. With these settings, ccache finds what another test has compiled of this release.
-    environment = os.environ | {'CCACHE_BASEDIR': str(tree), 'CCACHE_NOHASHDIR': '1'}
+    environment = ENVIRONMENT | {'CCACHE_BASEDIR': str(tree), 'CCACHE_NOHASHDIR': '1'}
     subprocess.run(['ninja', '-C', 'build', target], cwd=tree, env=environment, check=True, stdout=subprocess.DEVNULL)
     return tree / 'build' / target
 
@@ -28,7 +31,7 @@ def configure_released(source: Path, commit: str, tree: Path) -> None:
     tree.mkdir()
     subprocess.run(['tar', '-xf', archive, '-C', tree], check=True)
     # Without optimisation it is built in half the time, and is fast enough.
-    subprocess.run(['meson', 'setup', 'build', '-Doptimization=0'], cwd=tree, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(['meson', 'setup', 'build', '-Doptimization=0'], cwd=tree, env=ENVIRONMENT, check=True, stdout=subprocess.DEVNULL)
 
 
 class Writer:
