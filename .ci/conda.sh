@@ -5,8 +5,8 @@
 # usage: .ci/conda.sh PREFIX                         create the environment in PREFIX, unless it is up to date
 #        .ci/conda.sh PREFIX gcc|clang COMMAND...    also run COMMAND with that compiler and the environment's libraries
 #
-# example: .ci/conda.sh build-conda gcc meson setup build-gcc14
-#          .ci/conda.sh build-conda gcc meson test -C build-gcc14
+# example: .ci/conda.sh build-conda gcc meson setup build-current
+#          .ci/conda.sh build-conda gcc meson test -C build-current
 #
 # The exit status is 77 if the environment cannot be created because micromamba is missing.
 set -euo pipefail
@@ -21,7 +21,7 @@ usage() {
 prefix=$(realpath -m "$1")
 case ${2-gcc} in
   gcc) cc=gcc cxx=g++ more=() ;;
-  clang) cc=clang cxx=clang++ more=(clangxx=18) ;;
+  clang) cc=clang cxx=clang++ more=(clangxx=22) ;;
   *) usage ;;
 esac
 

@@ -32,7 +32,7 @@ set_up() {
 
   create_conda_environment "$root/build-conda" || return
   activate_conda_environment "$root/build-conda"
-  export CXX=${CXX:-$root/build-conda/bin/g++} LOCKSTEP_PYTHON=$root/build-conda/bin/python3
+  export CXX=${CXX:-$root/build-conda/bin/g++}
   export CCACHE_DIR=$root/build-conda-cache/ccache CCACHE_TEMPDIR=$root/build-conda-cache/ccache/tmp
   export CCACHE_COMPILERCHECK=content  # each installation gives the compiler another time
   note_conda_use yes

@@ -6,7 +6,7 @@ current_python() {
 }
 
 # Sets LOCKSTEP_PYTHON to an environment with the modules of requirements.txt. The tests keep the system's Python and its modules if the
-# machine cannot have that environment. They also keep the Python that the user or conda's environment has set.
+# machine cannot have that environment. They also keep a LOCKSTEP_PYTHON that the user has set.
 set_up_python() {
   [ -z "${LOCKSTEP_PYTHON-}" ] && [ "${LOCKSTEP_PACKAGES-}" != none ] || return 0
   if ! has_current_python && [ -z "$(conda_installer)" ]; then

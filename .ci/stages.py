@@ -28,8 +28,8 @@ def conda_build(folder: str, compiler: str) -> Build:
     return Build(folder, '', ('-Doptimization=0',), launcher, timeout_factor=20)
 
 
-GCC_14 = conda_build('build-gcc14', 'gcc')
-CLANG_18 = conda_build('build-clang18', 'clang')
+CONDA_GCC = conda_build('build-conda-gcc', 'gcc')
+CONDA_CLANG = conda_build('build-conda-clang', 'clang')
 
 # Raft, the WAL, and a real server with real clients and `kill -9`. They need little more than ./run builds.
 QUICK_TESTS = ('raft', 'raft_scripts', 'raft_nemesis', 'wal', 'clients', 'watch_clients', 'gateway', 'kill')
@@ -138,8 +138,8 @@ OTHER_NIGHTLY = (
     Stage('gcc-12', GCC_12, lambda test: is_basic(test) or test.suite == 'promise', EVERYTHING),
     Stage('clang-14', CLANG, lambda test: is_basic(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
     Stage('file-by-file', FILE_BY_FILE, named('tidy'), PROGRAMS),
-    Stage('gcc-14', GCC_14, lambda test: is_toolchain_test(test) or test.name in MIXED_PROTOBUF_TESTS, EVERYTHING, CATALOGS),
-    Stage('clang-18', CLANG_18, is_toolchain_test, EVERYTHING),
+    Stage('conda-gcc', CONDA_GCC, lambda test: is_toolchain_test(test) or test.name in MIXED_PROTOBUF_TESTS, EVERYTHING, CATALOGS),
+    Stage('conda-clang', CONDA_CLANG, is_toolchain_test, EVERYTHING),
 )
 
 
@@ -155,6 +155,9 @@ def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:
     if REGULAR in known:
         # Earlier releases had these stages in ./test --all.
         names |= {'fast': [*REGULAR_STAGES], 'full': [*REGULAR_STAGES], 'digests': [DIGESTS]}
+    if 'conda-gcc' in names:
+        # Earlier releases named these stages after the compilers' versions.
+        names |= {'gcc-14': names['conda-gcc'], 'clang-18': names['conda-clang']}
     if long := [stage for stage in known if stage not in (*ALL, *OTHER_NIGHTLY)]:
         names['long'] = long
         names |= {f'long-{part + 1}': long[part::LONG_PARTS] for part in range(LONG_PARTS)}

@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         # GitHub ends a job after six hours, so the long tests run in four parts.
-        stages: [long-1, long-2, long-3, long-4, slowest-full digests, asan-unit asan-sim, asan-process, tsan-embedded, fuzzers, gcc-12, clang-14, file-by-file, gcc-14, clang-18]
+        stages: [long-1, long-2, long-3, long-4, slowest-full digests, asan-unit asan-sim, asan-process, tsan-embedded, fuzzers, gcc-12, clang-14, file-by-file, conda-gcc, conda-clang]
     steps:
       - uses: actions/checkout@v4
         with:
