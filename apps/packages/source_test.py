@@ -91,7 +91,7 @@ class SourceTest(unittest.TestCase):
         project = self.folder / 'hit-count'
         run('cmake', '-B', 'build', '-DCMAKE_DISABLE_FIND_PACKAGE_Lockstep=ON', *CMAKE_CACHE_OPTIONS, cwd=project)
         self.assertNotRegex(run('cmake', '--build', 'build', '-j2', cwd=project), '(core|sim)/etcd')
-        self.assertIn('0 tests failed out of 4', run('ctest', '--test-dir', 'build', cwd=project))
+        self.assertRegex(run('ctest', '--test-dir', 'build', cwd=project), '100% tests passed(, 0 tests failed)? out of 4\n')
         check_new_project(self, project, lambda *words: list(words))
         self.assertNotRegex(run('cmake', '--build', 'build', cwd=project), 'Compiling|Linking')
 
