@@ -42,7 +42,7 @@ if get_option('fuzzers')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
 endif
 # ./test makes warnings errors, but only with the compilers whose warnings we have seen.
-tested_compilers = {'gcc': ['12', '14', '16'], 'clang': ['14', '22']}
+tested_compilers = {'gcc': ['12', '14', '16'], 'clang': ['14', '18']}
 if get_option('tested_werror') and cpp.version().split('.')[0] in tested_compilers.get(cpp.get_id(), [])
   add_project_arguments('-Werror', language: 'cpp')
 endif
