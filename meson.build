@@ -42,7 +42,7 @@ if get_option('fuzzers')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
 endif
 # ./test makes warnings errors, but only with the compilers whose warnings we have seen.
-tested_compilers = {'gcc': ['12', '14', '16'], 'clang': ['14', '18']}
+tested_compilers = {'gcc': ['12', '14', '16'], 'clang': ['14', '22']}
 if get_option('tested_werror') and cpp.version().split('.')[0] in tested_compilers.get(cpp.get_id(), [])
   add_project_arguments('-Werror', language: 'cpp')
 endif
@@ -56,6 +56,14 @@ if cpp.get_id() == 'gcc'
   if cpp.version().version_compare('>=15')
     add_project_arguments('-Wno-cpp', language: 'cpp')
   endif
+endif
+if cpp.get_id() == 'clang' and cpp.version().version_compare('>=22')
+  # The code that protoc generates expands Abseil's checks, whose _Nonnull is an extension.
+  add_project_arguments('-Wno-nullability-extension', language: 'cpp')
+  # This version reports __COUNTER__ as an extension too. So doctest 2.5 names a case after its line, and the cases of one unit would clash.
+  add_project_arguments('-Wno-c2y-extensions', '-DDOCTEST_COUNTER=__COUNTER__', language: 'cpp')
+  # It reports the std::aligned_storage in rapidcheck's templates, although they are in system headers.
+  add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
 endif
 
 root_inc = include_directories('.')
