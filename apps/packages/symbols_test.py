@@ -29,7 +29,8 @@ def symbols(*options: str) -> set[str]:
 def owner(symbol: str) -> str:
     """`lockstep_internal` if that namespace encloses the symbol. Otherwise the first part of its qualified name."""
     # After the Itanium ABI: an optional vtable, type information, thunk or guard, then local and nested scopes with their qualifiers.
-    prefix = re.match(r'_Z(T[VTCISHW]P?|T[hv][n\d_]+_|G[VR])?(Z|N|K|R|O|V)*', symbol)
+    # `NH` begins a member function with an explicit object parameter.
+    prefix = re.match(r'_Z(T[VTCISHW]P?|T[hv][n\d_]+_|G[VR])?(Z|NH?|K|R|O|V)*', symbol)
     if prefix is None:
         return symbol
     rest = symbol[prefix.end():]
