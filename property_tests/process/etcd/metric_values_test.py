@@ -85,6 +85,10 @@ DIFFERENCES = [
                both_or_neither, 'writes are batched'),
     Difference('etcd_debugging_server_watch_send_loop', both_or_neither, 'responses are batched'),
     Difference('etcd_network_peer_(round_trip|sent_failures)', anything, 'depends on when members probe and send'),
+    Difference(r'etcd_network_active_peers.*Remote="learner"', lambda ours, theirs: (ours, theirs) == (0, 1),
+               'etcd still counts a removed member as active, unless a connection to it has failed first', 'remove_member'),
+    Difference(r'etcd_network_disconnected_peers_total.*Remote="learner"', lambda ours, theirs: (ours, theirs) == (1, 0),
+               'etcd counts no disconnection in that case', 'remove_member'),
     Difference('etcd_server_(slow_apply|slow_read_indexes|heartbeat_send_failures)', anything, 'depends on the load of the machine'),
     Difference('promhttp_metric_handler_requests_total', anything, 'this test polls'),
 ]
