@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kJwtOptions[] = {"sign-method", "priv-key", "pub-key", "ttl"};
 
-tl::unexpected<Refusal> bad_auth(const std::string& why) {
+std::unexpected<Refusal> bad_auth(const std::string& why) {
   return refuse(ExitCode::failed, std::string(etcd::kInvalidAuthOptions) + ": " + why);
 }
 
@@ -38,7 +38,7 @@ Parsed<std::shared_ptr<const etcd::TokenProvider>> read_jwt(const etcd::TokenOpt
   }
   for (const bool is_private : {true, false}) {
     Parsed<etcd::JwtKeyFile> file = read_key_file(token_options.get(is_private ? "priv-key" : "pub-key"));
-    if (!file) return tl::unexpected(file.error());
+    if (!file) return std::unexpected(file.error());
     (is_private ? options.private_key : options.public_key) = std::move(*file);
   }
   for (const auto& [name, value] : token_options.values) {
@@ -79,7 +79,7 @@ Parsed<etcd::AuthConfig> read_auth(const Settings& settings, std::vector<std::st
   if (ttl > 0) auth.token_ttl = std::chrono::seconds(ttl);
   auth.has_users_of_certificates = parse_boolean(settings.get("client-cert-auth")).value_or(false);
   Parsed<std::shared_ptr<const etcd::TokenProvider>> tokens = read_tokens(settings.get("auth-token"), warnings);
-  if (!tokens) return tl::unexpected(tokens.error());
+  if (!tokens) return std::unexpected(tokens.error());
   auth.tokens = std::move(*tokens);
   return auth;
 }

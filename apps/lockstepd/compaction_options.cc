@@ -14,7 +14,7 @@ namespace {
 
 using Mode = etcd::AutoCompaction::Mode;
 
-tl::unexpected<Refusal> cannot_compact(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
+std::unexpected<Refusal> cannot_compact(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
 // Like Go's strconv.Atoi, without negative numbers. Unlike other numeric flags, it accepts decimal digits only.
 std::optional<std::int64_t> parse_atoi(std::string_view text) {

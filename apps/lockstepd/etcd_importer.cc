@@ -42,7 +42,7 @@ Options options_of(const Settings& settings, const Host& host) {
   return std::move(*options);
 }
 
-tl::unexpected<base::Error> cannot_import(const Options& options, const base::Error& error) {
+std::unexpected<base::Error> cannot_import(const Options& options, const base::Error& error) {
   return base::fail(error.code, "cannot import etcd's data directory " + options.data_directory + ": " + error.detail);
 }
 

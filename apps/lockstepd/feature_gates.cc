@@ -72,7 +72,7 @@ std::string read_gates(std::string_view text, Named& named) {
   return "";
 }
 
-tl::unexpected<Refusal> refused_gate(std::string text) { return refuse(ExitCode::failed, "--feature-gates: " + std::move(text)); }
+std::unexpected<Refusal> refused_gate(std::string text) { return refuse(ExitCode::failed, "--feature-gates: " + std::move(text)); }
 
 }  // namespace
 

@@ -19,7 +19,7 @@ Parsed<bool> fill_store(const Settings& settings, Options& options) {
   // Each new leader resets the leases without checkpoints, so renewals could keep long leases from ever expiring.
   const std::string defaults = boolean_of(settings, "flight-recorder-renew") ? "LeaseCheckpoint=true," : "";
   const Parsed<FeatureGates> gates = parse_feature_gates(defaults + std::string(settings.get("feature-gates")));
-  if (!gates) return tl::unexpected(gates.error());
+  if (!gates) return std::unexpected(gates.error());
   config.lease_checkpoint = gates->lease_checkpoint;
   config.initial_corrupt_check = gates->initial_corrupt_check;
   config.compact_hash_check = gates->compact_hash_check;
@@ -31,7 +31,7 @@ Parsed<bool> fill_store(const Settings& settings, Options& options) {
   const base::Duration compaction_pause = duration_of(settings, "compaction-sleep-interval");
   if (compaction_pause > base::Duration(0)) config.compaction_sleep_interval = compaction_pause;
   const Parsed<etcd::AutoCompaction> auto_compaction = read_auto_compaction(settings);
-  if (!auto_compaction) return tl::unexpected(auto_compaction.error());
+  if (!auto_compaction) return std::unexpected(auto_compaction.error());
   config.auto_compaction = *auto_compaction;
   constexpr base::Duration kProgressIntervalMin = std::chrono::milliseconds(100);
   const base::Duration progress_interval = duration_of(settings, "watch-progress-notify-interval");
@@ -57,13 +57,13 @@ Parsed<Options> make_options(const Settings& settings, const std::string& defaul
   if (filled) filled = fill_store(settings, options);
   if (filled) filled = fill_checks(settings, options.config);
   if (filled) filled = read_process(settings, options, options.config);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   Parsed<etcd::AuthConfig> auth = read_auth(settings, options.warnings);
-  if (!auth) return tl::unexpected(auth.error());
+  if (!auth) return std::unexpected(auth.error());
   options.config.auth = std::move(*auth);
   filled = read_connections(settings, options, options.config);
   if (filled) filled = read_standby(settings, options);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   return options;
 }
 

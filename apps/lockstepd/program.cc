@@ -257,7 +257,7 @@ std::string EtcdProgram::version_text() const {
 
 Parsed<Member> EtcdProgram::make_member(const Settings& settings, const Host& host, bool is_replay) const {
   const Parsed<Options> options = make_valid_options(settings, host, is_replay);
-  if (!options) return tl::unexpected(options.error());
+  if (!options) return std::unexpected(options.error());
   Member member{static_cast<const ProcessOptions&>(*options), static_cast<const node::Config&>(options->config), {}};
   etcd::ServerConfig own = options->config;
   own.warning_without_authentication = hosting::no_authentication_warning(member).value_or("");

@@ -206,7 +206,7 @@ std::vector<std::string> company_of(std::string_view flag) {
 Parsed<Options> read(const std::vector<std::string>& arguments, const std::vector<std::string>& environment) {
   Parsed<Settings> settings = parse_arguments(program(), arguments);
   if (settings) settings = add_environment(std::move(*settings), environment);
-  if (!settings) return tl::unexpected(settings.error());
+  if (!settings) return std::unexpected(settings.error());
   return make_options(*settings, "");
 }
 

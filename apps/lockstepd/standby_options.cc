@@ -30,7 +30,7 @@ Parsed<bool> read_standby(const Settings& settings, Options& options) {
   tls.trusted_ca_file = settings.get("standby-cacert");
   Parsed<std::vector<io::Address>> source =
       read_endpoints(settings, "standby-source", tls.dialling.is_given() || !tls.trusted_ca_file.empty());
-  if (!source) return tl::unexpected(source.error());
+  if (!source) return std::unexpected(source.error());
   for (io::Address& address : *source) {
     if (address.security != io::Security::none) address.security = io::Security::upstream;
   }

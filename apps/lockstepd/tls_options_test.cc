@@ -10,7 +10,7 @@ namespace {
 
 Parsed<Options> options_of(const std::vector<std::string>& arguments) {
   Parsed<Settings> settings = parse_arguments(program(), arguments);
-  if (!settings) return tl::unexpected(settings.error());
+  if (!settings) return std::unexpected(settings.error());
   return make_options(*settings, "");
 }
 

@@ -14,7 +14,7 @@ Parsed<node::Config> insight(const std::vector<std::string>& arguments, io::Leve
   const Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
   node::Config config;
-  if (const Parsed<bool> filled = fill_insight(*settings, level, config); !filled) return tl::unexpected(filled.error());
+  if (const Parsed<bool> filled = fill_insight(*settings, level, config); !filled) return std::unexpected(filled.error());
   return config;
 }
 

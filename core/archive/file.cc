@@ -154,7 +154,7 @@ base::Result<FileReader> FileReader::open(io::Disk& disk, const FileName& name) 
   return reader;
 }
 
-tl::unexpected<base::Error> FileReader::damaged(const std::string& what) const {
+std::unexpected<base::Error> FileReader::damaged(const std::string& what) const {
   return base::fail(base::Code::damaged, "the file " + to_text(name_) + " " + what);
 }
 

@@ -117,7 +117,7 @@ class FileReader {
   base::Result<bool> read_record(std::string& record);
   base::Result<Summary> read_trailer(std::uint64_t offset, std::optional<std::uint64_t> checksum);
   base::Status read(std::uint64_t offset, std::uint64_t size, std::string& into);
-  tl::unexpected<base::Error> damaged(const std::string& what) const;
+  std::unexpected<base::Error> damaged(const std::string& what) const;
 
   FileName name_;
   std::unique_ptr<io::PageFile> file_;

@@ -9,18 +9,18 @@ namespace archive::inline lockstep_internal {
 
 namespace {
 
-tl::unexpected<base::Error> stopped_at(base::LogIndex last, base::Code code, const std::string& why) {
+std::unexpected<base::Error> stopped_at(base::LogIndex last, base::Code code, const std::string& why) {
   return base::fail(code, why + "; the last point before it that can be restored is --index " + to_text(last));
 }
 
 // The errors of the temporary store, and an interruption, say nothing about the archive's points.
-tl::unexpected<base::Error> explained(const Replay& replay, const base::Error& error) {
+std::unexpected<base::Error> explained(const Replay& replay, const base::Error& error) {
   if (error.code != base::Code::damaged && error.code != base::Code::invalid) return base::fail(error);
   if (replay.has_diverged() && replay.doubt()) return base::fail(error);
   return stopped_at(replay.has_diverged() ? replay.verified() : replay.index(), error.code, error.detail);
 }
 
-tl::unexpected<base::Error> unreachable(const Extent& extent) { return stopped_at(extent.last, base::Code::not_found, extent.reason); }
+std::unexpected<base::Error> unreachable(const Extent& extent) { return stopped_at(extent.last, base::Code::not_found, extent.reason); }
 
 // Whether an earlier base that is not in doubt leads to `index`, with the same build.
 bool has_trusted_substitute(const History& history, const File& doubted, base::LogIndex index) {

@@ -29,11 +29,11 @@ base::Status for_each_piece(io::Disk& archive, const File& base, const std::func
   }
 }
 
-tl::unexpected<base::Error> scratch_error(const base::Error& error) {
+std::unexpected<base::Error> scratch_error(const base::Error& error) {
   return base::fail(error.code, "the temporary store has failed: " + error.detail);
 }
 
-tl::unexpected<base::Error> interrupted() { return base::fail(base::Code::unavailable, "interrupted"); }
+std::unexpected<base::Error> interrupted() { return base::fail(base::Code::unavailable, "interrupted"); }
 
 }  // namespace
 

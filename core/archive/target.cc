@@ -61,7 +61,7 @@ std::string doubt_about_newest(io::Disk& archive, const std::vector<History>& hi
   return doubt_about(archive, histories, newest);
 }
 
-tl::unexpected<base::Error> needs_history(const std::vector<History>& histories, std::string why) {
+std::unexpected<base::Error> needs_history(const std::vector<History>& histories, std::string why) {
   why += "; choose with --history among:";
   for (const History& history : histories) why += "\n  " + history_text(history);
   return base::fail(base::Code::not_found, why);

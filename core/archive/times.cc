@@ -69,11 +69,11 @@ base::Status read_reports(io::Disk& archive, TimeSearch& search) {
   return {};
 }
 
-tl::unexpected<base::Error> ambiguous(base::WallTime time, const std::string& why) {
+std::unexpected<base::Error> ambiguous(base::WallTime time, const std::string& why) {
   return base::fail(base::Code::not_found, node::wall_time_text(time) + " is ambiguous" + why);
 }
 
-tl::unexpected<base::Error> incomplete(const TimeSearch& search) {
+std::unexpected<base::Error> incomplete(const TimeSearch& search) {
   const base::LogIndex index(search.before.index());
   const std::string known = "--index " + to_text(index) + revision_text(search.before.revision());
   const std::string since = search.complete_until == base::WallTime() ? "" : " after " + node::wall_time_text(search.complete_until);

@@ -5,9 +5,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 
 namespace base::inline lockstep_internal {
@@ -36,19 +36,16 @@ struct Error {
 std::string to_text(const Error& error);
 
 template <typename T>
-class [[nodiscard]] Result : public tl::expected<T, Error> {  // a class, since an alias cannot carry [[nodiscard]]
- public:
-  using tl::expected<T, Error>::expected;
-};
+using Result = std::expected<T, Error>;
 
 using Status = Result<void>;
 
 // `return base::fail(Code::damaged, "…")` from any function that returns a Result.
-inline tl::unexpected<Error> fail(Code code, std::string detail) {
-  return tl::unexpected<Error>(Error{code, std::move(detail)});
+inline std::unexpected<Error> fail(Code code, std::string detail) {
+  return std::unexpected<Error>(Error{code, std::move(detail)});
 }
 
 // Passes an error on unchanged: `if (!r) return base::fail(r.error());`
-inline tl::unexpected<Error> fail(Error error) { return tl::unexpected<Error>(std::move(error)); }
+inline std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
 
 }  // namespace base

@@ -27,3 +27,19 @@ TEST_CASE("trimmed removes the given characters from both ends") {
   CHECK(base::trimmed(" \ta ", " ") == "\ta");
   CHECK(base::trimmed(" \n ").empty());
 }
+
+TEST_CASE("bytes survive their hexadecimal form, and other text is refused") {
+  CHECK_EQ(base::to_hex(std::string_view("\0\xff" "A", 3)), "00ff41");
+  CHECK(base::from_hex("00Ff41") == std::string("\0\xff" "A", 3));
+  CHECK(base::from_hex("") == "");
+  for (const std::string_view text : {"0", "0g", "-1", "+1", " 1", "0x"}) CHECK_FALSE(base::from_hex(text));
+}
+
+TEST_CASE("split keeps empty parts, and joined restores the text") {
+  using Parts = std::vector<std::string_view>;
+  CHECK(base::split(",a,,b,", ',') == Parts{"", "a", "", "b", ""});
+  CHECK(base::split("", ',').empty());
+  CHECK(base::split_nonempty(",a,,b,", ',') == Parts{"a", "b"});
+  CHECK_EQ(base::joined(std::vector<std::string>{"", "a", "", "b", ""}, ","), ",a,,b,");
+  CHECK_EQ(base::joined({}), "");
+}

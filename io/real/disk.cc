@@ -41,7 +41,7 @@ void RealDisk::rest(base::Duration time) {
   if (!is_abandoned_) std::this_thread::sleep_for(time);
 }
 
-tl::unexpected<base::Error> RealDisk::failed(const char* operation, const std::string& path) const {
+std::unexpected<base::Error> RealDisk::failed(const char* operation, const std::string& path) const {
   base::Error error = error_of(errno, std::string(operation) + " " + path);
   if (error.code == base::Code::overloaded && is_abandoned_) error.code = base::Code::io;  // or a job would go on waiting
   return base::fail(std::move(error));

@@ -41,7 +41,7 @@ class RealDisk final : public io::Disk {
  private:
   base::Result<File> open_file(std::string_view path, int flags);
   // What a call that opens, or changes names, ends with.
-  tl::unexpected<base::Error> failed(const char* operation, const std::string& path) const;
+  std::unexpected<base::Error> failed(const char* operation, const std::string& path) const;
 
   const DataDirectory& directory_;
   HeldDirectories directories_;

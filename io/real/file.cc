@@ -35,7 +35,7 @@ File::File(Descriptor descriptor, std::string path, std::shared_ptr<SyncFate> fa
   ASSERT(descriptor_.is_open());
 }
 
-tl::unexpected<base::Error> File::failed(const char* operation) const {
+std::unexpected<base::Error> File::failed(const char* operation) const {
   base::Error error = error_of(errno, std::string(operation) + " " + path_);
   if (error.code == base::Code::overloaded) error.code = base::Code::io;  // it has waited long enough
   return base::fail(std::move(error));

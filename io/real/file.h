@@ -42,7 +42,7 @@ class File {
   ssize_t read_from_memory(std::uint64_t offset, std::span<std::byte> into);
   // As pread(), and notes whether it waited.
   ssize_t read_some(std::uint64_t offset, std::span<std::byte> into);
-  tl::unexpected<base::Error> failed(const char* operation) const;
+  std::unexpected<base::Error> failed(const char* operation) const;
   // After a call that failed: whether the same one is worth another try, perhaps after a rest. `rest_count`: of one read or write.
   static bool is_worth_another_try(int& rest_count);
 

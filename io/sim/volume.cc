@@ -22,7 +22,7 @@ base::Status check_path(std::string_view path) {
   return {};
 }
 
-tl::unexpected<base::Error> no_such(std::string_view path) {
+std::unexpected<base::Error> no_such(std::string_view path) {
   return base::fail(base::Code::not_found, std::string(path) + ": no such file or directory");
 }
 }  // namespace

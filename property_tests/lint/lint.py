@@ -57,9 +57,9 @@ def check_texts(root: str, paths: list[str]) -> list[str]:
 
 def clang_format(root: str, paths: list[str], *options: str) -> list[str]:
     # Another version would want other line breaks.
-    program = shutil.which('clang-format-14')
+    program = shutil.which('clang-format-22')
     if program is None:
-        raise Missing('clang-format-14')
+        raise Missing('clang-format-22')
     return run([program, *options, *paths], root) if paths else []
 
 
@@ -138,7 +138,7 @@ def main() -> int:
         elif cpp:
             findings = compile_check(root, os.path.realpath(build), cpp)
     else:
-        if options.fix and shutil.which('clang-format-14'):  # otherwise check_format() reports it
+        if options.fix and shutil.which('clang-format-22'):  # otherwise check_format() reports it
             clang_format(root, cpp, '-i')
         findings = check_texts(root, [path for path in paths if path.endswith(TEXTS)])
         for check, of in ((check_format, cpp), (check_python, python), (check_types, python)):

@@ -30,7 +30,7 @@ Cursor::Cursor(Source& source, const Space& space, std::uint64_t root, PageSet* 
 Cursor::Cursor(std::string page, const Space& space)
     : inline_(std::make_unique<MemorySource>(std::move(page))), space_(space), headers_(*inline_), data_(*inline_) {}
 
-tl::unexpected<base::Error> Cursor::damaged(const Level& level, const std::string& what) const {
+std::unexpected<base::Error> Cursor::damaged(const Level& level, const std::string& what) const {
   const std::string place = inline_ != nullptr ? "an inline bucket" : "page " + std::to_string(level.page);
   return base::fail(base::Code::damaged, place + " " + what);
 }

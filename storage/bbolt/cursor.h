@@ -77,7 +77,7 @@ class Cursor {
   base::Result<BranchElement> read_branch(const Level& branch, std::uint32_t index, std::string& key);
   base::Result<std::string_view> read(const Level& level, std::uint64_t offset, std::size_t size);
   base::Status check_order(const Level& leaf, std::string_view key);
-  tl::unexpected<base::Error> damaged(const Level& level, const std::string& what) const;
+  std::unexpected<base::Error> damaged(const Level& level, const std::string& what) const;
 
   std::unique_ptr<MemorySource> inline_;  // null except for an inline bucket
   Space space_;

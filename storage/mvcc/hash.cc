@@ -13,10 +13,10 @@ namespace mvcc::inline lockstep_internal {
 HashScan::HashScan(const Store& store, sqlite::Backend& backend, std::int64_t requested)
     : store_(store), backend_(backend), requested_(requested) {}
 
-tl::expected<void, RevisionError> HashScan::prepare_slice() {
+std::expected<void, RevisionError> HashScan::prepare_slice() {
   if (begun_count_ > 0 && compacted_ == store_.compacted()) return {};
-  const tl::expected<Revision, RevisionError> revision = store_.readable(requested_, store_.current());
-  if (!revision) return tl::unexpected(revision.error());
+  const std::expected<Revision, RevisionError> revision = store_.readable(requested_, store_.current());
+  if (!revision) return std::unexpected(revision.error());
   begin(*revision, store_.compacted());
   return {};
 }

@@ -36,7 +36,7 @@ class HashScan {
   HashScan(const Store& store, sqlite::Backend& backend, std::int64_t requested);
 
   // Between entries; an error: the revision cannot be read, or not any more.
-  tl::expected<void, RevisionError> prepare_slice();
+  std::expected<void, RevisionError> prepare_slice();
   // After prepare_slice(). True: that was the last one. An error is the disk's, and final.
   base::Result<bool> run_slice(const HashBudget& budget);
 

@@ -118,7 +118,7 @@ TEST_CASE("a compaction during a scan makes it begin again, or end") {
   compact_at(test, 8);
   test.finish_compaction();
   put(test, "a", "more");
-  CHECK(old.prepare_slice() == tl::unexpected(RevisionError::compacted));
+  CHECK(old.prepare_slice() == std::unexpected(RevisionError::compacted));
   REQUIRE(newest.prepare_slice().has_value());
   while (!*newest.run_slice({3, 1U << 20U})) REQUIRE(newest.prepare_slice().has_value());
   CHECK_EQ(newest.result().hash, hash_of(test).hash);

@@ -26,11 +26,11 @@ void Store::adopt(Loaded loaded) {
   check_invariants();
 }
 
-tl::expected<Revision, RevisionError> Store::readable(std::int64_t requested, Revision newest) const {
+std::expected<Revision, RevisionError> Store::readable(std::int64_t requested, Revision newest) const {
   if (requested <= 0) return newest;
   const Revision revision = revision_from(requested);
-  if (revision > newest) return tl::unexpected(RevisionError::future);
-  if (revision < compacted()) return tl::unexpected(RevisionError::compacted);
+  if (revision > newest) return std::unexpected(RevisionError::future);
+  if (revision < compacted()) return std::unexpected(RevisionError::compacted);
   return revision;
 }
 
@@ -116,13 +116,13 @@ std::uint64_t Store::erase(const KeyRange& range) {
   return count;
 }
 
-tl::expected<void, RevisionError> Store::compact(std::int64_t requested) {
+std::expected<void, RevisionError> Store::compact(std::int64_t requested) {
   ASSERT(entry_is_open_);
   ASSERT(pending_.empty());
-  if (requested < 0) return tl::unexpected(RevisionError::compacted);
+  if (requested < 0) return std::unexpected(RevisionError::compacted);
   const Revision revision = revision_from(requested);
-  if (revision <= compacted()) return tl::unexpected(RevisionError::compacted);
-  if (revision > current_) return tl::unexpected(RevisionError::future);
+  if (revision <= compacted()) return std::unexpected(RevisionError::compacted);
+  if (revision > current_) return std::unexpected(RevisionError::future);
   sqlite::Row row = make_compacted_row(revision);
   const base::Hash128 replaced = compacted_row_;
   compacted_row_ = sqlite::hash(row);

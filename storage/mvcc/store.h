@@ -10,10 +10,10 @@
 
 #include <cstdint>
 #include <deque>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
@@ -93,7 +93,7 @@ class Store {
   Revision newest() const { return sub_ == SubRevision() ? current_ : current_.next(); }
 
   // The revision that a request names: 0 or less is the newest that its reader sees, which is current(), or newest() within an entry.
-  tl::expected<Revision, RevisionError> readable(std::int64_t requested, Revision newest) const;
+  std::expected<Revision, RevisionError> readable(std::int64_t requested, Revision newest) const;
 
   // Appends at most `limit` keys of the range as they stood at `at`, in key order, and returns how many there
   // are in all. Requires: `at` is readable.
@@ -128,7 +128,7 @@ class Store {
   // Forgets history below a revision, as the only change of its entry; `requested` is the client's number. Readers
   // find nothing below it at once; the rows go slice by slice. Refused when that was compacted before (nothing is
   // below 0, which can be compacted once), or when it is in the future.
-  tl::expected<void, RevisionError> compact(std::int64_t requested);
+  std::expected<void, RevisionError> compact(std::int64_t requested);
   // From here on readers see the changes. Without any the revision stays.
   void end_entry();
   // The same of an entry of any size, `rows_max` rows at a time. False: it is still open, and nobody sees it yet; to be called again, on a

@@ -23,7 +23,7 @@ void write_record_header(base::ByteWriter& out, RecordKind kind, std::uint64_t b
   out.u32(static_cast<std::uint32_t>(body_bytes));
 }
 
-tl::unexpected<base::Error> malformed(std::string_view what) {
+std::unexpected<base::Error> malformed(std::string_view what) {
   return base::fail(base::Code::damaged, "a batch with a valid checksum contains " + std::string(what));
 }
 

@@ -117,11 +117,11 @@ base::Result<SegmentHeader> decode_header(std::string_view sector) {
   return header;
 }
 
-tl::unexpected<base::Error> damaged(std::string_view path, std::uint64_t offset, std::string_view detail) {
+std::unexpected<base::Error> damaged(std::string_view path, std::uint64_t offset, std::string_view detail) {
   return damaged(std::string(path) + " at offset " + std::to_string(offset), detail);
 }
 
-tl::unexpected<base::Error> damaged(std::string_view path, std::string_view detail) {
+std::unexpected<base::Error> damaged(std::string_view path, std::string_view detail) {
   std::string text(path);
   text.append(": ").append(detail);
   text.append(

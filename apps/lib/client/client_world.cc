@@ -27,7 +27,7 @@ namespace client::inline lockstep_internal {
 namespace {
 
 class NoDisk final : public io::Disk {
-  static tl::unexpected<base::Error> refuse() { return base::fail(base::Code::invalid, "a client has no disk"); }
+  static std::unexpected<base::Error> refuse() { return base::fail(base::Code::invalid, "a client has no disk"); }
   base::Result<std::unique_ptr<io::LogFile>> open_log_file(std::string_view /*path*/) override { return refuse(); }
   base::Result<std::unique_ptr<io::PageFile>> open_page_file(std::string_view /*path*/, io::Open /*mode*/) override { return refuse(); }
   base::Status create_directory(std::string_view /*path*/) override { return refuse(); }

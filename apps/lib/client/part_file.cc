@@ -17,7 +17,7 @@ using io::real::Descriptor;
 
 constexpr mode_t kOwnerOnly = 0600;
 
-tl::unexpected<base::Error> system_error(std::string_view what, const std::string& path) {
+std::unexpected<base::Error> system_error(std::string_view what, const std::string& path) {
   return base::fail(base::Code::io, "could not " + std::string(what) + " " + path + " (" + std::strerror(errno) + ")");
 }
 

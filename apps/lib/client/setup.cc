@@ -13,7 +13,7 @@ namespace client::inline lockstep_internal {
 
 namespace {
 
-tl::unexpected<base::Error> bad_option(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
+std::unexpected<base::Error> bad_option(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
 
 base::Result<std::vector<io::Address>> read_endpoints(const lockstep::Client::Options& options, Verification verification) {
   if (options.endpoints.empty()) return bad_option("the client has no endpoints; give at least one, such as http://localhost:2379");

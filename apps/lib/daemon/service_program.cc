@@ -217,21 +217,21 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   Parsed<bool> filled = read_member(settings, host.address, is_replay, member.options, member.config);
   if (filled) filled = read_process(settings, member.options, member.config);
   if (filled) filled = read_connections(settings, member.options, member.config);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   use_memory_of(host.memory_bytes, member.options, member.config);
   if (const base::Status valid = node::validate(member.config, service::Options::default_tuning()); !valid) {
     return refuse(ExitCode::failed, valid.error().detail);
   }
   Parsed<std::vector<std::string>> admins = read_admins(settings, member, has_authenticator_);
-  if (!admins) return tl::unexpected(admins.error());
+  if (!admins) return std::unexpected(admins.error());
   const Parsed<bool> has_ui_rows = read_row_access(settings, "enable-ui-rows", member.config, !admins->empty(), has_authenticator_);
-  if (!has_ui_rows) return tl::unexpected(has_ui_rows.error());
+  if (!has_ui_rows) return std::unexpected(has_ui_rows.error());
   const Parsed<bool> has_edits = read_row_access(settings, "enable-edit", member.config, !admins->empty(), has_authenticator_);
-  if (!has_edits) return tl::unexpected(has_edits.error());
+  if (!has_edits) return std::unexpected(has_edits.error());
   if (!are_variables_set_) filled = set_variables(own_flags_, settings);
   // A replay has neither the secrets nor the files, and calls no function that needs them.
   if (filled && !is_replay) filled = check_service(settings);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   if (!are_variables_set_) are_variables_set_ = !is_replay;
   const base::Duration handler_timeout = duration_of(settings, "handler-timeout");
   if (handler_timeout != base::Duration() && handler_timeout < std::chrono::milliseconds(100)) {

@@ -25,7 +25,7 @@ const ServiceProgram kQueued("queued", "jobs.Queue", 3, nullptr);
 
 Parsed<Member> member_of(const Texts& arguments) {
   const Parsed<Settings> settings = parse_arguments(kQueued, arguments);
-  if (!settings) return tl::unexpected(settings.error());
+  if (!settings) return std::unexpected(settings.error());
   return kQueued.make_member(*settings, {"10.0.0.7", 0}, false);
 }
 

@@ -58,7 +58,7 @@ class OwnPaths {
   std::vector<fs::path> paths_;
 };
 
-tl::unexpected<base::Error> holds_foreign(const Program& program, const fs::path& entry, const std::string& path, const std::string& why) {
+std::unexpected<base::Error> holds_foreign(const Program& program, const fs::path& entry, const std::string& path, const std::string& why) {
   return base::fail(base::Code::invalid, "data directory " + path + " contains \"" + entry.filename().string() + "\" but no " +
                                              program.name() + " WAL" + why + "; set --data-dir to an empty directory");
 }
@@ -79,7 +79,7 @@ base::Status check_new_entry(const Program& program, const fs::path& entry, cons
   return holds_foreign(program, entry, path, "");
 }
 
-tl::unexpected<base::Error> belongs_to(const Program& program, const std::string& path, const std::string& owner) {
+std::unexpected<base::Error> belongs_to(const Program& program, const std::string& path, const std::string& owner) {
   return base::fail(base::Code::invalid, "data directory " + path + " belongs to " + owner + ", but " + program.name() + " serves " +
                                              (program.is_etcd() ? "etcd's API" : program.service()) + "; choose another with --data-dir");
 }

@@ -32,7 +32,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kLogName = "wal";
 
-tl::unexpected<base::Error> refused(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
+std::unexpected<base::Error> refused(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
 
 // The contents of a directory, ignoring the names in volume_names.h.
 struct Content {
@@ -75,7 +75,7 @@ bool is_link_loop(const fs::path& link) {
 
 // A member creates its WAL before its store. So the WAL is elsewhere, or its disk is not mounted. A new WAL would make this a different
 // member.
-tl::unexpected<base::Error> missing_in(const std::string& place, const std::string& data_directory) {
+std::unexpected<base::Error> missing_in(const std::string& place, const std::string& data_directory) {
   return refused("the WAL of this member is missing: there is none in " + place + ", but there is a store in " + data_directory +
                  "; mount the WAL's disk, or set --wal-dir to its directory");
 }
@@ -96,7 +96,7 @@ base::Result<io::real::Descriptor> lock(const std::string& directory) {
   return descriptor;
 }
 
-tl::unexpected<base::Error> cannot_use(const std::string& what, const std::error_code& error) {
+std::unexpected<base::Error> cannot_use(const std::string& what, const std::error_code& error) {
   return base::fail(base::Code::io, "--wal-dir: " + what + ": " + error.message() + "; choose another directory, or remove the flag");
 }
 

@@ -42,7 +42,7 @@ base::Result<Database> Database::create(const std::string& path) {
   return database;
 }
 
-tl::unexpected<base::Error> Database::failure(int result) const {
+std::unexpected<base::Error> Database::failure(int result) const {
   const int error_number = result == SQLITE_FULL ? ENOSPC : result == SQLITE_IOERR ? sqlite3_system_errno(connection_.get()) : 0;
   const std::string reason = error_number != 0 ? io::real::reason_text(error_number) : sqlite3_errmsg(connection_.get());
   if (path_.empty()) return base::fail(temporary_file_error(reason));

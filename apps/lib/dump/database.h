@@ -35,7 +35,7 @@ class Database {
 
  private:
   explicit Database(std::string path) : path_(std::move(path)) {}
-  tl::unexpected<base::Error> failure(int result) const;
+  std::unexpected<base::Error> failure(int result) const;
 
   std::string path_;
   std::unique_ptr<sqlite3, sqlite::CloseConnection> connection_;

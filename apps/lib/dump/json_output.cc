@@ -14,7 +14,7 @@ namespace hosting::dump::inline lockstep_internal {
 
 namespace {
 
-tl::unexpected<base::Error> stdout_failure() {
+std::unexpected<base::Error> stdout_failure() {
   const int error_number = errno;
   return base::fail(error_number == EPIPE ? base::Code::unavailable : base::Code::io,
                     "the output is incomplete: " + io::real::reason_text(error_number));

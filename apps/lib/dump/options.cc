@@ -38,7 +38,7 @@ std::string given_or_inherited(const runs::Flags& flags, std::string_view name) 
   return flags.is_given(name) || value == nullptr ? flags.text(name) : value;
 }
 
-tl::unexpected<base::Error> unknown_table(const std::string& name, const std::vector<service::TableInfo>& catalog) {
+std::unexpected<base::Error> unknown_table(const std::string& name, const std::vector<service::TableInfo>& catalog) {
   std::string names;
   for (const service::TableInfo& table : catalog) names.append(names.empty() ? "" : ", ").append(table.name);
   return runs::usage_error("this build has no table \"" + name + "\"; it has " + names);

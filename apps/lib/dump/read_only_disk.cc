@@ -26,7 +26,7 @@ class AbsentFile final : public io::PageFile {
 
 }  // namespace
 
-tl::unexpected<base::Error> ReadOnlyDisk::refuse(std::string_view path) {
+std::unexpected<base::Error> ReadOnlyDisk::refuse(std::string_view path) {
   return base::fail(base::Code::io, std::string(path) + " is open only for reading");
 }
 

@@ -31,7 +31,7 @@ class ReadOnlyDisk final : public io::Disk {
   base::Status remove(std::string_view path) override { return refuse(path); }
 
  private:
-  static tl::unexpected<base::Error> refuse(std::string_view path);
+  static std::unexpected<base::Error> refuse(std::string_view path);
   std::string whole_path(std::string_view path) const { return directory_.path() + "/" + std::string(path); }
 
   const io::real::DataDirectory& directory_;

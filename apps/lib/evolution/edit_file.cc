@@ -23,7 +23,7 @@ constexpr std::size_t kEditLinesMax = 1000;
 
 using JsonMembers = std::map<std::string, node::JsonValue>;
 
-tl::unexpected<base::Error> bad_line(std::string why) { return base::fail(base::Code::invalid, std::move(why)); }
+std::unexpected<base::Error> bad_line(std::string why) { return base::fail(base::Code::invalid, std::move(why)); }
 
 // Returns the object at the front of the text.
 base::Result<std::string_view> first_object(std::string_view text) {

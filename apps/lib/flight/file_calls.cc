@@ -14,7 +14,7 @@
 
 namespace flight::inline lockstep_internal {
 
-tl::unexpected<base::Error> system_failure(const std::string& what) { return base::fail(io::real::error_of(errno, what)); }
+std::unexpected<base::Error> system_failure(const std::string& what) { return base::fail(io::real::error_of(errno, what)); }
 
 base::Result<Descriptor> open_file(const std::string& path, int flags) {
   Descriptor file(::open(path.c_str(), flags | O_CLOEXEC, io::real::kFileMode));

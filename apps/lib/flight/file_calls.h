@@ -41,6 +41,6 @@ std::uint64_t free_bytes_at(const std::string& path);
 void remove_tree(const std::string& path);
 
 // Returns an error for `what` with the reason from errno.
-tl::unexpected<base::Error> system_failure(const std::string& what);
+std::unexpected<base::Error> system_failure(const std::string& what);
 
 }  // namespace flight

@@ -44,7 +44,7 @@ Parsed<Settings> settings_of(const Program& program, const flight::Head& head) {
 
 Host host_of(const flight::Head& head) { return {head.default_host, head.machine_memory_bytes}; }
 
-tl::unexpected<base::Error> unusable_recording(const Refusal& why) {
+std::unexpected<base::Error> unusable_recording(const Refusal& why) {
   return base::fail(base::Code::invalid, "this build does not accept the recorded flags: " + why.text);
 }
 

@@ -13,6 +13,6 @@ flight::Head head_of(const Settings& settings, const Host& host);
 Parsed<Settings> settings_of(const Program& program, const flight::Head& head);
 Host host_of(const flight::Head& head);
 // The error for recorded settings that this build rejects.
-tl::unexpected<base::Error> unusable_recording(const Refusal& why);
+std::unexpected<base::Error> unusable_recording(const Refusal& why);
 
 }  // namespace hosting

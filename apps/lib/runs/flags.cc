@@ -22,7 +22,7 @@ const Flag* find_flag(std::string_view argument, std::span<const Flag> known) {
   return is_meant(kHelp) ? &kHelp : nullptr;
 }
 
-tl::unexpected<base::Error> unknown_flag(const std::string& typed, std::span<const Flag> known) {
+std::unexpected<base::Error> unknown_flag(const std::string& typed, std::span<const Flag> known) {
   std::vector<std::string> names{"--help"};
   for (const Flag& flag : known) names.push_back("--" + std::string(flag.name));
   return usage_error("unknown flag: " + typed + suggestion(typed, names));
@@ -105,7 +105,7 @@ std::string Flags::text(std::string_view name) const {
   return value == nullptr ? "" : value->text;
 }
 
-tl::unexpected<base::Error> bad_value(const Flags::Value& value, std::string_view expected) {
+std::unexpected<base::Error> bad_value(const Flags::Value& value, std::string_view expected) {
   return usage_error("--" + value.name + " takes " + std::string(expected) + ", not `" + value.text + "`");
 }
 

@@ -49,9 +49,9 @@ class Flags {
   std::vector<Value> values_;
 };
 
-inline tl::unexpected<base::Error> usage_error(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
+inline std::unexpected<base::Error> usage_error(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
 // "--jobs takes a number from 1 to 256, not `many`"
-tl::unexpected<base::Error> bad_value(const Flags::Value& value, std::string_view expected);
+std::unexpected<base::Error> bad_value(const Flags::Value& value, std::string_view expected);
 // "; did you mean `sim`?" if one of `names` is close to `typed`, or else an empty string.
 std::string suggestion(std::string_view typed, const std::vector<std::string>& names);
 

@@ -139,7 +139,7 @@ std::vector<std::string> Settings::list(std::string_view flag) const {
 
 Parsed<Settings> parse_arguments(const Program& program, std::span<const std::string> arguments) {
   const Parsed<Normalised> normalised = normalise(program, arguments);
-  if (!normalised) return tl::unexpected(normalised.error());
+  if (!normalised) return std::unexpected(normalised.error());
   Settings settings(program);
   settings.warnings = normalised->warnings;
   if (normalised->wants_help) {
@@ -147,14 +147,14 @@ Parsed<Settings> parse_arguments(const Program& program, std::span<const std::st
     return settings;
   }
   Parsed<std::vector<std::pair<const Flag*, std::string>>> values = run_cxxopts(program, normalised->arguments);
-  if (!values) return tl::unexpected(values.error());
+  if (!values) return std::unexpected(values.error());
   const bool has_file =
       std::any_of(values->begin(), values->end(), [](const auto& one) { return one.first->name == "config-file" && !one.second.empty(); });
   for (auto& [flag, value] : *values) {
     ASSERT(flag != nullptr);
     if (has_file && flag->kind == Kind::level) value.clear();  // etcd checks it only where it uses it
     Parsed<std::string> checked = check_value(program, *flag, std::move(value), Origin::command_line);
-    if (!checked) return tl::unexpected(checked.error());
+    if (!checked) return std::unexpected(checked.error());
     const auto [known, is_new] = settings.values.try_emplace(std::string(flag->name), *checked);
     if (!is_new) known->second = add_value(*flag, std::move(known->second), std::move(*checked));
   }
@@ -208,7 +208,7 @@ Parsed<Settings> add_environment(Settings settings, std::span<const std::string>
                         "\" is shadowed by corresponding command-line flag (either unset environment variable or disable flag)");
     }
     Parsed<std::string> checked = check_value(program, flag, value, Origin::environment);
-    if (!checked) return tl::unexpected(checked.error());
+    if (!checked) return std::unexpected(checked.error());
     settings.values[std::string(flag.name)] = std::move(*checked);
   }
   add_renamed(ours, settings);

@@ -83,7 +83,7 @@ class Reader {
     }
     std::optional<Refusal> refused = read_map(document_.root, "");
     if (!refused) refused = ignore_rest();
-    if (refused) return tl::unexpected(std::move(*refused));
+    if (refused) return std::unexpected(std::move(*refused));
     // Each renamed key is inserted before the feature gates that are already set, so iterate in reverse.
     std::for_each(renamed_.rbegin(), renamed_.rend(), [this](const Setting* setting) { read_renamed(*setting); });
     if (document_.root.parts.empty()) settings_.warnings.push_back(settings_.file + " has no settings, so all of them have their defaults");

@@ -14,7 +14,7 @@
 namespace hosting::inline lockstep_internal {
 namespace {
 
-tl::unexpected<Refusal> no_discovery(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
+std::unexpected<Refusal> no_discovery(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
 Parsed<io::Address> endpoint_of(const std::string& flag, std::string_view text, bool has_tls) {
   if (text.find(',') != std::string_view::npos && !text.starts_with("unix")) {
@@ -58,9 +58,9 @@ Parsed<DiscoveryOptions> read_register(const Settings& settings, std::vector<std
     if (!base::is_utf8(settings.get(flag))) return no_discovery("--" + std::string(flag) + " is not valid UTF-8");
   }
   Parsed<std::optional<io::real::tls::Settings>> tls = tls_of(settings);
-  if (!tls) return tl::unexpected(tls.error());
+  if (!tls) return std::unexpected(tls.error());
   Parsed<std::vector<io::Address>> endpoints = read_endpoints(settings, "discovery-endpoints", tls->has_value());
-  if (!endpoints) return tl::unexpected(endpoints.error());
+  if (!endpoints) return std::unexpected(endpoints.error());
   DiscoveryOptions options;
   const bool is_secure =
       std::any_of(endpoints->begin(), endpoints->end(), [](const io::Address& one) { return one.security != io::Security::none; });
@@ -88,7 +88,7 @@ Parsed<std::vector<io::Address>> read_endpoints(const Settings& settings, const 
     const std::string_view one = base::trimmed(item);
     if (one.empty()) return no_discovery("--" + flag + " must not contain empty endpoints");
     Parsed<io::Address> endpoint = endpoint_of(flag, one, has_tls);
-    if (!endpoint) return tl::unexpected(endpoint.error());
+    if (!endpoint) return std::unexpected(endpoint.error());
     if (std::find(endpoints.begin(), endpoints.end(), *endpoint) == endpoints.end()) endpoints.push_back(std::move(*endpoint));
   }
   return endpoints;

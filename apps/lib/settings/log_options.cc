@@ -27,7 +27,7 @@ constexpr std::string_view kStdout = "stdout";
 constexpr std::string_view kJournal = "systemd/journal";
 constexpr std::string_view kNowhere = "/dev/null";
 
-tl::unexpected<Refusal> refused_log(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
+std::unexpected<Refusal> refused_log(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
 bool is_stream(std::string_view output) { return output == kDefault || output == kStderr || output == kStdout; }
 bool is_file(std::string_view output) { return !is_stream(output) && output != kJournal && output != kNowhere; }
@@ -80,7 +80,7 @@ Parsed<io::real::LogRotation> read_rotation(std::string_view text) {
       (key == "compress" ? rotation.compresses : rotation.uses_local_time) = value.is_boolean() && value.get<bool>();
     } else if (key == "maxsize" || key == "maxage" || key == "maxbackups") {
       const Parsed<std::uint64_t> number = whole_number(key, value);
-      if (!number) return tl::unexpected(number.error());
+      if (!number) return std::unexpected(number.error());
       if (key == "maxage") rotation.days_max = *number;
       else if (key == "maxbackups") rotation.backups_max = *number;
       else if (*number > 0) rotation.bytes_max = std::min(*number, kMegabytesMax) * kMegabyte;
@@ -108,7 +108,7 @@ Parsed<LogOptions> read_log(const Settings& settings) {
                                                      : "--enable-log-rotation requires a single file path in --log-outputs");
     }
     const Parsed<io::real::LogRotation> rotation = read_rotation(settings.get("log-rotation-config-json"));
-    if (!rotation) return tl::unexpected(rotation.error());
+    if (!rotation) return std::unexpected(rotation.error());
     options.rotation = *rotation;
   }
   if (is_several && has(options.outputs, kJournal)) {

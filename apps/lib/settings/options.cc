@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint64_t kRecommendedRequestBytes = 10U << 20U;
 constexpr std::uint64_t kMemoryLimitMin = 64U << 20U;  // a lower value was meant as megabytes
 
-tl::unexpected<Refusal> failed(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
+std::unexpected<Refusal> failed(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
 bool has_explicit_urls(const Settings& settings, std::string_view flag) { return settings.is_set(flag) && !settings.get(flag).empty(); }
 // A list without any leaves the default in force (behaviour reference §11.1).
@@ -150,17 +150,17 @@ Parsed<bool> fill_addresses(const Settings& settings, const std::string& default
     return failed("--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
   Parsed<std::vector<io::Address>> client = addresses_of(settings, "listen-client-urls", io::Security::clients);
-  if (!client) return tl::unexpected(client.error());
+  if (!client) return std::unexpected(client.error());
   Parsed<std::vector<io::Address>> peer = addresses_of(settings, "listen-peer-urls", io::Security::members);
-  if (!peer) return tl::unexpected(peer.error());
+  if (!peer) return std::unexpected(peer.error());
   Parsed<std::vector<io::Address>> http = addresses_of(settings, "listen-client-http-urls", io::Security::clients);
-  if (!http) return tl::unexpected(http.error());
+  if (!http) return std::unexpected(http.error());
   if (client->empty() && !http->empty()) return failed("--listen-client-http-urls requires --listen-client-urls");
   Parsed<std::vector<io::Address>> metrics = addresses_of(settings, "listen-metrics-urls", io::Security::monitors);
-  if (!metrics) return tl::unexpected(metrics.error());
+  if (!metrics) return std::unexpected(metrics.error());
   if (settings.has_flag("standby-listen-urls")) {
     Parsed<std::vector<io::Address>> interim = addresses_of(settings, "standby-listen-urls", io::Security::clients);
-    if (!interim) return tl::unexpected(interim.error());
+    if (!interim) return std::unexpected(interim.error());
     config.listen_interim = std::move(*interim);
   }
   config.listen_client = std::move(*client);
@@ -169,10 +169,10 @@ Parsed<bool> fill_addresses(const Settings& settings, const std::string& default
   config.listen_peer = std::move(*peer);
   Parsed<std::vector<std::string>> client_urls =
       advertised(settings, "advertise-client-urls", "listen-client-urls", config.listen_client, default_host);
-  if (!client_urls) return tl::unexpected(client_urls.error());
+  if (!client_urls) return std::unexpected(client_urls.error());
   Parsed<std::vector<std::string>> peer_urls =
       advertised(settings, "initial-advertise-peer-urls", "listen-peer-urls", config.listen_peer, default_host);
-  if (!peer_urls) return tl::unexpected(peer_urls.error());
+  if (!peer_urls) return std::unexpected(peer_urls.error());
   config.advertise_client_urls = std::move(*client_urls);
   config.initial_advertise_peer_urls = std::move(*peer_urls);
   return check_distinct(config);
@@ -199,7 +199,7 @@ Parsed<bool> fill_cluster(const Settings& settings, ProcessOptions& options, nod
     return true;
   }
   Parsed<std::vector<node::InitialMember>> members = parse_initial_cluster(cluster);
-  if (!members && !options.has_log) return tl::unexpected(members.error());
+  if (!members && !options.has_log) return std::unexpected(members.error());
   if (!members) options.warnings.push_back("ignored because the member already has data: " + members.error().text);
   // If the log turns out to be empty, validate_bootstrap() refuses a cluster without members.
   config.initial_cluster = members.value_or(std::vector<node::InitialMember>());
@@ -297,7 +297,7 @@ Parsed<bool> fill_flight(const Settings& settings, ProcessOptions& options) {
 // What etcd looks at first (behaviour reference §11.8).
 Parsed<bool> fill_log(const Settings& settings, ProcessOptions& options, node::Config& config) {
   Parsed<LogOptions> log = read_log(settings);
-  if (!log) return tl::unexpected(log.error());
+  if (!log) return std::unexpected(log.error());
   options.log = std::move(*log);
   const std::optional<io::Level> level = parse_level(settings.get("log-level"));
   ASSERT(level.has_value());
@@ -332,7 +332,7 @@ base::Duration duration_of(const Settings& settings, std::string_view flag) {
 Parsed<bool> read_member(const Settings& settings, const std::string& default_host, bool is_replay, ProcessOptions& options,
                          node::Config& config) {
   options.warnings = settings.warnings;
-  if (const auto filled = fill_log(settings, options, config); !filled) return tl::unexpected(filled.error());
+  if (const auto filled = fill_log(settings, options, config); !filled) return std::unexpected(filled.error());
   config.name = settings.get("name");
   if (config.name.empty()) return failed("--name is empty: give the member a name, or remove the flag");
   options.data_directory = settings.get("data-dir");
@@ -344,14 +344,14 @@ Parsed<bool> read_member(const Settings& settings, const std::string& default_ho
                     std::filesystem::exists(options.data_directory + "/member/snap", error);  // etcd's, which lockstepd imports
 
   // In this order: the initial cluster's default is what the member advertises.
-  if (const auto filled = fill_addresses(settings, default_host, config); !filled) return tl::unexpected(filled.error());
-  if (const auto filled = fill_cluster(settings, options, config); !filled) return tl::unexpected(filled.error());
+  if (const auto filled = fill_addresses(settings, default_host, config); !filled) return std::unexpected(filled.error());
+  if (const auto filled = fill_cluster(settings, options, config); !filled) return std::unexpected(filled.error());
   return fill_limits(settings, options, config);
 }
 
 Parsed<bool> read_process(const Settings& settings, ProcessOptions& options, node::Config& config) {
-  if (const auto filled = fill_flight(settings, options); !filled) return tl::unexpected(filled.error());
-  if (const auto filled = fill_renewal(settings, options, config); !filled) return tl::unexpected(filled.error());
+  if (const auto filled = fill_flight(settings, options); !filled) return std::unexpected(filled.error());
+  if (const auto filled = fill_renewal(settings, options, config); !filled) return std::unexpected(filled.error());
   fill_access(settings, config);
   fill_machine(settings, options);
   return true;
@@ -359,10 +359,10 @@ Parsed<bool> read_process(const Settings& settings, ProcessOptions& options, nod
 
 Parsed<bool> read_connections(const Settings& settings, ProcessOptions& options, const node::Config& config) {
   Parsed<TlsOptions> tls = read_tls(settings, config, options.data_directory, options.warnings);
-  if (!tls) return tl::unexpected(tls.error());
+  if (!tls) return std::unexpected(tls.error());
   options.tls = std::move(*tls);
   Parsed<DiscoveryOptions> discovery = read_discovery(settings, options.has_log, options.warnings);
-  if (!discovery) return tl::unexpected(discovery.error());
+  if (!discovery) return std::unexpected(discovery.error());
   options.discovery = std::move(*discovery);
   if (options.discovery.dns && options.tls.members && options.tls.members->trusted_ca_file.empty()) {
     options.tls.members->dialled_name = options.discovery.dns->domain;

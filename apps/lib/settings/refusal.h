@@ -1,8 +1,8 @@
 // apps/lib/settings/refusal.h: why the daemon does not start, and with which exit code (behaviour reference §11.6).
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <utility>
 
 namespace hosting::inline lockstep_internal {
@@ -19,13 +19,13 @@ struct Refusal {
 };
 
 template <typename T>
-class [[nodiscard]] Parsed : public tl::expected<T, Refusal> {
+class [[nodiscard]] Parsed : public std::expected<T, Refusal> {
  public:
-  using tl::expected<T, Refusal>::expected;
+  using std::expected<T, Refusal>::expected;
 };
 
-inline tl::unexpected<Refusal> refuse(ExitCode exit_code, std::string text) {
-  return tl::unexpected<Refusal>(Refusal{exit_code, std::move(text)});
+inline std::unexpected<Refusal> refuse(ExitCode exit_code, std::string text) {
+  return std::unexpected<Refusal>(Refusal{exit_code, std::move(text)});
 }
 
 }  // namespace hosting

@@ -27,7 +27,7 @@ struct Names {
 constexpr Names kClients = {"client", "", "client-crl-file", "client-cert-allowed-hostname", "client-cert-allowed-cn"};
 constexpr Names kMembers = {"peer", "peer-", "peer-crl-file", "peer-cert-allowed-hostname", "peer-cert-allowed-cn"};
 
-tl::unexpected<Refusal> tls_refusal(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
+std::unexpected<Refusal> tls_refusal(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
 bool is_on(const Settings& settings, std::string_view flag) { return parse_boolean(settings.get(flag)).value_or(false); }
 
@@ -179,7 +179,7 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const node::Config& config
   // With separate HTTP listeners, the others serve gRPC alone, and etcd accepts any suites for that.
   const std::vector<io::Address>& http = config.listen_http.empty() ? config.listen_client : config.listen_http;
   const Parsed<TlsSettings> common = read_common(settings, std::any_of(http.begin(), http.end(), &is_secure));
-  if (!common) return tl::unexpected(common.error());
+  if (!common) return std::unexpected(common.error());
   TlsOptions options;
   for (const bool is_for_clients : {true, false}) {
     const Names& names = is_for_clients ? kClients : kMembers;
@@ -196,14 +196,14 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const node::Config& config
                            " certificate is checked; ignoring the trusted CA, client cert auth, CRL and allowed names");
       }
       Parsed<SelfSigned> wanted = use_self_signed(settings, listen, data_directory + "/fixtures/" + std::string(names.side), side);
-      if (!wanted) return tl::unexpected(wanted.error());
+      if (!wanted) return std::unexpected(wanted.error());
       options.self_signed.push_back(std::move(*wanted));
     }
     if (!is_wanted && !is_for_clients) drop_unusable(side, has_auto_tls, warnings);
     const bool is_dialled = !is_for_clients && has_secure_member(config);
     const bool is_given = side.own.is_given() || !side.own.key_file.empty() || side.dialling.is_given() || !side.trusted_ca_file.empty();
     const bool is_used = is_wanted || is_dialled || (is_given && !is_for_clients);
-    if (const Parsed<bool> checked = check_side(side); is_used && !checked) return tl::unexpected(checked.error());
+    if (const Parsed<bool> checked = check_side(side); is_used && !checked) return std::unexpected(checked.error());
     for (const io::Address& address : listen) {
       if (is_secure(address) && !side.own.is_given()) {
         return is_for_clients

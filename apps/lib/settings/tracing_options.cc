@@ -21,7 +21,7 @@ base::Duration warning_after(const Settings& settings, std::string_view flag) {
   return *duration;
 }
 
-tl::unexpected<Refusal> refused_tracing(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
+std::unexpected<Refusal> refused_tracing(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
 Parsed<node::TracingConfig> read_tracing(const Settings& settings) {
   node::TracingConfig tracing;
@@ -59,7 +59,7 @@ Parsed<bool> fill_insight(const Settings& settings, io::Level log_level, node::C
   config.has_profiles = parse_boolean(settings.get("enable-pprof")) == true || log_level == io::Level::debug;
   config.has_log_api = parse_boolean(settings.get("enable-log-api")) == true;
   Parsed<node::TracingConfig> tracing = read_tracing(settings);
-  if (!tracing) return tl::unexpected(tracing.error());
+  if (!tracing) return std::unexpected(tracing.error());
   config.tracing = std::move(*tracing);
   return true;
 }

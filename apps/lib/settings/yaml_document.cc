@@ -232,7 +232,7 @@ std::string hint_for(std::string_view line) {
   return "";
 }
 
-tl::unexpected<base::Error> fail_at(const std::string& text, std::size_t line, const std::string& what) {
+std::unexpected<base::Error> fail_at(const std::string& text, std::size_t line, const std::string& what) {
   // The parser may notice an error one line late.
   std::string hint = hint_for(line_in(text, line));
   if (hint.empty() && line > 1) hint = hint_for(line_in(text, line - 1));

@@ -222,12 +222,12 @@ class Driver {
     run_until([&] { return std::none_of(clients.begin(), clients.end(), std::mem_fn(&DriveClient::is_busy)); }, kLastCallsTimeout);
   }
 
-  tl::unexpected<base::Error> failure(const std::string& timeout, const std::string& consequence = {}) const {
+  std::unexpected<base::Error> failure(const std::string& timeout, const std::string& consequence = {}) const {
     const bool is_fatal = !log_.fatal_error().empty();
     return base::fail(base::Code::io,
                       is_fatal ? log_.fatal_error() + consequence : timeout + consequence + marker_error_ + log_.problems());
   }
-  tl::unexpected<base::Error> write_failure() const {
+  std::unexpected<base::Error> write_failure() const {
     return base::fail(base::Code::io, context_.options.output + ": cannot be written: " + std::strerror(errno));
   }
 

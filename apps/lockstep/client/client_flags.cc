@@ -66,7 +66,7 @@ std::string variable_value(std::string_view flag) {
   return value == nullptr ? "" : value;
 }
 
-tl::unexpected<base::Error> bad_client_flag(const Flags& flags, std::string_view name, std::string_view expected) {
+std::unexpected<base::Error> bad_client_flag(const Flags& flags, std::string_view name, std::string_view expected) {
   const std::string source = flags.is_given(name) ? "--" + std::string(name) : variable_name(name);
   return base::fail(base::Code::invalid, source + " takes " + std::string(expected) + ", not `" + flag_or_variable(flags, name) + "`");
 }

@@ -33,7 +33,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-tl::unexpected<base::Error> failed(const std::string& what, int error) {
+std::unexpected<base::Error> failed(const std::string& what, int error) {
   return base::fail(base::Code::io, what + ": " + std::strerror(error));
 }
 

@@ -85,7 +85,7 @@ constexpr std::string_view kHarmless[] = {
 
 bool is_harmless(std::string_view name) { return std::find(std::begin(kHarmless), std::end(kHarmless), name) != std::end(kHarmless); }
 
-tl::unexpected<base::Error> bundle_error(const std::string& path) {
+std::unexpected<base::Error> bundle_error(const std::string& path) {
   const int error = errno;
   const std::string why = error == EEXIST ? "the file already exists; choose another name" : std::strerror(error);
   return base::fail(error == EEXIST ? base::Code::invalid : base::Code::io, path + ": " + why);

@@ -62,7 +62,7 @@ double run_clients(BenchWorld& world, const DriveOptions& options, DriveRecorder
   return seconds;
 }
 
-tl::unexpected<base::Error> not_whole(const DriveOptions& options, const base::Error& why) {
+std::unexpected<base::Error> not_whole(const DriveOptions& options, const base::Error& why) {
   return base::fail(why.code, "the store's revision history cannot be read, so " + options.output + " is incomplete: " + why.detail);
 }
 

@@ -45,7 +45,7 @@ struct Seen {
 };
 using Scan = std::vector<Seen>;  // each directory precedes its entries
 
-tl::unexpected<base::Error> not_read(const std::string& path, int error_number) {
+std::unexpected<base::Error> not_read(const std::string& path, int error_number) {
   const std::string advice = error_number == EACCES ? "; run this command as the member's user or as root" : "";
   return base::fail(base::Code::io, path + " cannot be read: " + std::error_code(error_number, std::generic_category()).message() + advice);
 }

@@ -53,7 +53,7 @@ std::string database_of_etcd(const fs::path& path, const EntryNames& names) {
   return !snap.empty() && fs::exists(snap / "db", error) ? (snap / "db").string() : std::string();
 }
 
-tl::unexpected<base::Error> is_not(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
+std::unexpected<base::Error> is_not(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
 
 }  // namespace
 

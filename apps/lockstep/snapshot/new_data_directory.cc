@@ -17,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-tl::unexpected<base::Error> not_possible(std::string text) { return base::fail(base::Code::io, std::move(text)); }
+std::unexpected<base::Error> not_possible(std::string text) { return base::fail(base::Code::io, std::move(text)); }
 
 // The file system and killed restores may leave entries that hold no data.
 bool is_empty(const std::string& path) {

@@ -40,7 +40,7 @@ class AuthQuery final : private LinearizableRead {
   void answer(rpc::UnaryCall& call) override {
     const Request request = std::exchange(request_, {});
     pool_.give_back(*this);
-    const tl::expected<Access, ErrorId> asker = context_.callers.access_of(call);
+    const std::expected<Access, ErrorId> asker = context_.callers.access_of(call);
     if (!asker) return call.fail(to_status(asker.error()));
     Response response;
     if (const Refusal refused = fill_response(context_.machine.users(), *asker, request, response)) return call.fail(to_status(*refused));

@@ -6,7 +6,7 @@ namespace etcd::inline lockstep_internal {
 
 namespace {
 
-tl::unexpected<base::Error> bad_token_options(const std::string& why) {
+std::unexpected<base::Error> bad_token_options(const std::string& why) {
   return base::fail(base::Code::invalid, std::string(kInvalidAuthOptions) + ": " + why);
 }
 

@@ -60,7 +60,7 @@ void LogLevelEndpoint::handle(rpc::HttpCall& call) {
     return call.respond(
         rpc::http_error(403, "only root may do this, and authentication is off: send the process SIGUSR1 or SIGUSR2 instead"));
   }
-  const tl::expected<Access, ErrorId> access = context_.callers.access_without_waiting(PageCaller(call));
+  const std::expected<Access, ErrorId> access = context_.callers.access_without_waiting(PageCaller(call));
   if (const std::optional<ErrorId> refused = access ? access->as_admin() : access.error()) {
     return call.respond(rpc::http_error(refused == ErrorId::login_not_applied ? 503 : 403, wire_error(*refused).text));
   }

@@ -20,7 +20,7 @@ constexpr std::string_view kSnapDirectory = "member/snap";
 constexpr std::size_t kNameDigits = 16;
 constexpr std::uint64_t kEtcdFileBytesMax = std::uint64_t{2} << 30U;  // limits a WAL file or a snapshot; etcd aims at 64 MB
 
-tl::unexpected<base::Error> not_importable(std::string why) { return base::fail(base::Code::invalid, std::move(why)); }
+std::unexpected<base::Error> not_importable(std::string why) { return base::fail(base::Code::invalid, std::move(why)); }
 
 // A WAL file is named by its sequence number and first log index, and a snapshot by its term and log index.
 struct NumberedFile {

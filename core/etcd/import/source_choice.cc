@@ -90,14 +90,14 @@ std::map<base::MemberId, std::string> rejected_voters(const Voters& voters, cons
 }
 
 // Says that the import cannot go on, because of `finding`.
-tl::unexpected<base::Error> no_trusted_database(const std::string& finding) {
+std::unexpected<base::Error> no_trusted_database(const std::string& finding) {
   return base::fail(base::Code::invalid,
                     "no majority confirms a member's database: " + finding +
                         "; start etcd on all members, let them catch up, and replace any that fails or has wrong data (compare `etcdctl "
                         "endpoint hashkv --cluster`). If you know which member is right, you can import it alone with --force-new-cluster");
 }
 
-tl::unexpected<base::Error> no_trusted_database(base::MemberId one, base::MemberId other, std::string_view difference) {
+std::unexpected<base::Error> no_trusted_database(base::MemberId one, base::MemberId other, std::string_view difference) {
   return no_trusted_database("members " + base::to_text(one) + " and " + base::to_text(other) + " have different " +
                              std::string(difference));
 }

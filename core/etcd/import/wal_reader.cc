@@ -23,7 +23,7 @@ constexpr std::int64_t kSnapshotRecord = 5;
 
 constexpr std::size_t kFrameHeaderBytes = 8;
 
-tl::unexpected<base::Error> bad_wal(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
+std::unexpected<base::Error> bad_wal(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
 
 // A frame is a length, a record of that length, and padding to a multiple of eight bytes.
 std::uint64_t record_bytes_of(std::string_view frame) {

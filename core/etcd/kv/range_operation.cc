@@ -50,7 +50,7 @@ void RangeReading::start(rpc::UnaryCall& call, RangeRequest& request, base::Inst
 
 // Authenticates the caller, writes the header, and sets up the scan.
 Refusal RangeReading::begin() {
-  tl::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
+  std::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
   if (!asker) return asker.error();
   asker_ = std::move(*asker);
   if (const Refusal refused = context_.callers.access_of(asker_).reads(request_.key(), request_.range_end())) return refused;

@@ -82,7 +82,7 @@ void RangeStreamOperation::on_read_refused(node::ErrorId why) { finish(to_status
 // --- sending ----------------------------------------------------------------------------------------
 
 bool RangeStreamOperation::begin_scan() {
-  tl::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
+  std::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
   const Refusal forbidden = asker ? context_.callers.access_of(*asker).reads(request_.key(), request_.range_end()) : asker.error();
   if (forbidden) {
     finish(to_status(*forbidden));

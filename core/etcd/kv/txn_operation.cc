@@ -39,7 +39,7 @@ void TxnRead::begin() {
 }
 
 Refusal TxnRead::identify_caller() {
-  tl::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
+  std::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
   if (!asker) return asker.error();
   asker_ = std::move(*asker);
   if (!context_.callers.access_of(*asker_).is_free()) check_.emplace(request_);

@@ -42,7 +42,7 @@ void KeptLease::on_lease_refused(ErrorId why) {
 }
 
 Refusal KeptLease::refused_to_renew() {
-  const tl::expected<Access, ErrorId> access = context_.callers.access_of(stream_->caller());
+  const std::expected<Access, ErrorId> access = context_.callers.access_of(stream_->caller());
   if (!access) return access.error();
   const Refusal refused = access->as_any_user();
   return refused ? refused : access->writes_keys_of(LeaseId{id_});

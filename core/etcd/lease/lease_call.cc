@@ -28,7 +28,7 @@ void LeaseCall::start(rpc::UnaryCall& call, Kind kind, By by, const etcdserverpb
 // authentication may have been enabled since the request arrived.
 Refusal LeaseCall::may_see_keys(std::int64_t lease) {
   if (!shows_keys_) return {};
-  const tl::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
+  const std::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
   if (!access) return access.error();
   if (access->is_free()) return {};
   if (users_revision_ != context_.machine.users().revision()) return ErrorId::auth_old_revision;
@@ -38,7 +38,7 @@ Refusal LeaseCall::may_see_keys(std::int64_t lease) {
 // The leader's response may have keys that this member has not applied yet. There may be a million of them.
 void LeaseCall::check_key_permissions() {
   Refusal refused = may_see_keys(answer_.id());
-  const tl::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
+  const std::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
   const bool sees_all = !shows_keys_ || (access && !access->as_admin());
   io::Slice slice(context_.loop.budget(), context_.config.tuning.walk_step_items);
   for (; !refused && !sees_all && part_ < keys_.size(); ++part_, at_ = 0) {

@@ -27,7 +27,7 @@ void LeaseList::start(rpc::UnaryCall& call) {
 }
 
 Refusal LeaseList::identify_caller() {
-  tl::expected<node::Credential, ErrorId> asker = context_.context.callers.identify(*call_);
+  std::expected<node::Credential, ErrorId> asker = context_.context.callers.identify(*call_);
   if (!asker) return asker.error();
   if (context_.context.callers.access_of(*asker).as_admin()) asker_ = std::move(*asker);
   users_revision_ = context_.context.machine.users().revision();

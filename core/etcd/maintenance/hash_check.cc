@@ -27,7 +27,7 @@ void HashCheck::break_off() {
   read_index_.stop_waiting();
 }
 
-void HashCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
+void HashCheck::on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) {
   if (!hash) return over();
   if (!before_) {
     before_ = *hash;

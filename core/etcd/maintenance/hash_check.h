@@ -39,7 +39,7 @@ class HashCheck final : public node::LeaderCheck, private HashRunListener {
   void begin_check() override;
   void on_answers(const std::vector<node::PeerResponse>& answers) override;
   void break_off() override;
-  void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
+  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) override;
 
   node::SliceQueue slices_;
   HashRun run_;

@@ -26,7 +26,7 @@ void HashOperation::start(rpc::UnaryCall& call, const etcdserverpb::HashKVReques
   request.revision() == 0 && call.metadata(kQuickHashMetadata) ? run_.start_quick() : run_.start(request.revision());
 }
 
-void HashOperation::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
+void HashOperation::on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) {
   if (!hash) return finish().fail(to_status(hash.error()));
   std::string response;
   append_header(response, context_.machine.header());

@@ -27,7 +27,7 @@ class HashOperation final : private HashRunListener, private rpc::CallCancelled 
   void start(rpc::UnaryCall& call, const etcdserverpb::HashKVRequest& request, HashRequester asked_by = HashRequester::client);
 
  private:
-  void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
+  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) override;
   void on_cancelled() override;
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 

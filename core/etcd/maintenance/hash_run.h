@@ -6,8 +6,8 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
-#include <tl/expected.hpp>
 
 #include "core/etcd/errors.h"
 #include "core/etcd/request/service_context.h"
@@ -26,7 +26,7 @@ inline constexpr std::string_view kQuickHashMetadata = "lockstep-quick-hash";
 class HashRunListener {
  public:
   // Called on a separate turn; may start the next run.
-  virtual void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) = 0;
+  virtual void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) = 0;
 
  protected:
   ~HashRunListener() = default;
@@ -46,7 +46,7 @@ class HashRun final : private node::Sliced {
 
  private:
   void run_slice() override;
-  void end(const tl::expected<mvcc::KvHash, ErrorId>& hash);
+  void end(const std::expected<mvcc::KvHash, ErrorId>& hash);
 
   ServiceContext& context_;
   node::SliceQueue& slices_;

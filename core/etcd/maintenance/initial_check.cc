@@ -19,7 +19,7 @@ void InitialCheck::start() {
   run_.start(0);
 }
 
-void InitialCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
+void InitialCheck::on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) {
   // A snapshot has replaced the store, so hash the new one.
   if (!hash && hash.error() == kStoreReplaced) return run_.start(0);
   if (!hash) return;  // the member stops

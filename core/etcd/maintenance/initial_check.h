@@ -37,7 +37,7 @@ class InitialCheck final : private HashRunListener, private node::PeerRoundListe
   }
 
  private:
-  void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
+  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) override;
   void on_round_over(std::vector<node::PeerResponse> answers) override;
 
   ServiceContext& context_;

@@ -91,11 +91,11 @@ std::optional<node::Credential> Callers::read_signed(std::string_view token, bas
   return signed_.insert_or_assign(std::string(token), std::move(*claims)).first->second.credential;
 }
 
-tl::expected<node::Credential, ErrorId> Callers::identify(const rpc::CallContext& call) {
+std::expected<node::Credential, ErrorId> Callers::identify(const rpc::CallContext& call) {
   if (!machine_.users().is_enabled()) return node::Credential();
   if (const std::optional<std::string_view> token = token_of(call)) {
     std::optional<node::Credential> credential = find(*token);
-    if (!credential) return tl::unexpected(ErrorId::invalid_auth_token);
+    if (!credential) return std::unexpected(ErrorId::invalid_auth_token);
     return std::move(*credential);
   }
   // A gateway's certificate does not identify the gateway's client.
@@ -104,19 +104,19 @@ tl::expected<node::Credential, ErrorId> Callers::identify(const rpc::CallContext
   return node::Credential();
 }
 
-tl::expected<Access, ErrorId> Callers::access_of(const rpc::CallContext& call) {
-  tl::expected<node::Credential, ErrorId> credential = identify(call);
-  if (!credential) return tl::unexpected(credential.error());
+std::expected<Access, ErrorId> Callers::access_of(const rpc::CallContext& call) {
+  std::expected<node::Credential, ErrorId> credential = identify(call);
+  if (!credential) return std::unexpected(credential.error());
   return access_of(*credential);
 }
 
-tl::expected<Access, ErrorId> Callers::access_without_waiting(const rpc::CallContext& call) {
-  if (machine_.users().is_enabled() && is_ahead(call)) return tl::unexpected(ErrorId::login_not_applied);
+std::expected<Access, ErrorId> Callers::access_without_waiting(const rpc::CallContext& call) {
+  if (machine_.users().is_enabled() && is_ahead(call)) return std::unexpected(ErrorId::login_not_applied);
   return access_of(call);
 }
 
 // A login command names its user itself.
-tl::expected<node::Credential, node::ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
+std::expected<node::Credential, node::ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
   if (command.front() == static_cast<char>(CommandKind::login)) return node::Credential();
   return identify(call);
 }
@@ -130,12 +130,12 @@ std::optional<rpc::HttpResponse> Callers::refused_over_tls(const rpc::HttpCall& 
 }
 
 std::optional<node::ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
-  const tl::expected<Access, ErrorId> access = access_of(call);
+  const std::expected<Access, ErrorId> access = access_of(call);
   return access ? access->as_admin() : access.error();
 }
 
 std::optional<node::ErrorId> Callers::refused_as_any_user(const rpc::CallContext& call) {
-  const tl::expected<Access, ErrorId> access = access_of(call);
+  const std::expected<Access, ErrorId> access = access_of(call);
   return access ? access->as_any_user() : access.error();
 }
 

@@ -35,16 +35,16 @@ class Callers final : public node::Authenticator, private LoginListener {
   bool is_ahead(const rpc::CallContext& call) override;
 
   // Authenticates the caller. Fails if its token is not valid.
-  tl::expected<node::Credential, ErrorId> identify(const rpc::CallContext& call);
+  std::expected<node::Credential, ErrorId> identify(const rpc::CallContext& call);
   // The caller's permissions under the current users and roles. Do not keep the result beyond this turn.
   Access access_of(const node::Credential& credential) const { return {machine_.users(), machine_.leases(), Author{credential, false}}; }
-  tl::expected<Access, ErrorId> access_of(const rpc::CallContext& call);
+  std::expected<Access, ErrorId> access_of(const rpc::CallContext& call);
   // Returns the permissions of a call that does not wait for a read index. Fails with `login_not_applied` while its token is ahead of this
   // member's state.
-  tl::expected<Access, ErrorId> access_without_waiting(const rpc::CallContext& call);
+  std::expected<Access, ErrorId> access_without_waiting(const rpc::CallContext& call);
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
-  tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
+  std::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
   // The JSON gateway cannot honour a certificate that names a user.
   std::optional<rpc::HttpResponse> refused_over_tls(const rpc::HttpCall& call) override;
 

@@ -20,7 +20,7 @@ namespace {
 // A permission can take two bytes in the file and a hundred in memory, here and in each member.
 constexpr std::uint64_t kAuthFieldsMax = 4'000'000;
 
-tl::unexpected<base::Error> no_auth(const std::string& what) { return base::fail(base::Code::damaged, "the backup has " + what); }
+std::unexpected<base::Error> no_auth(const std::string& what) { return base::fail(base::Code::damaged, "the backup has " + what); }
 
 }  // namespace
 

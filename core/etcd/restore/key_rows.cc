@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int64_t kSubMax = std::numeric_limits<std::int64_t>::max() / 2 - 1;  // a row has twice as much
 
-tl::unexpected<base::Error> damaged_record(const RevisionKey& at, const std::string& what) {
+std::unexpected<base::Error> damaged_record(const RevisionKey& at, const std::string& what) {
   return base::fail(base::Code::damaged, "the record of revision " + std::to_string(at.main) + "/" + std::to_string(at.sub) + " " + what);
 }
 

@@ -158,7 +158,7 @@ base::Result<Refusal> apply(mvcc::Store& store, const Leases& leases, const etcd
 base::Result<Refusal> apply(mvcc::Store& store, const Leases& /*leases*/, const etcdserverpb::CompactionRequest& request, Header header,
                             std::string* answer) {
   return as_entry(store, answer, [&]() -> base::Result<Refusal> {
-    const tl::expected<void, mvcc::RevisionError> compacted = store.compact(request.revision());
+    const std::expected<void, mvcc::RevisionError> compacted = store.compact(request.revision());
     if (!compacted) return Refusal(compacted.error() == mvcc::RevisionError::future ? ErrorId::future_rev : ErrorId::compacted);
     header.revision = store.current();
     if (answer != nullptr) append_header(*answer, header);

@@ -16,7 +16,7 @@ Refusal check_range(const mvcc::Store& store, const RangeRequest& request, mvcc:
     const bool is_forgiven = request.revision() == -1 && !store.compacted();
     return is_forgiven ? Refusal() : ErrorId::compacted;
   }
-  const tl::expected<mvcc::Revision, mvcc::RevisionError> at = store.readable(request.revision(), newest);
+  const std::expected<mvcc::Revision, mvcc::RevisionError> at = store.readable(request.revision(), newest);
   return at ? Refusal() : refusal_of(at.error());
 }
 

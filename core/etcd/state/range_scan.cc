@@ -284,7 +284,7 @@ class RangeScan::Slice {
 };
 
 Refusal RangeScan::begin(const mvcc::Store& store, const RangeRequest& request, mvcc::Revision newest) {
-  const tl::expected<mvcc::Revision, mvcc::RevisionError> at = store.readable(request.revision(), newest);
+  const std::expected<mvcc::Revision, mvcc::RevisionError> at = store.readable(request.revision(), newest);
   if (!at) return refusal_of(at.error());
   revision_ = newest;
   at_ = *at;

@@ -65,7 +65,7 @@ void LoadEndpoint::handle(rpc::HttpCall& call) {
   if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
   node::GatewayCaller caller;
   caller.begin(call, std::nullopt);
-  const tl::expected<Access, ErrorId> access = context_.callers.access_without_waiting(caller);
+  const std::expected<Access, ErrorId> access = context_.callers.access_without_waiting(caller);
   if (const Refusal refused = access ? access->as_any_user() : access.error())
     return call.respond(node::gateway_error(to_status(*refused)));
   const bool is_root = !access->as_admin();

@@ -38,7 +38,7 @@ void SizesWalk::start(rpc::HttpCall& call) {
 }
 
 bool SizesWalk::is_refused() {
-  const tl::expected<Access, ErrorId> access = context_.callers.access_without_waiting(caller_);
+  const std::expected<Access, ErrorId> access = context_.callers.access_without_waiting(caller_);
   const Refusal refused = access ? access->reads(begin_, end_) : access.error();
   if (refused) finish().respond(node::gateway_error(to_status(*refused)));
   return refused.has_value();

@@ -119,7 +119,7 @@ void WatchStream::create(const WatchCreateRequest& request) {
 
 // The range as the client named it.
 Refusal WatchStream::may_watch(std::string_view key, std::string_view end) {
-  const tl::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
+  const std::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
   return access ? access->reads(key, end) : access.error();
 }
 

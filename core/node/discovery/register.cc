@@ -34,7 +34,7 @@ std::string register_path(std::string_view token, std::string_view rest) {
   return path;
 }
 
-tl::unexpected<base::Error> invalid_url(std::string_view text) {
+std::unexpected<base::Error> invalid_url(std::string_view text) {
   return base::fail(base::Code::invalid, "discovery: invalid peer URL: a member has registered as \"" + std::string(text) + "\"");
 }
 

@@ -50,7 +50,7 @@ std::string_view first_json(std::string_view text) {
 base::Result<std::string> from_json(const Descriptor& type, std::string_view json) {
   if (without_blanks_before(json).empty()) return std::string();
   const base::Result<std::string_view> whole = well_formed_json(json);
-  if (!whole) return tl::unexpected(whole.error());
+  if (!whole) return std::unexpected(whole.error());
   const std::unique_ptr<Message> message = make(type);
   if (const std::string fault = read_json(*whole, *message); !fault.empty()) return base::fail(base::Code::invalid, "proto: " + fault);
   return message->SerializeAsString();

@@ -24,13 +24,13 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::internal::WireFormatLite;
 
 // These functions return the bits of a value that the wire format has as a number, or what the text must look like.
-using ScalarBits = tl::expected<std::uint64_t, std::string>;
+using ScalarBits = std::expected<std::uint64_t, std::string>;
 
 template <typename Int>
 ScalarBits integer_bits(std::string_view text) {
   if (const std::optional<Int> number = exact_integer_of<Int>(text)) return static_cast<std::uint64_t>(*number);
   const std::string range = std::to_string(std::numeric_limits<Int>::min()) + " to " + std::to_string(std::numeric_limits<Int>::max());
-  return tl::unexpected("an integer from " + range + (sizeof(Int) == 8 ? ", in plain digits if it has more than 15" : ""));
+  return std::unexpected("an integer from " + range + (sizeof(Int) == 8 ? ", in plain digits if it has more than 15" : ""));
 }
 
 std::optional<double> named_or_finite_real(std::string_view text) {
@@ -53,7 +53,7 @@ ScalarBits real_bits(std::string_view text, bool is_float) {
   if (number && !std::isfinite(*number)) return std::bit_cast<std::uint32_t>(static_cast<float>(*number));
   if (number && std::abs(*number) < kFloatOverflow)
     return std::bit_cast<std::uint32_t>(static_cast<float>(std::clamp(*number, -kFloatMax, kFloatMax)));
-  return tl::unexpected(std::string("a number in the range of a ") + (is_float ? "float" : "double") +
+  return std::unexpected(std::string("a number in the range of a ") + (is_float ? "float" : "double") +
                         R"(, "NaN", "Infinity" or "-Infinity")");
 }
 
@@ -62,7 +62,7 @@ ScalarBits boolean_bits(std::string_view text) {
   const std::string word = base::lower(text);
   if (word == "true" || word == "t" || word == "yes" || word == "y" || word == "1") return 1;
   if (word == "false" || word == "f" || word == "no" || word == "n" || word == "0") return 0;
-  return tl::unexpected<std::string>("true or false");
+  return std::unexpected<std::string>("true or false");
 }
 
 // A parser would move an unknown number of such an enum to the unknown fields.
@@ -80,7 +80,7 @@ ScalarBits enum_bits(const FieldDescriptor& field, std::string_view text) {
   const std::optional<std::int32_t> number = exact_integer_of<std::int32_t>(text);
   const bool is_open = !has_closed_enum(field) && type.full_name() != "google.protobuf.NullValue";  // each of those is printed as null
   if (number && (is_open || type.FindValueByNumber(*number) != nullptr)) return static_cast<std::uint64_t>(*number);
-  return tl::unexpected("a value of " + std::string(type.full_name()) + ", such as \"" + std::string(type.value(0)->name()) + "\"");
+  return std::unexpected("a value of " + std::string(type.full_name()) + ", such as \"" + std::string(type.value(0)->name()) + "\"");
 }
 
 ScalarBits scalar_bits(const FieldDescriptor& field, std::string_view text) {
@@ -96,7 +96,7 @@ ScalarBits scalar_bits(const FieldDescriptor& field, std::string_view text) {
     case FieldDescriptor::CPPTYPE_STRING:
     case FieldDescriptor::CPPTYPE_MESSAGE: break;
   }
-  return tl::unexpected<std::string>("a string");
+  return std::unexpected<std::string>("a string");
 }
 
 void append_scalar_bits(std::string& out, const FieldDescriptor& field, std::uint64_t bits) {
@@ -116,7 +116,7 @@ std::optional<std::string> decode_any_base64(std::string text) {
   return rpc::base64_decode(text);
 }
 
-tl::unexpected<base::Error> unexpected_scalar(const std::string& expected, const std::string& found) {
+std::unexpected<base::Error> unexpected_scalar(const std::string& expected, const std::string& found) {
   return base::fail(base::Code::invalid, "expected " + expected + ", but found " + found);
 }
 

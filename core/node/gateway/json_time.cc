@@ -80,7 +80,7 @@ class TimeScanner {
   bool has_lost_digits_ = false;
 };
 
-tl::unexpected<base::Error> bad_json_time(std::string_view text, std::string_view why) {
+std::unexpected<base::Error> bad_json_time(std::string_view text, std::string_view why) {
   return base::fail(base::Code::invalid, "\"" + json_excerpt(text) + "\" " + std::string(why));
 }
 

@@ -113,7 +113,7 @@ void print_default_values(Options& options) {
   else options.always_print_primitive_fields = true;
 }
 
-tl::unexpected<base::Error> json_refusal(const std::string& why) { return base::fail(base::Code::invalid, base::to_valid_utf8(why)); }
+std::unexpected<base::Error> json_refusal(const std::string& why) { return base::fail(base::Code::invalid, base::to_valid_utf8(why)); }
 
 base::Result<std::string> printed_json(const google::protobuf::Descriptor& type, std::string_view bytes, bool with_defaults) {
   // Printing the bytes keeps the order of map entries, which in a parsed message differs from one process to the next.

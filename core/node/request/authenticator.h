@@ -20,7 +20,7 @@ class Authenticator {
   // The call's token is newer than what this member has applied, so the member can check it only after a read index.
   virtual bool is_ahead(const rpc::CallContext& /*call*/) { return false; }
   // The author that the log records with this command.
-  virtual tl::expected<Credential, ErrorId> author_of(const rpc::CallContext& call, std::string_view command) = 0;
+  virtual std::expected<Credential, ErrorId> author_of(const rpc::CallContext& call, std::string_view command) = 0;
   // These return the error if the client may not change the cluster, or may not even read its status.
   virtual std::optional<ErrorId> refused_as_admin(const rpc::CallContext& call) = 0;
   virtual std::optional<ErrorId> refused_as_any_user(const rpc::CallContext& call) = 0;

@@ -35,7 +35,7 @@ void LogWrite::propose(rpc::UnaryCall& call, std::string_view command, std::uint
   }
   // The checks are in etcd's order: backlog, authentication, size, proposal (behaviour reference §2.1, gate 6b).
   if (base::Status open = context_.replica.gate_for(connection()); !open) return refuse(refusal_of(open.error()));
-  const tl::expected<Credential, ErrorId> author = author_of(call, command);
+  const std::expected<Credential, ErrorId> author = author_of(call, command);
   if (!author) return refuse(author.error());
   kind_ = static_cast<std::uint8_t>(command.front());
   is_timed_ = true;

@@ -30,7 +30,7 @@ class LogWrite : private replica::Proposal, private rpc::CallCancelled, private 
 
   virtual rpc::Status status_of(ErrorId id) const { return to_status(id); }
   // A write that has authenticated its caller already overrides this.
-  virtual tl::expected<Credential, ErrorId> author_of(const rpc::CallContext& call, std::string_view command) {
+  virtual std::expected<Credential, ErrorId> author_of(const rpc::CallContext& call, std::string_view command) {
     return context_.callers.author_of(call, command);
   }
   // `answer` is the state machine's result (answer.h). The write is already idle when this is called.

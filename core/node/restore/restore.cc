@@ -16,7 +16,7 @@ namespace {
 
 constexpr base::Term kTerm{1};
 
-tl::unexpected<base::Error> interrupted_error() { return base::fail(base::Code::unavailable, "interrupted"); }
+std::unexpected<base::Error> interrupted_error() { return base::fail(base::Code::unavailable, "interrupted"); }
 
 // The first pass over the backup. It checks that all rows can be read, and computes the values for a snapshot's header.
 class Sum final : public RowConsumer {

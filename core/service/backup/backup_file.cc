@@ -30,11 +30,11 @@ constexpr std::uint64_t kBackupPieceBytes = 1U << 20U;
 // Counters and the clock must be able to go on without overflowing.
 constexpr std::uint64_t kRestoredCounterMax = std::uint64_t{1} << 62U;
 
-tl::unexpected<base::Error> damaged_backup(const std::string& what) {
+std::unexpected<base::Error> damaged_backup(const std::string& what) {
   return base::fail(base::Code::damaged, "the backup " + what + "; use another copy");
 }
 
-tl::unexpected<base::Error> later_backup(const std::string& what) {
+std::unexpected<base::Error> later_backup(const std::string& what) {
   return base::fail(base::Code::invalid, "the backup " + what + "; use the `lockstep` of the release that wrote it, or another copy");
 }
 

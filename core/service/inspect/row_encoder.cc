@@ -19,7 +19,7 @@ namespace {
 using lockstep::detail::Encoding;
 using node::JsonValue;
 
-tl::unexpected<base::Error> misfit(const Shape& shape, const JsonValue& json) {
+std::unexpected<base::Error> misfit(const Shape& shape, const JsonValue& json) {
   return base::fail(base::Code::invalid, json.excerpt() + " is out of range, or does not look like " + json_example(shape));
 }
 

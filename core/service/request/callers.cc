@@ -73,7 +73,7 @@ std::string Callers::authenticate(const rpc::CallContext& call, std::string_view
 }
 
 // A recording has placeholders instead of the credentials, so a replay takes the recorded verdict.
-tl::expected<std::string, rpc::Status> Callers::identify(const rpc::CallContext& call) {
+std::expected<std::string, rpc::Status> Callers::identify(const rpc::CallContext& call) {
   if (!authenticator_) return std::string(call.verified_identity());
   world_.loop.budget().pay(io::Work::piece_parsed, kPiecesPerAuthentication);
   const base::WallTime now = world_.clock.wall_now();
@@ -82,15 +82,15 @@ tl::expected<std::string, rpc::Status> Callers::identify(const rpc::CallContext&
   const std::string verdict =
       hook.text(hook.is_replaying() ? bad_authenticator("has no recorded verdict") : authenticate(call, certificate_name, now));
   if (verdict.front() == '\0') return verdict.substr(1);
-  return tl::unexpected(rpc::Status{static_cast<rpc::StatusCode>(verdict.front()), verdict.substr(1)});
+  return std::unexpected(rpc::Status{static_cast<rpc::StatusCode>(verdict.front()), verdict.substr(1)});
 }
 
 // The log says who has edited rows, also if a token has made that client an administrator.
-tl::expected<node::Credential, node::ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
+std::expected<node::Credential, node::ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
   const bool is_edit = command.starts_with(static_cast<char>(CommandKind::edit));
   if (!is_edit || has_admin_connection(call)) return node::Credential{std::string(call.verified_identity()), 0};
-  tl::expected<std::string, rpc::Status> caller = identify(call);
-  if (!caller) return tl::unexpected(node::ErrorId(kUnauthenticated));
+  std::expected<std::string, rpc::Status> caller = identify(call);
+  if (!caller) return std::unexpected(node::ErrorId(kUnauthenticated));
   return node::Credential{std::move(*caller), 0};
 }
 
@@ -106,14 +106,14 @@ bool Callers::has_admin_connection(const rpc::CallContext& call) const {
 
 std::optional<node::ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
   if (has_admin_connection(call) || is_every_client_admin()) return std::nullopt;
-  const tl::expected<std::string, rpc::Status> caller = identify(call);
+  const std::expected<std::string, rpc::Status> caller = identify(call);
   if (!caller) return unauthenticated(caller.error());
   return is_admin(*caller) ? std::nullopt : std::optional(node::ErrorId::permission_denied);
 }
 
 std::optional<node::ErrorId> Callers::refused_as_any_user(const rpc::CallContext& call) {
   if (!authenticator_ || has_admin_connection(call)) return std::nullopt;
-  const tl::expected<std::string, rpc::Status> caller = identify(call);
+  const std::expected<std::string, rpc::Status> caller = identify(call);
   return caller ? std::nullopt : std::optional(unauthenticated(caller.error()));
 }
 

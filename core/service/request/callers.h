@@ -29,10 +29,10 @@ class Callers final : public node::Authenticator {
       : world_(world), authenticator_(definition.authenticator), admins_(std::move(admins)), watch_(watch) {}
 
   // Returns lockstep::Read::caller, or the error for the client.
-  tl::expected<std::string, rpc::Status> identify(const rpc::CallContext& call);
+  std::expected<std::string, rpc::Status> identify(const rpc::CallContext& call);
 
   // Identifies the author of an administrative command, such as an alarm.
-  tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
+  std::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
   // These errors quote the authenticator, so their text is valid only until the next call of either function.
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;

@@ -52,14 +52,14 @@ std::optional<rpc::Status> read_staleness(const rpc::CallContext& call, const Me
 
 // Returns the caller's name, or why the call is refused.
 template <typename Call>
-tl::expected<std::string, rpc::Status> admit(CallContext& context, const Call& call, bool is_for_learners) {
-  if (context.is_learner && !is_for_learners) return tl::unexpected(status_of(node::ErrorId::not_supported_for_learner));
+std::expected<std::string, rpc::Status> admit(CallContext& context, const Call& call, bool is_for_learners) {
+  if (context.is_learner && !is_for_learners) return std::unexpected(status_of(node::ErrorId::not_supported_for_learner));
   // A member listens before it serves only if it may need its operator.
   if (!context.is_serving) {
-    return tl::unexpected(failure(rpc::StatusCode::unavailable,
+    return std::unexpected(failure(rpc::StatusCode::unavailable,
                                   "this member is recovering from a crashed handler, or runs the hooks of a new cluster; try another"));
   }
-  if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return tl::unexpected(status_of(*refused));
+  if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return std::unexpected(status_of(*refused));
   return context.callers.identify(call);
 }
 
@@ -82,13 +82,13 @@ void Methods::add_to(rpc::Server& server) {
 }
 
 void Methods::Handler::handle(rpc::UnaryCall& call, std::string_view request) {
-  tl::expected<std::string, rpc::Status> caller = admit(context, call, is_for_learners && call.metadata(kStaleHeader) == "true");
+  std::expected<std::string, rpc::Status> caller = admit(context, call, is_for_learners && call.metadata(kStaleHeader) == "true");
   if (!caller) return call.fail(caller.error());
   serve(call, std::move(*caller), request);
 }
 
 rpc::StreamReceiver* Methods::open_stream(std::size_t position, rpc::StreamCall& call) {
-  tl::expected<std::string, rpc::Status> caller = admit(context_, call, false);
+  std::expected<std::string, rpc::Status> caller = admit(context_, call, false);
   if (!caller) {
     call.finish(caller.error());
     return nullptr;

@@ -49,7 +49,7 @@ class WriteCall final : private node::LogWrite,
   void on_cut_off(const rpc::Status& status) override { finish().fail(status); }
   void on_new_leader(base::MemberId leader) override;
   rpc::Status status_of(node::ErrorId id) const override;
-  tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& /*call*/, std::string_view /*command*/) override {
+  std::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& /*call*/, std::string_view /*command*/) override {
     return node::Credential{caller_, 0};
   }
   void applied(rpc::UnaryCall& call, std::string answer) override;

@@ -33,7 +33,7 @@ constexpr std::string_view kBuckets[] = {"alarm", "auth",  "authRoles", "authUse
                                          "key",   "lease", "members",   "members_removed", "meta"};
 
 // An error that describes what is wrong with the file.
-tl::unexpected<base::Error> bad_backup_error(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
+std::unexpected<base::Error> bad_backup_error(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
 
 base::Result<Texts> records_of(const BackupFile& file, std::string_view bucket) {
   Texts out;

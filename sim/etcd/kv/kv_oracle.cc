@@ -154,7 +154,7 @@ void KvOracle::on_committed_in_vain(const ::etcd::CommandView& command, ModelRef
   Write* const write = commit(value, "write", command.message);
   if (write == nullptr) return;
   write->revision = model_.revision();
-  write->answer = tl::unexpected<ModelRefusal>(why);
+  write->answer = std::unexpected<ModelRefusal>(why);
 }
 
 void KvOracle::on_foreign_command(const ::etcd::CommandView& command) {
@@ -196,7 +196,7 @@ void KvOracle::on_committed_put(std::string_view message) {
   if (write == nullptr) return;
   write->revision = model_.revision();
   write->has_changed = !refused;
-  if (refused) write->answer = tl::unexpected<ModelRefusal>(*refused);
+  if (refused) write->answer = std::unexpected<ModelRefusal>(*refused);
 }
 
 void KvOracle::on_committed_txn(std::string_view message) {

@@ -160,9 +160,9 @@ class Evaluation {
 
 TxnAnswer answer(Evaluation& run, const TxnRequest& txn) {
   const Path path = run.choose(txn);
-  if (const std::optional<ModelRefusal> why = run.refusal(txn, path)) return tl::unexpected<ModelRefusal>(*why);
+  if (const std::optional<ModelRefusal> why = run.refusal(txn, path)) return std::unexpected<ModelRefusal>(*why);
   std::vector<const etcdserverpb::DeleteRangeRequest*> deletes;
-  if (run.loses_key(txn, path, deletes)) return tl::unexpected<ModelRefusal>(ModelRefusal::key);
+  if (run.loses_key(txn, path, deletes)) return std::unexpected<ModelRefusal>(ModelRefusal::key);
   TxnResponse response;
   run.perform(txn, path, response);
   response.mutable_header()->set_revision(run.newest());

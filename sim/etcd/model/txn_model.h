@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include <tl/expected.hpp>
+#include <expected>
 
 #include "core/api/kv.pb.h"
 #include "sim/etcd/model/model.h"
@@ -24,7 +24,7 @@ enum class ModelRefusal : std::uint8_t {
 };
 
 // The whole answer but for who gave it, or what the first part of the path that is taken is refused for.
-using TxnAnswer = tl::expected<etcdserverpb::TxnResponse, ModelRefusal>;
+using TxnAnswer = std::expected<etcdserverpb::TxnResponse, ModelRefusal>;
 
 // Of a committed put: changes the model, unless it is refused.
 std::optional<ModelRefusal> run_put(Model& model, const etcdserverpb::PutRequest& put);

@@ -17,7 +17,7 @@ flight::FileId id_at(int directory, const char* name) {
 
 flight::FileId id_of_path(const std::string& path) { return flight::status_of(path).value_or(flight::FileStatus()).id; }
 
-tl::unexpected<base::Error> moved_away(const std::string& what, const std::string& path) {
+std::unexpected<base::Error> moved_away(const std::string& what, const std::string& path) {
   return base::fail(base::Code::invalid,
                     "the " + what + " that this member uses is no longer at " + path + "; move it back, or mount it again");
 }

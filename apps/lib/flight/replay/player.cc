@@ -51,7 +51,7 @@ class Player final : public flight::CrashListener,
   base::Error run() {
     const Parsed<Settings> settings = settings_of(program_, recording_.head);
     const Parsed<Member> member =
-        settings ? program_.make_member(*settings, host_of(recording_.head), true) : tl::unexpected(settings.error());
+        settings ? program_.make_member(*settings, host_of(recording_.head), true) : std::unexpected(settings.error());
     if (!member) return {base::Code::invalid, recording_.path + ": " + unusable_recording(member.error()).value().detail};
     if (const base::Status restored = files_.restore(recording_); !restored) return restored.error();
     base::Result<flight::Descriptor> tape = flight::open_file(recording_.path + flight::kTapeFile, O_RDONLY);

@@ -21,7 +21,7 @@ base::Result<flight::Descriptor> nameless_file() {
   return file;
 }
 
-tl::unexpected<base::Error> no_such_copy(std::string_view path) {
+std::unexpected<base::Error> no_such_copy(std::string_view path) {
   return base::fail(base::Code::not_found, "no such file: " + std::string(path));
 }
 
