@@ -26,17 +26,13 @@ template <typename T>
 struct Encoding;
 
 template <typename T>
-concept Encodable = requires {
-  sizeof(Encoding<T>);
-};
+concept Encodable = requires { sizeof(Encoding<T>); };
 
 template <typename T>
 concept ProtobufMessage = std::derived_from<T, google::protobuf::Message>;
 
 template <typename T>
-concept GeneratedMessage = ProtobufMessage<T> && requires {
-  T::default_instance();
-};
+concept GeneratedMessage = ProtobufMessage<T> && requires { T::default_instance(); };
 
 void append_number(std::string& out, std::uint64_t number);
 bool take_number(std::string_view& in, std::uint64_t& number);
@@ -77,7 +73,7 @@ struct NumberEncoding {
 };
 
 template <typename T>
-requires std::is_enum_v<T>
+  requires std::is_enum_v<T>
 struct Encoding<T> : NumberEncoding<T, Encoding<T>> {
   static std::int64_t to(T value) { return static_cast<std::int64_t>(value); }
   static T from(std::int64_t number) { return static_cast<T>(number); }

@@ -88,7 +88,7 @@ class Simulation {
   //
   //   lockstep::Result<Response> function(lockstep::TestContext& test, const Request& request, const lockstep::Delivery& delivery);
   template <typename Owner, typename Request, typename Response, typename Function>
-  void fake(Outbox<Request, Response> Owner::*outbox, Function function) {
+  void fake(Outbox<Request, Response> Owner::* outbox, Function function) {
     constexpr bool kIsFake = std::is_invocable_r_v<Result<Response>, const Function&, TestContext&, const Request&, const Delivery&>;
     static_assert(kIsFake,
                   "a fake must be `lockstep::Result<Response>(lockstep::TestContext&, const Request&, const lockstep::Delivery&)`");

@@ -17,11 +17,11 @@ namespace fs = std::filesystem;
 
 bool is_mount_point(const fs::path& path) {
   constexpr std::uint64_t kMountRoot = 0x2000;  // STATX_ATTR_MOUNT_ROOT, which older headers lack
-  struct statx own {};
+  struct statx own{};
   if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &own) != 0 || S_ISLNK(own.stx_mode)) return false;
   if ((own.stx_attributes_mask & kMountRoot) != 0) return (own.stx_attributes & kMountRoot) != 0;
   // Before Linux 5.8 only the device shows a mount, and not a bind mount within one file system.
-  struct statx parent {};
+  struct statx parent{};
   if (!S_ISDIR(own.stx_mode) || ::statx(AT_FDCWD, path.parent_path().c_str(), 0, 0, &parent) != 0) return false;
   return own.stx_dev_major != parent.stx_dev_major || own.stx_dev_minor != parent.stx_dev_minor;
 }

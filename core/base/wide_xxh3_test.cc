@@ -29,10 +29,7 @@ void check_published_hashes(const WideXxh3& functions) {
 }  // namespace
 
 TEST_CASE("hashes of all sizes are the published ones, whichever instructions compute them") {
-  check_published_hashes({.hash64 =
-                              [](const char* bytes, std::size_t size, std::uint64_t seed) {
-                                return hash64({bytes, size}, seed);
-                              },
+  check_published_hashes({.hash64 = [](const char* bytes, std::size_t size, std::uint64_t seed) { return hash64({bytes, size}, seed); },
                           .hash128 =
                               [](const char* bytes, std::size_t size, std::uint64_t seed) {
                                 const Hash128 hash = hash128({bytes, size}, seed);

@@ -51,10 +51,7 @@ TEST_CASE("a wrong definition gets a message that says what to change") {
       {[](Draft& d) { d.on_version(2, &Draft::hook); }, "`on_version(2)` is new in version 2"},
       {[](Draft& d) { d.on_version(1, &Draft::hook), d.on_version(1, &Draft::hook); }, "has two handlers"},
       {[](Draft& d) { const lockstep::Counter<1> counter(&d, "a", "", "le"); }, "Prometheus reserves the label"},
-      {[](Draft& d) {
-         const lockstep::Histogram<> histogram(&d, "a", "", {2, 1});
-       },
-       "in ascending order"},
+      {[](Draft& d) { const lockstep::Histogram<> histogram(&d, "a", "", {2, 1}); }, "in ascending order"},
       {[](Draft& d) { Draft::add_outbox(d, {.in_flight_max = 0}); }, "an in_flight_max from 1 to 1000"},
       {[](Draft& d) { Draft::add_outbox(d, {.backoff_max = 1ms}); }, "a backoff_min that is not above"},
       {[](Draft& d) { Draft::add_foreign_index(d); }, "declare the index \"i\" after its table"},

@@ -52,7 +52,7 @@ void note_stack(int /*signal*/) {
 }
 
 void install_handler() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = note_stack;
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);

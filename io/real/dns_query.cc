@@ -28,7 +28,7 @@ std::string_view dns_error_text(int resolver_error) {
 base::Result<std::vector<DnsRecord>> query_dns(const std::string& name, DnsType type) {
   const auto failed = [&](base::Code code, std::string_view why) { return base::fail(code, "lookup " + name + ": " + std::string(why)); };
   // Each query has its own state, so it sees the current /etc/resolv.conf.
-  struct __res_state state {};
+  struct __res_state state{};
   if (::res_ninit(&state) != 0) return failed(base::Code::not_found, dns_error_text(NO_RECOVERY));
   std::vector<unsigned char> response(kDnsResponseBytesMax);
   const int size = ::res_nsearch(&state, name.c_str(), ns_c_in, static_cast<int>(type), response.data(), static_cast<int>(response.size()));

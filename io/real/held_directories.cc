@@ -34,7 +34,7 @@ base::Result<std::uint64_t> HeldDirectories::free_bytes(const SpaceReclaimer& re
     const std::lock_guard lock(mutex_);
     for (const auto& one : held_) held.push_back(one.second);
   }
-  struct statvfs status {};
+  struct statvfs status{};
   if (::fstatvfs(root_, &status) != 0) return base::fail(error_of(errno, "free space"));
   std::uint64_t least = std::uint64_t{status.f_bavail} * status.f_frsize + reclaimer.pending_bytes(root_);
   for (const auto& one : held) {

@@ -84,7 +84,7 @@ std::vector<Backup> backups_of(const std::string& path) {
 void pack(const std::string& path) {
   const std::string packed_path = path + std::string(kPacked);
   const Descriptor in(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat about {};
+  struct stat about{};
   if (!in.is_open() || ::fstat(in.get(), &about) != 0) return;
   const int out = ::open(packed_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, about.st_mode & 0777U);
   if (out < 0) return;

@@ -48,7 +48,7 @@ base::Result<std::unique_ptr<LogTextFile>> LogTextFile::open(std::string path, s
 bool LogTextFile::open_anew() {
   const mode_t mode = rotation_ ? 0600 : 0666;
   Descriptor file(::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY, mode));
-  struct stat about {};
+  struct stat about{};
   if (!file.is_open() || ::fstat(file.get(), &about) != 0) return false;
   file_ = std::move(file);
   size_ = static_cast<std::uint64_t>(about.st_size);
@@ -64,8 +64,8 @@ void LogTextFile::reopen_if_moved() {
   const std::int64_t now = monotonic_seconds();
   if (now == looked_at_) return;
   looked_at_ = now;
-  struct stat open {};
-  struct stat named {};
+  struct stat open{};
+  struct stat named{};
   if (::fstat(file_.get(), &open) != 0) return;
   const bool is_named = ::stat(path_.c_str(), &named) == 0 && named.st_ino == open.st_ino && named.st_dev == open.st_dev;
   if (!is_named) reopen();
@@ -82,7 +82,7 @@ bool LogTextFile::write(Level /*level*/, std::string_view line) {
     return true;
   }
   const int error = errno;
-  struct stat about {};
+  struct stat about{};
   if (::fstat(file_.get(), &about) == 0) {
     is_torn_ = static_cast<std::uint64_t>(about.st_size) > size_;
     size_ = static_cast<std::uint64_t>(about.st_size);

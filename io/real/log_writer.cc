@@ -16,7 +16,7 @@ namespace {
 // The number of lines that the writer has not finished. It is the only state that the SIGABRT handler may use.
 std::atomic<std::uint64_t>* unwritten_at_abort = nullptr;
 
-struct sigaction earlier_abort_action {};
+struct sigaction earlier_abort_action{};
 
 void wait_for_log(int signal, siginfo_t* info, void* context) {
   constexpr int kWaits = 100;
@@ -106,7 +106,7 @@ std::uint64_t LogWriter::take_lost() {
 
 void LogWriter::flush_at_abort() {
   if (std::exchange(unwritten_at_abort, &shared_->unwritten) != nullptr) return;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_sigaction = wait_for_log;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   ::sigaction(SIGABRT, &action, &earlier_abort_action);

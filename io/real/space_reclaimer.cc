@@ -24,7 +24,7 @@ constexpr std::size_t kPendingFilesMax = 24;
 // Whether the member can do without this file's space for a while.
 bool has_spare_space(const Descriptor& file, std::uint64_t size) {
   constexpr std::uint64_t kSpareBytesMin = std::uint64_t{1} << 30U;
-  struct statvfs status {};
+  struct statvfs status{};
   return ::fstatvfs(file.get(), &status) == 0 && status.f_bavail * status.f_frsize >= kSpareBytesMin + size;
 }
 
@@ -38,7 +38,7 @@ bool is_only_descriptor(const Descriptor& file) {
 // These local file systems have the mount option `discard`. On others, an open descriptor may do harm: NFS and FUSE keep a hidden name for
 // a deleted file until it is closed, so that its directory cannot be removed.
 bool supports_discard(const Descriptor& file) {
-  struct statfs status {};
+  struct statfs status{};
   if (::fstatfs(file.get(), &status) != 0) return false;
   const auto type = static_cast<std::uint32_t>(status.f_type);
   return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC || type == F2FS_SUPER_MAGIC;
@@ -46,7 +46,7 @@ bool supports_discard(const Descriptor& file) {
 
 // Returns a closed descriptor if the file should be freed at once.
 Descriptor open_if_worth_pacing(int root, const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::fstatat(root, path.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(status.st_mode)) return {};
   const auto size = static_cast<std::uint64_t>(status.st_size);
   if (size <= kReclaimStepBytes || status.st_nlink != 1) return {};
@@ -74,7 +74,7 @@ void shorten_in_steps(std::uint64_t size, const std::function<bool(std::uint64_t
 }
 
 void reclaim_if_unused(const Descriptor& file, const std::atomic<bool>& is_cancelled) {
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file.get(), &status) != 0 || status.st_nlink != 0) return;
   shorten_in_steps(static_cast<std::uint64_t>(status.st_size), [&](std::uint64_t size) {
     if (is_cancelled || !has_spare_space(file, size) || !is_only_descriptor(file)) return false;
@@ -114,11 +114,11 @@ std::size_t SpaceReclaimer::pending_count() const {
 
 std::uint64_t SpaceReclaimer::pending_bytes(int descriptor) const {
   const std::lock_guard lock(mutex_);
-  struct stat place {};
+  struct stat place{};
   if (pending_files_.empty() || ::fstat(descriptor, &place) != 0) return 0;
   std::uint64_t bytes = 0;
   for (const int file : pending_files_) {
-    struct stat status {};
+    struct stat status{};
     if (::fstat(file, &status) == 0 && status.st_dev == place.st_dev) bytes += static_cast<std::uint64_t>(status.st_blocks) * S_BLKSIZE;
   }
   return bytes;

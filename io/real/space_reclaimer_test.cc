@@ -38,7 +38,7 @@ struct LargeFile {
     REQUIRE_EQ(reclaimer.unlink(AT_FDCWD, name), 0);
     CHECK_FALSE(std::filesystem::exists(name));
     while (reclaimer.pending_count() > 0) std::this_thread::yield();
-    struct stat status {};
+    struct stat status{};
     REQUIRE(::fstat(probe.get(), &status) == 0);
     return static_cast<std::uint64_t>(status.st_size);
   }
@@ -54,7 +54,7 @@ struct LargeFile {
 TEST_CASE_FIXTURE(LargeFile, "the reclaimer syncs the directory of a deleted file, and shortens the file") {
   test_system().synced.clear();
   CHECK_EQ(size_after_unlink(path), 1);
-  struct stat parent {};
+  struct stat parent{};
   REQUIRE(::stat(directory.path(".").c_str(), &parent) == 0);
   CHECK(test_system().synced == std::vector<ino_t>{parent.st_ino});
   CHECK_EQ(reclaimer.unlink(AT_FDCWD, path), ENOENT);
@@ -89,7 +89,7 @@ TEST_CASE_FIXTURE(LargeFile, "the reclaimer does not hold a file that would keep
 
 TEST_CASE_FIXTURE(LargeFile, "the space of a pending file counts only for its own file system") {
   REQUIRE(::posix_fallocate(open(O_WRONLY).get(), 0, kLargeFileBytes) == 0);
-  struct stat status {};
+  struct stat status{};
   REQUIRE(::fstat(probe.get(), &status) == 0);
   const Descriptor other_file_system(::open("/proc", O_PATH | O_CLOEXEC));
   std::vector<std::uint64_t> pending;

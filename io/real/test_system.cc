@@ -36,7 +36,7 @@ int __interceptor_pthread_create(pthread_t* thread, const pthread_attr_t* attrib
 
 int fsync(int fd) {
   if (io::real::test_system().before_sync) io::real::test_system().before_sync();
-  struct stat status {};
+  struct stat status{};
   if (::fstat(fd, &status) == 0) io::real::test_system().synced.push_back(status.st_ino);
   return static_cast<int>(::syscall(SYS_fsync, fd));
 }

@@ -92,15 +92,8 @@ TEST_CASE("a member keeps its vote and its acknowledged entries for as long as i
              m.restart(1, id(3, 2), 0);
            },
            ""},
-          {"a snapshot covers its log",
-           [](RepairedMember& m) {
-             m.emit_event(io::LogReplaced{id(2, 3), m.encoded});
-           },
-           ""},
-          {"an older snapshot resets its log",
-           [](RepairedMember& m) {
-             m.emit_event(io::LogReplaced{id(2, 2), m.encoded});
-           },
+          {"a snapshot covers its log", [](RepairedMember& m) { m.emit_event(io::LogReplaced{id(2, 3), m.encoded}); }, ""},
+          {"an older snapshot resets its log", [](RepairedMember& m) { m.emit_event(io::LogReplaced{id(2, 2), m.encoded}); },
            "discarded its log"},
           {"it votes in a later term", [](RepairedMember& m) { m.vote(3, "m3"); }, ""},
           {"it votes twice in a term", [](RepairedMember& m) { m.vote(2, "m3"); }, "forgot its vote"},
@@ -134,14 +127,9 @@ TEST_CASE("only a corrupted store is fenced, and a fenced store is not used") {
                          {"a sound store is given up", [](RepairedMember& m) { m.fence.on_store_given_up("m1"); }, "no fault corrupted it"},
                          {"it goes on appending", fenced([](RepairedMember& m) { m.emit_event(appended(2, 4)); }), ""},
                          {"it serves", fenced([](RepairedMember& m) { m.fence.on_ready("m1"); }), "serves clients"},
-                         {"it applies", fenced([](RepairedMember& m) {
-                            m.emit_event(io::Applied{id(2, 1), {}, {}});
-                          }),
-                          "applied an entry"},
-                         {"it sends a snapshot", fenced([](RepairedMember& m) {
-                            m.emit_event(io::SnapshotBegun{member_id("m2"), id(2, 1)});
-                          }),
-                          "sent a snapshot"},
+                         {"it applies", fenced([](RepairedMember& m) { m.emit_event(io::Applied{id(2, 1), {}, {}}); }), "applied an entry"},
+                         {"it sends a snapshot",
+                          fenced([](RepairedMember& m) { m.emit_event(io::SnapshotBegun{member_id("m2"), id(2, 1)}); }), "sent a snapshot"},
                          {"it restarts with the same store", fenced(restart_with(1)), "that it had fenced"},
                          {"it restarts with the next store", fenced(restart_with(2)), ""},
                      });

@@ -36,18 +36,12 @@ std::vector<DescribedEvent> told_events(const io::Event& event) {
       base::Overloaded{
           [&](const io::Appended& e) { add(StoryKind::appended, e.id); },
           [&](const io::WroteEntries& e) { add(StoryKind::written, e.last); },
-          [&](const io::WroteVote& e) {
-            add(StoryKind::vote, {e.term, {}}, e.voted_for, "being written to the WAL");
-          },
+          [&](const io::WroteVote& e) { add(StoryKind::vote, {e.term, {}}, e.voted_for, "being written to the WAL"); },
           [&](const io::WroteStart&) {},
           [&](const io::LogSynced& e) { add(StoryKind::log_synced, of_index(e.last)); },
           [&](const io::Committed& e) { add(StoryKind::committed, e.id); },
-          [&](const io::PartTaken& e) {
-            add(StoryKind::part, {e.term, {}}, e.leader, std::string(part_text(e.part)));
-          },
-          [&](const io::VoteGiven& e) {
-            add(StoryKind::vote, {e.term, {}}, e.to, "granted");
-          },
+          [&](const io::PartTaken& e) { add(StoryKind::part, {e.term, {}}, e.leader, std::string(part_text(e.part))); },
+          [&](const io::VoteGiven& e) { add(StoryKind::vote, {e.term, {}}, e.to, "granted"); },
           [&](const io::Applied& e) { add(StoryKind::applied, e.id); },
           [&](const io::StoreDurable& e) { add(StoryKind::store_durable, of_index(e.mark.applied)); },
           [&](const io::Recovered& e) {

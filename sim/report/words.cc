@@ -288,9 +288,7 @@ MessageWords to_words(const raft::Message& message) {
             const std::string what = first == last ? "entry " + first : "entries " + first + " to " + last;
             return {MessageKind::append, "append " + what + " after " + base::entry_id_text(m.previous) + "; " + committed};
           },
-          [](const raft::Snapshot& m) -> MessageWords {
-            return {MessageKind::snapshot, "snapshot up to " + base::entry_id_text(m.last)};
-          },
+          [](const raft::Snapshot& m) -> MessageWords { return {MessageKind::snapshot, "snapshot up to " + base::entry_id_text(m.last)}; },
           [](const raft::AppendReply& m) -> MessageWords {
             if (m.is_accepted) return {MessageKind::reply, "append accepted; log durable up to " + base::to_text(m.index)};
             return {MessageKind::reply,
@@ -307,15 +305,11 @@ MessageWords to_words(const raft::Message& message) {
             return {MessageKind::proposal,
                     "forwarded proposal with " + std::to_string(m.items.size()) + (m.items.size() == 1 ? " command" : " commands")};
           },
-          [](const raft::ForwardedRead&) -> MessageWords {
-            return {MessageKind::read, "read index request"};
-          },
+          [](const raft::ForwardedRead&) -> MessageWords { return {MessageKind::read, "read index request"}; },
           [](const raft::ReadReply& m) -> MessageWords {
             return {MessageKind::read, "read index response: index " + base::to_text(m.index)};
           },
-          [](const raft::TimeoutNow&) -> MessageWords {
-            return {MessageKind::vote, "leadership transfer: start an election now"};
-          },
+          [](const raft::TimeoutNow&) -> MessageWords { return {MessageKind::vote, "leadership transfer: start an election now"}; },
       },
       message);
 }

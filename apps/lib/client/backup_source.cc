@@ -19,7 +19,7 @@ base::Result<BackupSource> BackupSource::open(const std::string& path) {
   // Without O_NONBLOCK a pipe would keep us waiting for its writer.
   io::real::Descriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!file.is_open()) return base::fail(unreadable(path));
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file.get(), &status) != 0) return base::fail(unreadable(path));
   if (S_ISDIR(status.st_mode)) {
     return base::fail(base::Code::invalid, path + " is a directory: name a file; in an etcd data directory, use member/snap/db");
@@ -42,7 +42,7 @@ base::Result<std::size_t> BackupSource::read(std::uint64_t offset, std::span<std
 }
 
 base::Result<std::uint64_t> BackupSource::size() {
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file_.get(), &status) != 0) return base::fail(unreadable(path_));
   return static_cast<std::uint64_t>(status.st_size);
 }

@@ -23,8 +23,8 @@ std::unexpected<base::Error> system_error(std::string_view what, const std::stri
 
 // Another process may have finished and renamed the file since we opened it.
 bool is_still_at(const Descriptor& file, const std::string& path) {
-  struct stat opened {};
-  struct stat found {};
+  struct stat opened{};
+  struct stat found{};
   return ::fstat(file.get(), &opened) == 0 && ::lstat(path.c_str(), &found) == 0 && opened.st_dev == found.st_dev &&
          opened.st_ino == found.st_ino;
 }
@@ -42,7 +42,7 @@ base::Status sync_directory_of(const std::string& path) {
 }  // namespace
 
 base::Result<PartFile> PartFile::create(const std::string& path) {
-  struct stat found {};
+  struct stat found{};
   if (::stat(path.c_str(), &found) == 0 && !S_ISREG(found.st_mode)) return base::fail(base::Code::invalid, path + " is not a regular file");
   const std::string part = path + ".part";
   for (;;) {

@@ -74,7 +74,7 @@ int supervise_check(const CheckJob& job, const service::Schema& schema, base::Du
   ::sigaddset(&awaited, SIGCHLD);
   for (const int signal : {SIGHUP, SIGINT, SIGQUIT, SIGTERM}) {
     // A blocked signal would arrive even if `nohup` has made the process ignore it.
-    struct sigaction action {};
+    struct sigaction action{};
     if (::sigaction(signal, nullptr, &action) == 0 && action.sa_handler != SIG_IGN) ::sigaddset(&awaited, signal);
   }
   ::pthread_sigmask(SIG_BLOCK, &awaited, &before);

@@ -22,7 +22,7 @@ constexpr unsigned kCrashHandlerSeconds = 10;
 struct FatalSignal {
   int number;
   std::string_view name;
-  struct sigaction before {};
+  struct sigaction before{};
 };
 FatalSignal fatal_signals[] = {{SIGABRT, "SIGABRT"}, {SIGSEGV, "SIGSEGV"}, {SIGBUS, "SIGBUS"}, {SIGFPE, "SIGFPE"},
                                {SIGILL, "SIGILL"},   {SIGTRAP, "SIGTRAP"}, {SIGSYS, "SIGSYS"}};
@@ -35,11 +35,11 @@ bool is_ignored_child() { return reporting_process != 0 && reporting_process != 
 
 // Returns whether the thread may go on. A handler gives up by restoring an older action, so that the signal comes again.
 bool pass_to_earlier_handler(FatalSignal& signal, siginfo_t* info, void* context) {
-  struct sigaction current {};
+  struct sigaction current{};
   ::sigaction(signal.number, nullptr, &current);
   if (!io::real::call_signal_handler(signal.before, signal.number, info, context)) return false;
 
-  struct sigaction restored {};
+  struct sigaction restored{};
   ::sigaction(signal.number, &current, &restored);
   if (restored.sa_sigaction != current.sa_sigaction) signal.before = restored;
   if (io::real::has_signal_handler(signal.before)) return true;
@@ -124,7 +124,7 @@ void FatalSignals::crash(std::string_view text) {
 FatalSignals::FatalSignals(CrashListener& listener) : listener_(listener), outer_(innermost_signals.exchange(this)) {
   if (outer_ != nullptr) return;
   stack_.emplace();
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_sigaction = on_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
   for (FatalSignal& one : fatal_signals) ::sigaction(one.number, &action, &one.before);

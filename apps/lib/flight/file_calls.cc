@@ -81,18 +81,18 @@ base::Status copy_bytes(int from, int to, std::uint64_t size) {
 }
 
 std::uint64_t size_of(int file) {
-  struct stat status {};
+  struct stat status{};
   return ::fstat(file, &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
 }
 
 std::optional<FileStatus> status_of(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return std::nullopt;
   return FileStatus{{status.st_dev, status.st_ino}, static_cast<std::uint64_t>(status.st_size)};
 }
 
 std::uint64_t free_bytes_at(const std::string& path) {
-  struct statvfs system {};
+  struct statvfs system{};
   return ::statvfs(path.c_str(), &system) == 0 ? std::uint64_t{system.f_bavail} * system.f_frsize : UINT64_MAX;
 }
 

@@ -49,9 +49,7 @@ Recorder::Recorder(RecordedEnvironment real, const RecorderOptions& options)
     : options_(options),
       path_(options.shelf + kCurrent),
       kept_({options.shelf, options.renews ? options.bytes_max : UINT64_MAX, options.renews ? kRenewalsKept : 0,
-             [this](const std::string& why) {
-               writer_->end({EndKind::discarded, why});
-             }}),
+             [this](const std::string& why) { writer_->end({EndKind::discarded, why}); }}),
       disk_(real.world.disk, options.data_directory, kept_),
       real_{{real.world.clock, real.world.loop, disk_, real.world.network, real.world.random, real.world.workers, real.world.observer},
             std::move(real.config),

@@ -125,7 +125,7 @@ base::Result<Recording> open_recording(const std::string& path) {
   if (!ending) return incomplete(ending.error());
   End end = end_of(*ending);
   if (end.kind == EndKind::none && is_running) end.kind = EndKind::running;
-  struct stat status {};
+  struct stat status{};
   if (::fstat(tape->get(), &status) != 0) return system_failure(path + kTapeFile);
   return Recording{path,
                    std::move(*head),

@@ -142,7 +142,7 @@ class LoadedObject {
     for (const auto& [table, size] : {std::pair(DT_JMPREL, DT_PLTRELSZ), std::pair(DT_RELA, DT_RELASZ)}) {
       for (const ElfW(Rela) & relocation : std::span(at<ElfW(Rela)>(dynamic_[table]), dynamic_[size] / sizeof(ElfW(Rela)))) {
         if (!is_import(relocation)) continue;
-        const ElfW(Sym)& symbol = at<ElfW(Sym)>(dynamic_[DT_SYMTAB])[ELF64_R_SYM(relocation.r_info)];
+        const ElfW(Sym) & symbol = at<ElfW(Sym)>(dynamic_[DT_SYMTAB])[ELF64_R_SYM(relocation.r_info)];
         const std::string_view name = at<char>(dynamic_[DT_STRTAB]) + symbol.st_name;
         const auto found = std::ranges::find(redirections, name, &Redirection::symbol);
         const bool is_wrapped = found != redirections.end() && found->wrapper != nullptr;

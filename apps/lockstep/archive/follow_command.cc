@@ -22,8 +22,8 @@ namespace {
 
 // The archiver would go on writing where no upload finds its files.
 bool has_left(const std::string& path, const io::real::DataDirectory& directory) {
-  struct stat named {};
-  struct stat opened {};
+  struct stat named{};
+  struct stat opened{};
   if (::stat(path.c_str(), &named) != 0) return errno == ENOENT;
   return ::fstat(directory.descriptor(), &opened) == 0 && (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino);
 }

@@ -203,8 +203,7 @@ base::Result<int> run_on_entry(const runs::Flags& flags, EntryAction action) {
   }
   BlockedEntryRequest request;
   request.set_entry(index);
-  return with_client(
-      *options, [&](AdminClient& client) { return action(client, request); }, std::bind_front(print_sentence, *options));
+  return with_client(*options, [&](AdminClient& client) { return action(client, request); }, std::bind_front(print_sentence, *options));
 }
 
 // --- trust --------------------------------------------------------------------------------------------

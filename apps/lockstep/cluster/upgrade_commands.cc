@@ -175,9 +175,8 @@ base::Result<std::string> finalize_upgrade(AdminClient& client) {
 base::Result<int> run_upgrade_finalize(const runs::Flags& flags) {
   const base::Result<AdminOptions> options = options_with_argument(flags, "");
   if (!options) return base::fail(options.error());
-  return with_client(*options, finalize_upgrade, [&options](const std::string& sentence) {
-    return print_result(*options, sentence + "\n", {{"result", sentence}});
-  });
+  return with_client(*options, finalize_upgrade,
+                     [&options](const std::string& sentence) { return print_result(*options, sentence + "\n", {{"result", sentence}}); });
 }
 
 }  // namespace

@@ -142,19 +142,11 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
       {"nearly all descriptors", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "process_open_fds 60000\nprocess_max_fds 65536\n"); },
        "few-descriptors"},
       {"a certificate expires next week", 3,
-       [](ClusterFacts& facts) {
-         answer_of(facts, 1).certificates = {{"server", kTestNow - 300 * 86400, kTestNow + 7 * 86400}};
-       },
+       [](ClusterFacts& facts) { answer_of(facts, 1).certificates = {{"server", kTestNow - 300 * 86400, kTestNow + 7 * 86400}}; },
        "certificate-ends"},
       {"a one-day certificate has most of its lifetime left", 3,
-       [](ClusterFacts& facts) {
-         answer_of(facts, 1).certificates = {{"server", kTestNow - 3600, kTestNow + 20 * 3600}};
-       },
-       ""},
-      {"the operator's certificate has expired", 3,
-       [](ClusterFacts& facts) {
-         facts.own_certificates = {{"me", 0, kTestNow - 1}};
-       },
+       [](ClusterFacts& facts) { answer_of(facts, 1).certificates = {{"server", kTestNow - 3600, kTestNow + 20 * 3600}}; }, ""},
+      {"the operator's certificate has expired", 3, [](ClusterFacts& facts) { facts.own_certificates = {{"me", 0, kTestNow - 1}}; },
        "certificate-ended"},
       {"a member is refused for its certificate", 3,
        [](ClusterFacts& facts) {

@@ -17,8 +17,7 @@ namespace lockstep {
 
 // Zeroes the bytes. Skips those that are already zero, so that holes in a mapped file stay holes.
 inline void wipe(std::span<char> bytes) {
-  std::ranges::replace_if(
-      bytes, [](char byte) { return byte != 0; }, '\0');
+  std::ranges::replace_if(bytes, [](char byte) { return byte != 0; }, '\0');
 }
 
 // Redacts a WAL segment (docs/formats/wal.md).

@@ -52,7 +52,7 @@ std::unexpected<base::Error> not_read(const std::string& path, int error_number)
 
 base::Status scan(const std::string& root, const std::string& path, Scan& out) {
   const std::string whole = root + "/" + path;
-  struct stat status {};
+  struct stat status{};
   if (::stat(whole.c_str(), &status) != 0) {
     if (errno == ENOENT) return {};  // just deleted; the next scan detects the change
     return not_read(whole, errno);

@@ -8,14 +8,18 @@ namespace {
 
 // Visits each field with its JSON name, for both writing and reading.
 template <typename Facts, typename Visit>
-void for_each_fact(Facts& facts, Visit&& visit) requires std::is_same_v<std::remove_const_t<Facts>, GroupFact> {
+void for_each_fact(Facts& facts, Visit&& visit)
+  requires std::is_same_v<std::remove_const_t<Facts>, GroupFact>
+{
   visit("id", facts.id);
   visit("peerURLs", facts.peer_urls);
   visit("isLearner", facts.is_learner);
 }
 
 template <typename Facts, typename Visit>
-void for_each_fact(Facts& facts, Visit&& visit) requires std::is_same_v<std::remove_const_t<Facts>, LogFacts> {
+void for_each_fact(Facts& facts, Visit&& visit)
+  requires std::is_same_v<std::remove_const_t<Facts>, LogFacts>
+{
   visit("failure", facts.failure);
   visit("cluster", facts.cluster);
   visit("member", facts.member);
@@ -31,7 +35,9 @@ void for_each_fact(Facts& facts, Visit&& visit) requires std::is_same_v<std::rem
 }
 
 template <typename Facts, typename Visit>
-void for_each_fact(Facts& facts, Visit&& visit) requires std::is_same_v<std::remove_const_t<Facts>, StateFacts> {
+void for_each_fact(Facts& facts, Visit&& visit)
+  requires std::is_same_v<std::remove_const_t<Facts>, StateFacts>
+{
   visit("failure", facts.failure);
   visit("applied", facts.applied);
   visit("revision", facts.revision);

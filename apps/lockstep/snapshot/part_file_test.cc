@@ -37,7 +37,7 @@ TEST_CASE("a file gets its name when it is complete, and only its owner can read
   }
   CHECK(content_of(path) == "hello world");
   CHECK_FALSE(std::filesystem::exists(path + ".part"));
-  struct stat found {};
+  struct stat found{};
   REQUIRE(::stat(path.c_str(), &found) == 0);
   CHECK((found.st_mode & 0777U) == 0600U);
 }

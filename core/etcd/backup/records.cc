@@ -25,7 +25,7 @@ std::string lease_record(const StoredLease& lease) {
 struct BackupRecords::Source {
   std::string_view name;
   Next next;
-  OwnedRecords SmallBuckets::*records;  // the records, if the bucket is a small one
+  OwnedRecords SmallBuckets::* records;  // the records, if the bucket is a small one
 };
 
 const BackupRecords::Source BackupRecords::kSources[] = {

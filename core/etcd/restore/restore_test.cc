@@ -411,10 +411,7 @@ TEST_SUITE("restore") {
         {"auth revision", [](TestBackup& b) { b.file["auth"]["authRevision"] = std::string(8, '\xff'); }},
         {"too high", [](TestBackup& b) { b.compact(kLargestNumber); }},
         {"too high", [](TestBackup& b) { b.file["key"][testing::revision_key(kCounterMax + 1)] = ""; }},
-        {"revision 2/0",
-         [](TestBackup& b) {
-           b.file["key"][testing::revision_key(2)] = mvcc::encode({"a", 2, 2, kLargestNumber});
-         }},
+        {"revision 2/0", [](TestBackup& b) { b.file["key"][testing::revision_key(2)] = mvcc::encode({"a", 2, 2, kLargestNumber}); }},
         {"not a lease", [](TestBackup& b) { b.lease(0, 5); }},
     };
     for (const auto& c : cases) {

@@ -293,8 +293,7 @@ void SourceLink::catch_up() {
   }
   if (!changes_) {
     const ChangeStream::Options options{memory_.needs_fragments, bugs_.drops_compacted_deletions};
-    changes_.emplace(
-        session_, source_, options, [this] { restart_with_snapshot(); }, on_other_history_, on_error_);
+    changes_.emplace(session_, source_, options, [this] { restart_with_snapshot(); }, on_other_history_, on_error_);
     watch_progress(0, 0);
   }
   changes_->wait_for(revision_, [this] {

@@ -182,7 +182,7 @@ class Reader {
         std::string text;
         if (!value.starts_with('"') || !take_text(value, text)) return false;
         // Current protobuf overloads SetString().
-        void (Reflection::*const set)(Message*, const FieldDescriptor*, std::string) const = &Reflection::SetString;
+        void (Reflection::* const set)(Message*, const FieldDescriptor*, std::string) const = &Reflection::SetString;
         if (field.type() != FieldDescriptor::TYPE_BYTES) return put(field, message, set, &Reflection::AddString, std::move(text));
         std::optional<std::string> bytes = bytes_in(std::move(text));
         return bytes && put(field, message, set, &Reflection::AddString, std::move(*bytes));

@@ -54,7 +54,7 @@ ScalarBits real_bits(std::string_view text, bool is_float) {
   if (number && std::abs(*number) < kFloatOverflow)
     return std::bit_cast<std::uint32_t>(static_cast<float>(std::clamp(*number, -kFloatMax, kFloatMax)));
   return std::unexpected(std::string("a number in the range of a ") + (is_float ? "float" : "double") +
-                        R"(, "NaN", "Infinity" or "-Infinity")");
+                         R"(, "NaN", "Infinity" or "-Infinity")");
 }
 
 // Released gateways accept all of these words in quotes.

@@ -168,8 +168,7 @@ std::size_t JsonValue::size() const {
 
 std::string json_excerpt(std::string_view text) {
   std::string excerpt = base::to_valid_utf8(text.substr(0, kJsonExcerptBytes));
-  std::ranges::replace_if(
-      excerpt, [](char c) { return static_cast<unsigned char>(c) < 0x20; }, ' ');
+  std::ranges::replace_if(excerpt, [](char c) { return static_cast<unsigned char>(c) < 0x20; }, ' ');
   return text.size() > kJsonExcerptBytes ? excerpt + "..." : excerpt;
 }
 

@@ -57,7 +57,7 @@ std::expected<std::string, rpc::Status> admit(CallContext& context, const Call& 
   // A member listens before it serves only if it may need its operator.
   if (!context.is_serving) {
     return std::unexpected(failure(rpc::StatusCode::unavailable,
-                                  "this member is recovering from a crashed handler, or runs the hooks of a new cluster; try another"));
+                                   "this member is recovering from a crashed handler, or runs the hooks of a new cluster; try another"));
   }
   if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return std::unexpected(status_of(*refused));
   return context.callers.identify(call);

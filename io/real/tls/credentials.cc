@@ -110,7 +110,7 @@ base::Status Credentials::check() {
 Credentials::Stamp Credentials::stamp_of(const std::vector<std::string>& files) {
   Stamp stamp;
   for (const std::string& file : files) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(file.c_str(), &status) != 0) return {};
     stamp.insert(stamp.end(), {static_cast<std::int64_t>(status.st_dev), static_cast<std::int64_t>(status.st_ino), status.st_size,
                                status.st_mtim.tv_sec, status.st_mtim.tv_nsec, status.st_ctim.tv_sec, status.st_ctim.tv_nsec});

@@ -58,7 +58,7 @@ bool is_named_host(std::string_view host) {
 
 struct NameType {
   std::string_view label;
-  std::vector<std::string> GeneralNames::*list;
+  std::vector<std::string> GeneralNames::* list;
   bool (*is_comparable)(std::string_view name);
   bool (*covers)(std::string_view constraint, std::string_view name, bool is_exclusion);
 };

@@ -45,7 +45,7 @@ std::map<std::string, std::string> state_of_process(const Rig& rig) {
   sigset_t mask;
   ::pthread_sigmask(SIG_BLOCK, nullptr, &mask);
   for (int signal = 1; signal < 32; ++signal) {
-    struct sigaction action {};
+    struct sigaction action{};
     ::sigaction(signal, nullptr, &action);
     state["signal " + std::to_string(signal)] = address_text(action.sa_handler) + (sigismember(&mask, signal) == 1 ? " blocked" : "");
   }

@@ -55,8 +55,7 @@ class Group final : public NodeRun {
     add_kind<UnfinishedClients>(plan, UnfinishedPaths{"/etcdserverpb.KV/Put", "/v3/kv/put"});
     add_kind<BurstClients>(plan, oracle_);
     add_kind<BackupClients>(plan, backups_);
-    add_kind<ArchiveClients>(
-        plan, [this](const io::World& world) { return ::etcd::make_application(world, config_); }, findings);
+    add_kind<ArchiveClients>(plan, [this](const io::World& world) { return ::etcd::make_application(world, config_); }, findings);
     add_kind<VersionClients>(plan, oracle_, roster_, findings);
     add_kind<MetricsClients>(plan, oracle_.alarms(), pages_, roster_, findings);
     add_kind<RoundClients>(plan, round_requests());

@@ -20,7 +20,7 @@ struct SizeRange {
   std::string_view name;
   std::uint64_t first;
   std::uint64_t last;
-  std::uint64_t Tuning::*field;
+  std::uint64_t Tuning::* field;
 };
 constexpr std::array kSizes = {
     SizeRange{"range_slice_keys", 1, 12, &Tuning::range_slice_keys},

@@ -30,8 +30,7 @@ struct SpanJudge {
     oracle.on_done(call);
   }
 
-  std::string verdict_after(
-      const SpanChange& change = [](TracedSpan&, TracedSpan&) {}, bool is_settled = false) {
+  std::string verdict_after(const SpanChange& change = [](TracedSpan&, TracedSpan&) {}, bool is_settled = false) {
     lockstep::records::TraceExport request;
     auto& batch = *request.add_resource_spans();
     add_text(*batch.mutable_resource(), "service.name", "etcd");

@@ -20,7 +20,7 @@ struct CheckDelay {
   std::string_view name;
   base::Duration first;
   base::Duration last;
-  base::Duration node::Tuning::*field;
+  base::Duration node::Tuning::* field;
 };
 constexpr std::array kCheckDelays = {
     CheckDelay{"store_scrub_delay_ns", std::chrono::milliseconds(20), std::chrono::milliseconds(200), &node::Tuning::store_scrub_delay},

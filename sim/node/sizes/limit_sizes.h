@@ -21,7 +21,7 @@ struct LimitRange {
   std::string_view name;
   std::uint64_t first;
   std::uint64_t last;
-  std::uint64_t Limits::*field;
+  std::uint64_t Limits::* field;
 };
 
 // Returns null if none has the name.

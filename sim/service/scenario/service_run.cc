@@ -141,8 +141,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
       return ::service::make_application(world, workload_.make_service(), settings_.options);
     };
     add_kind<ArchiveClients>(plan, make_replaying, findings);
-    add_kind<CheckClients>(
-        plan, alarms, [](base::LogIndex /*index*/) { return std::int64_t{0}; }, roster_, findings);
+    add_kind<CheckClients>(plan, alarms, [](base::LogIndex /*index*/) { return std::int64_t{0}; }, roster_, findings);
     add_kind<MetricsClients>(plan, alarms, static_cast<ApplicationPages&>(*this), roster_, findings);
     add_kind<RoundClients>(plan, std::vector{close_no_session()});
     add_kind<CrashOperators>(CrashOperators::Context{plan, bugs_, crashes_, oracle_});

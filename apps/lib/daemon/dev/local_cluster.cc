@@ -28,10 +28,10 @@ constexpr std::chrono::seconds kLogPauseTimeout(2);
 volatile std::sig_atomic_t is_dev_stopping = 0;
 
 void catch_stop_signals() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = [](int /*signal*/) { is_dev_stopping = 1; };
   for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE}) {
-    struct sigaction before {};
+    struct sigaction before{};
     ::sigaction(signal, &action, &before);
     if (signal == SIGHUP && before.sa_handler == SIG_IGN) ::sigaction(signal, &before, nullptr);  // under nohup
   }

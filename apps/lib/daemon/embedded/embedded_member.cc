@@ -292,14 +292,14 @@ void EmbeddedMember::set_stage(Stage stage) {
 }
 
 template <typename Callback, typename... Arguments>
-hosting::TaskThread::Task EmbeddedMember::event(Callback MemberOptions::*callback, Arguments... arguments) const {
+hosting::TaskThread::Task EmbeddedMember::event(Callback MemberOptions::* callback, Arguments... arguments) const {
   return [weak = std::weak_ptr(options_), callback, arguments...] {
     if (const auto options = weak.lock()) (*options.*callback)(arguments...);
   };
 }
 
 template <typename Callback, typename... Arguments>
-void EmbeddedMember::notify(Callback MemberOptions::*callback, Arguments... arguments) {
+void EmbeddedMember::notify(Callback MemberOptions::* callback, Arguments... arguments) {
   if (*options_.*callback) callbacks_->post(event(callback, std::move(arguments)...));
 }
 

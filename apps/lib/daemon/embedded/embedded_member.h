@@ -62,9 +62,9 @@ class EmbeddedMember final : private hosting::Owner, private service::ClusterLis
   void set_stage(Stage stage);
   // The event is dropped if an earlier callback has destroyed the member.
   template <typename Callback, typename... Arguments>
-  hosting::TaskThread::Task event(Callback MemberOptions::*callback, Arguments... arguments) const;
+  hosting::TaskThread::Task event(Callback MemberOptions::* callback, Arguments... arguments) const;
   template <typename Callback, typename... Arguments>
-  void notify(Callback MemberOptions::*callback, Arguments... arguments);
+  void notify(Callback MemberOptions::* callback, Arguments... arguments);
 
   const io::real::Guest* guest() const override { return &guest_; }
   void on_starting(hosting::Daemon& daemon) override;

@@ -202,7 +202,7 @@ void HandlerMonitor::write_report() const { output_ == Output::log ? report_.log
 
 void HandlerMonitor::start_watchdog(base::Duration limit) {
   if (watchdog_.joinable()) return;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = on_watchdog_signal;
   action.sa_flags = SA_RESTART | SA_ONSTACK;
   ::sigaction(kWatchdogSignal, &action, nullptr);

@@ -43,10 +43,10 @@ void StackTrace::prepare() {
 void StackTrace::capture(const void* signal_frame) {
   addresses_ = {};
   signal_frame_ = signal_frame;
-  struct sigaction on_fault {};
+  struct sigaction on_fault{};
   on_fault.sa_handler = on_unwinder_fault;
   on_fault.sa_flags = SA_ONSTACK;
-  struct sigaction before {};
+  struct sigaction before{};
   ::sigaction(SIGSEGV, &on_fault, &before);
   sigset_t faults;
   sigset_t blocked;

@@ -10,7 +10,7 @@ namespace hosting::inline lockstep_internal {
 namespace {
 
 flight::FileId id_at(int directory, const char* name) {
-  struct stat status {};
+  struct stat status{};
   if (::fstatat(directory, name, &status, 0) != 0) return {};
   return {status.st_dev, status.st_ino};
 }

@@ -21,7 +21,7 @@ namespace {
 
 // Linux 6.2 and later report the count as the size of the directory. Otherwise count the entries, at about a microsecond each.
 std::uint64_t descriptors_in(const std::string& folder) {
-  struct stat about {};
+  struct stat about{};
   if (stat(folder.c_str(), &about) == 0 && about.st_size > 0 && folder.starts_with("/proc/"))
     return static_cast<std::uint64_t>(about.st_size);
   std::error_code error;
@@ -70,7 +70,7 @@ void read_network(const std::string& path, node::ProcessStats& stats) {
 void read_disk_space(const std::string& data_directory, node::ProcessStats& stats) {
   if (data_directory.empty()) return;
   for (const std::string& folder : {data_directory, data_directory + "/wal"}) {
-    struct statvfs about {};
+    struct statvfs about{};
     if (statvfs(folder.c_str(), &about) != 0) continue;
     const std::uint64_t free_bytes = std::uint64_t{about.f_bavail} * about.f_frsize;
     if (stats.disk_bytes != 0 && free_bytes >= stats.disk_free_bytes) continue;

@@ -72,9 +72,7 @@ bool is_optional_field(std::string_view name) { return name == "exemptions" || n
 template <typename T>
 constexpr bool kIsJsonScalar = std::is_arithmetic_v<T> || std::is_same_v<T, std::string>;
 template <typename T>
-constexpr bool kIsJsonMap = requires {
-  typename T::mapped_type;
-};
+constexpr bool kIsJsonMap = requires { typename T::mapped_type; };
 
 template <typename T>
 nlohmann::ordered_json written_value(T& value) {
