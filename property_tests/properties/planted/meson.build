@@ -12,11 +12,11 @@ foreach folder, names : patches
   endforeach
 endforeach
 
-# One program has all bugs of services. Its own copy of the framework takes the place of the libraries'. The released bank is among its
-# services, because its handlers fail after they have changed a row.
-bank = 'property_tests/compat/released/bbeee1ff/apps/examples/bank'
-bank_proto = custom_target('bank_proto', input: meson.project_source_root() / bank / 'bank.proto', output: ['bank.pb.cc', 'bank.pb.h'],
-  command: api_generate + [protoc, meson.project_source_root() / bank, '@OUTDIR@', 'bank.proto'])
+subdir('bank')
+
+# One program has all bugs of services. Its own copy of the framework takes the place of the libraries'. The bank is among its services,
+# because its handlers fail after they have changed a row.
+bank = 'property_tests/properties/planted/bank'
 planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 'planted.d', command: [plant, planted_patches,
   'lockstep', 'core/service', 'core/archive', 'storage/sqlite',
   bank / 'bank.h', bank / 'bank.cc', bank / 'simulation.h',
@@ -24,8 +24,8 @@ planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 
   'apps/examples/orders/orders.h', 'apps/examples/orders/simulation.h',
   'property_tests/properties/planted/main.cc.in'])
 # A bug may leave a variable unused, so warnings are off.
-planted_sim_exe = executable('planted_sim', planted_source, bank_proto, service_ui_assets, cpp_args: '-w',
-  dependencies: [jobs_dep, ledger_dep, orders_dep, features_dep, simulation_dep, without_lines], override_options: light_optimization)
+planted_sim_exe = executable('planted_sim', planted_source, service_ui_assets, cpp_args: '-w',
+  dependencies: [bank_dep, jobs_dep, ledger_dep, orders_dep, features_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 # The others are in the suite `long`.
 regular_suites = {
@@ -48,12 +48,6 @@ test('service_bugs', python, args: examples_test + ['PropertyTest'], timeout: 12
 test('service_findings', python, args: examples_test + ['FindingsTest'], suite: ['process', 'slow'], timeout: 300)
 test('service_bugs_simulated', python, args: examples_test + ['SimulationTest'], suite: 'long', timeout: 1200)
 
-# The two APIs below that of services. This plain_server.cc takes the place of the library's.
-seats = 'property_tests/compat/released/1778173/apps/examples/seats'
-seats_stale = custom_target('seats_stale', output: 'seats_stale.cc', depfile: 'seats_stale.d',
-  command: [plant, 'sim/bugs/low_level/plain-read-is-stale.patch', 'core/peer/plain_server.cc', seats / 'seats.h', seats / 'seats_sim.cc'])
-seats_sim_stale_exe = executable('seats_sim_stale', seats_stale, cpp_args: '-DSEATS_BUILD="' + build_text + '"',
-  implicit_include_directories: false, dependencies: [runs_dep, without_lines])
-foreach bug, program : {'plain-read-is-stale': seats_sim_stale_exe, 'queue-job-is-repeated': queue_sim_repeats_exe}
-  test('planted_' + bug, python, args: [bug_test, program, bugs_root / 'low_level' / bug + '.patch'], suite: 'sim', timeout: 300)
-endforeach
+# A bug in a user's etcd workload.
+test('planted_queue-job-is-repeated', python, suite: 'sim', timeout: 300,
+  args: [bug_test, queue_sim_repeats_exe, bugs_root / 'low_level/queue-job-is-repeated.patch'])

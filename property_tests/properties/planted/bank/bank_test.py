@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The example bank as real processes: money is neither made nor lost, whoever is killed.
+"""The bank as real processes: money is neither made nor lost, whoever is killed.
 
 usage: bank_test.py BANKD BANK [ROUNDS [SEED]]
 
@@ -37,7 +37,7 @@ TELLERS = 6
 PATIENCE_SECONDS = 60
 
 with tempfile.TemporaryDirectory() as generated:
-    for proto_path, proto in ('property_tests/compat/released/bbeee1ff/apps/examples/bank', 'bank.proto'), ('lockstep', 'sessions.proto'):
+    for proto_path, proto in ('property_tests/properties/planted/bank', 'bank.proto'), ('lockstep', 'sessions.proto'):
         subprocess.run(['protoc', '-I', os.path.join(ROOT, proto_path), '--python_out', generated, proto], check=True)
     sys.path.insert(0, generated)
     import bank_pb2
@@ -112,17 +112,11 @@ class Teller(threading.Thread):
 
 
 class Bank(unittest.TestCase):
-    # plain_bank_test.py replaces these.
-    member_type, teller_type = BankMember, Teller
-    stopped_code = -signal.SIGTERM
-    overdrawn = 'bank: alice has 70, which is less than 71\n'
-    unknown_command = (2, 'usage: bank HOST:PORT[,HOST:PORT...] open ACCOUNT')
-
     def setUp(self):
         folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, folder, True)
         ports = [free_port() for _ in range(3)]
-        self.members = [self.member_type(number, ports, folder) for number in (1, 2, 3)]
+        self.members = [BankMember(number, ports, folder) for number in (1, 2, 3)]
         self.addCleanup(lambda: [member.kill() for member in self.members if member.process])
         self.start_all()
 
@@ -145,18 +139,18 @@ class Bank(unittest.TestCase):
     def test_a_human_is_answered(self):
         self.begin()
         self.assertEqual(self.bank('transfer', 'alice', 'bob', '30'), (0, 'alice 70\nbob 130\n'))
-        self.assertEqual(self.bank('transfer', 'alice', 'bob', '71'), (1, self.overdrawn))
+        self.assertEqual(self.bank('transfer', 'alice', 'bob', '71'), (1, 'bank: alice has 70, which is less than 71\n'))
         self.assertEqual(self.bank('balance', 'bob'), (0, 'bob 130\n'))
         self.assertEqual(self.bank('balance', 'eve'), (1, 'bank: no account is called eve\n'))
         self.assertEqual(self.bank('transfer', 'alice', 'eve', '1'), (1, 'bank: no account is called eve\n'))
         for words in ('steal', 'alice', '5'), ('deposit', 'alice', 'much'):
             code, text = self.bank(*words)
-            self.assertEqual((code, text.splitlines()[0]), self.unknown_command)
+            self.assertEqual((code, text.splitlines()[0]), (2, 'usage: bank HOST:PORT[,HOST:PORT...] open ACCOUNT'))
         self.assertEqual(self.bank('deposit', 'alice', str(2**64 - 400))[0], 1)
         code, text = self.bank('open', 'x' * 300)
         self.assertEqual(code, 1, text)
         self.assertEqual(subprocess.run([BANK, 'nowhere'], capture_output=True, check=False).returncode, 2)
-        self.assertEqual([member.stop() for member in self.members], [self.stopped_code] * 3)
+        self.assertEqual([member.stop() for member in self.members], [-signal.SIGTERM] * 3)
         self.start_all()
         self.assertEqual(self.bank('balance'), (0, 'alice 70\nbob 130\ncarol 100\ndave 100\n'))
 
@@ -164,7 +158,7 @@ class Bank(unittest.TestCase):
         print(f'{ROUNDS} rounds, seed {SEED}', file=sys.stderr)
         self.begin()
         chance, stop = random.Random(SEED), threading.Event()
-        tellers = [self.teller_type([member.client_port for member in self.members], SEED + n, stop) for n in range(TELLERS)]
+        tellers = [Teller([member.client_port for member in self.members], SEED + n, stop) for n in range(TELLERS)]
         for teller in tellers:
             teller.start()
         for number in range(ROUNDS):

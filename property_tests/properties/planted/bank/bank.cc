@@ -1,4 +1,4 @@
-#include "apps/examples/bank/bank.h"
+#include "property_tests/properties/planted/bank/bank.h"
 
 #include <cstddef>
 #include <optional>

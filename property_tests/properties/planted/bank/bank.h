@@ -1,4 +1,4 @@
-// apps/examples/bank/bank.h: a replicated bank. A handler that fails changes nothing, so a transfer needs no code to undo its first half.
+// property_tests/properties/planted/bank/bank.h: a bank, whose failing transfers rely on the rollback of their first half.
 #pragma once
 
 #include <cstdint>

@@ -1,17 +1,18 @@
 // bank: the bank's command-line client. Exit codes: 0 done, 1 rejected, 2 bad arguments or no response.
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <iostream>
 #include <optional>
-#include <sstream>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include <lockstep/client.h>
 
 #include "bank.pb.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace bank {
 namespace {
@@ -22,16 +23,9 @@ constexpr const char* kUsage =
     "                                     transfer FROM TO AMOUNT\n"
     "                                     balance [ACCOUNT]\n";
 
-std::optional<std::uint64_t> parse_amount(const std::string& text) {
-  std::uint64_t amount = 0;
-  const char* const end = text.data() + text.size();
-  const std::from_chars_result parsed = std::from_chars(text.data(), end, amount);
-  return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(amount) : std::nullopt;
-}
-
 // nullopt: the words are not a command.
 std::optional<lockstep::Result<Statement>> call(lockstep::Client& client, const std::vector<std::string>& words) {
-  const std::optional<std::uint64_t> amount = parse_amount(words.back());
+  const std::optional<std::uint64_t> amount = base::parse_number<std::uint64_t>(words.back());
   if (words[0] == "open" && words.size() == 2) {
     OpenRequest request;
     request.set_account(words[1]);
@@ -63,8 +57,7 @@ int usage() {
 
 int run(const std::string& endpoints, const std::vector<std::string>& words) {
   lockstep::Client::Options options{.timeout = std::chrono::seconds(30)};
-  std::istringstream list(endpoints);
-  for (std::string endpoint; std::getline(list, endpoint, ',');) options.endpoints.push_back(endpoint);
+  for (const std::string_view endpoint : base::split(endpoints, ',')) options.endpoints.emplace_back(endpoint);
   lockstep::Client client("bank.Bank", std::move(options));
   const std::optional<lockstep::Result<Statement>> result = call(client, words);
   if (!result) return usage();

@@ -1,4 +1,4 @@
-// apps/examples/bank/simulation.h: the bank's workload and checks. It has no model.
+// property_tests/properties/planted/bank/simulation.h: the bank's workload and checks. It has no model.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 
 #include <lockstep/simulation.h>
 
-#include "apps/examples/bank/bank.h"
+#include "property_tests/properties/planted/bank/bank.h"
 
 namespace bank {
 
