@@ -11,7 +11,7 @@
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lib/runs/arguments.h"
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 #include "sim/etcd/disaster/disaster_scenario.h"
 #include "sim/etcd/disaster/lineage_scenario.h"
 #include "sim/etcd/discovery/newcomers.h"

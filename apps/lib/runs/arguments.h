@@ -8,7 +8,7 @@
 
 #include "apps/lib/runs/child_process.h"
 #include "apps/lib/runs/command_table.h"
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 #include "core/base/result.h"
 #include "io/sim/faults.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "apps/lib/runs/arguments.h"
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 #include "core/base/result.h"
 #include "sim/plan/trace.h"
 

@@ -1,4 +1,4 @@
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 
 #include <algorithm>
 

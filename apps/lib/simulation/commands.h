@@ -2,8 +2,8 @@
 #pragma once
 
 #include "apps/lib/runs/command_table.h"
-#include "apps/lib/runs/program.h"
 #include "apps/lib/settings/program.h"
+#include "apps/runs/program.h"
 #include "sim/service/model/workload.h"
 
 namespace simulation::inline lockstep_internal {

@@ -1,5 +1,5 @@
 // The tool's simulator without its other commands, which would take minutes to build with sanitizers.
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
 #include "sim/etcd/scenario/single.h"

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "sim/alarms.h"
-#include "sim/etcd/application/requests.h"
+#include "sim/etcd/requests.h"
 
 namespace sim::etcd::inline lockstep_internal {
 

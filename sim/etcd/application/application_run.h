@@ -12,7 +12,7 @@
 
 #include "core/base/result.h"
 #include "io/sim/node.h"
-#include "sim/etcd/application/application.h"
+#include "sim/etcd/application.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/tenant.h"
 

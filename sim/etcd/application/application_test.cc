@@ -1,12 +1,12 @@
 // What an application sees of a run: its jobs, deaths and the end of the faults, and how it fails one.
-#include "sim/etcd/application/application.h"
+#include "sim/etcd/application.h"
 
 #include <doctest/doctest.h>
 
 #include <memory>
 
-#include "sim/etcd/application/kv.h"
-#include "sim/etcd/application/requests.h"
+#include "sim/etcd/kv.h"
+#include "sim/etcd/requests.h"
 #include "sim/run.h"
 
 namespace sim::etcd {

@@ -1,4 +1,4 @@
-#include "sim/etcd/application/kv.h"
+#include "sim/etcd/kv.h"
 
 #include <algorithm>
 

@@ -10,8 +10,8 @@
 #include "core/etcd/config.h"
 #include "core/node/discovery/register_client.h"
 #include "core/node/ids.h"
-#include "sim/etcd/application/kv.h"
-#include "sim/etcd/application/requests.h"
+#include "sim/etcd/kv.h"
+#include "sim/etcd/requests.h"
 #include "sim/node/client/line_words.h"
 
 namespace sim::etcd::inline lockstep_internal {

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "core/node/discovery/cluster_finder.h"
-#include "sim/etcd/application/application.h"
+#include "sim/etcd/application.h"
 #include "sim/plan/plan.h"
 
 namespace sim::etcd::inline lockstep_internal {

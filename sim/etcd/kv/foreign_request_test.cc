@@ -8,7 +8,7 @@
 
 #include "core/etcd/command.h"
 #include "core/replica/command.h"
-#include "sim/etcd/application/requests.h"
+#include "sim/etcd/requests.h"
 #include "sim/etcd/kv/kv_oracle.h"
 
 namespace sim::etcd {

@@ -1,6 +1,6 @@
 #include "sim/etcd/scenario/describer.h"
 
-#include "sim/etcd/application/application.h"
+#include "sim/etcd/application.h"
 #include "sim/etcd/auth/auth_oracle.h"
 #include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/kv/store_oracle.h"

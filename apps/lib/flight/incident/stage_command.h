@@ -7,8 +7,8 @@
 #include "apps/lib/flight/incident/staged_plan.h"
 #include "apps/lib/flight/recording.h"
 #include "apps/lib/runs/command_table.h"
-#include "apps/lib/runs/program.h"
 #include "apps/lib/settings/program.h"
+#include "apps/runs/program.h"
 #include "core/base/result.h"
 #include "core/node/config.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/lib/runs/command_table.h"
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 
 namespace runs::campaign::inline lockstep_internal {
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 #include "sim/plan/trace.h"
 #include "sim/system_under_test.h"
 

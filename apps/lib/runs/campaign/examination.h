@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "apps/lib/runs/isolated_shrink.h"
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 
 namespace runs::campaign::inline lockstep_internal {
 

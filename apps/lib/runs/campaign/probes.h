@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "apps/lib/runs/campaign/results.h"
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 #include "sim/run.h"
 
 namespace runs::campaign::inline lockstep_internal {

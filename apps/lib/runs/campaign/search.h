@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "apps/lib/runs/campaign/results.h"
-#include "apps/lib/runs/program.h"
 #include "apps/lib/runs/run_pool.h"
+#include "apps/runs/program.h"
 #include "sim/plan/sweep.h"
 
 namespace runs::campaign::inline lockstep_internal {

@@ -13,7 +13,7 @@
 
 #include "apps/lib/runs/campaign/results.h"
 #include "apps/lib/runs/child_process.h"
-#include "apps/lib/runs/program.h"
+#include "apps/runs/program.h"
 #include "core/base/result.h"
 
 namespace runs::campaign::inline lockstep_internal {
