@@ -97,6 +97,9 @@ class ReleasedData(unittest.TestCase):
     def test_the_fifth_release(self) -> None:
         self.check_etcd('c1a1efbd', 1458813270, ROOT_USER)
 
+    def test_the_sixth_release(self) -> None:
+        self.check_etcd('2f2f7b1f', 1922911293, ROOT_USER)
+
     def check_queue(self, release: Path) -> None:
         self.start_cluster(QUEUED, release, 'queue', QUEUE_PORTS)
         restored = self.restore(QUEUED, release / 'backup.xz')
@@ -113,8 +116,11 @@ class ReleasedData(unittest.TestCase):
     def test_a_service_of_the_fifth_release(self) -> None:
         self.check_queue(DATA / 'c1a1efbd/queue')
 
-    def test_idempotency_keys_of_the_fifth_release(self) -> None:
-        with tarfile.open(DATA / 'c1a1efbd/counter/member.tar.xz') as archive:
+    def test_a_service_of_the_sixth_release(self) -> None:
+        self.check_queue(DATA / '2f2f7b1f/queue')
+
+    def check_idempotency_keys(self, commit: str) -> None:
+        with tarfile.open(DATA / commit / 'counter/member.tar.xz') as archive:
             archive.extractall(self.folder)
         self.start_member(COUNTERD, 'a', 'counter', COUNTER_PORT, '--key-lifetime=1000h').wait_for_log()
 
@@ -128,6 +134,12 @@ class ReleasedData(unittest.TestCase):
         numbers = [*range(20, 0, -1), 21]
         self.assertEqual([call('Increment', {'Idempotency-Key': f'key-{number}'}) for number in numbers], numbers)
         self.assertEqual(call('Get', {}), 21)
+
+    def test_idempotency_keys_of_the_fifth_release(self) -> None:
+        self.check_idempotency_keys('c1a1efbd')
+
+    def test_idempotency_keys_of_the_sixth_release(self) -> None:
+        self.check_idempotency_keys('2f2f7b1f')
 
     def check_orders(self, commit: str) -> None:
         if not ORDERSD.exists():
@@ -154,6 +166,9 @@ class ReleasedData(unittest.TestCase):
 
     def test_an_archive_and_an_outbox_of_the_fifth_release(self) -> None:
         self.check_orders('c1a1efbd')
+
+    def test_an_archive_and_an_outbox_of_the_sixth_release(self) -> None:
+        self.check_orders('2f2f7b1f')
 
 
 if __name__ == '__main__':
