@@ -8,6 +8,7 @@ namespace lockstep {
 
 runs::Command bench_command();
 runs::Command doctor_command();
+runs::Command export_raw_command();
 runs::Command new_command();
 runs::Command promote_command();
 runs::Command replay_directory_command();

@@ -72,7 +72,7 @@ runs::CommandTable command_table(const runs::Program& program) {
            {"Investigate an incident",
             {flight_list_command(), flight_save_command(), flight_export_command(), replay_recording_command(), report_recording_command(),
              stage_command(program), replay_directory_command(), report_directory_command()}},
-           {"Write a service", {new_command()}},
+           {"Write a service", {new_command(), export_raw_command()}},
            {"Test real servers", {bench_command(), drive_command(), check_command()}},
            runs::simulator_commands(program),
            {"Test the simulator", {bugs_command(), mutate_command(), faults_command()}}}};

@@ -31,6 +31,7 @@ tool_lib = static_library('lockstep_tool',
   'mutation/bugs_command.cc', 'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/isolation.cc', 'mutation/joint_search.cc',
   'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/patch_switches.cc', 'mutation/planted_bugs.cc',
   'mutation/process_pool.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc', 'mutation/switch_search.cc',
+  'raw_export/export_command.cc', 'raw_export/raw_directory.cc',
   'replay/directory_copy.cc', 'replay/directory_kind.cc', 'replay/examination.cc', 'replay/lone_start.cc', 'replay/member_facts.cc',
   'replay/replay_command.cc', 'replay/replay_page.cc', 'replay/replay_text.cc',
   new_sources, link_with: tool_client_lib, dependencies: tool_deps,
@@ -59,6 +60,8 @@ test('tool', executable('tool_test',
   'snapshot/fetch_test.cc', 'snapshot/part_file_test.cc',
   implicit_include_directories: false, dependencies: [tool_dep, test_dep]), workdir: meson.project_source_root(), timeout: 120)
 test('new', find_program('python3'), args: [files('new/new_test.py'), lockstep_exe])
+test('export_raw', find_program('python3'), suite: 'process', timeout: 120,
+  args: [files('raw_export/export_test.py'), lockstep_exe, meson.project_source_root() / 'traces/released'])
 
 # The fault catalogue: kinds, words and patches are those of the table in the document.
 test('fault table of the document', lockstep_exe, args: ['faults', '--source', meson.project_source_root()])
