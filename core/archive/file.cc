@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <tuple>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
 #include "core/base/hash.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "core/node/log/log_api.h"
 #include "core/node/maintenance/corrupt_alarm.h"
@@ -69,7 +69,7 @@ std::optional<FileName> parse_file_name(std::string_view text) {
   std::size_t dash = text.find('-');
   for (std::uint64_t& number : numbers) {
     if (dash == std::string_view::npos) break;
-    std::from_chars(text.data() + dash + 1, text.data() + text.size(), number);
+    number = base::leading_number<std::uint64_t>(text.substr(dash + 1)).value_or(0);
     dash = text.find('-', dash + 1);
   }
   const FileName::Kind log_kind = text.ends_with(".part") ? FileName::Kind::open_log : FileName::Kind::log;

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/hash.h"
+#include "core/base/number.h"
 #include "core/base/overloaded.h"
 #include "core/base/text.h"
 #include "io/address.h"
@@ -24,17 +25,11 @@ constexpr std::string_view kSeenName = "lockstep-seen";
 
 // As base::hex() writes it, and in no other way.
 std::optional<std::uint64_t> parse_hex(std::string_view text) {
-  if (text.empty() || text.size() > 16 || (text.size() > 1 && text.front() == '0')) return std::nullopt;
-  std::uint64_t value = 0;
-  for (const char c : text) {
-    const bool is_digit = c >= '0' && c <= '9';
-    if (!is_digit && (c < 'a' || c > 'f')) return std::nullopt;
-    value = value << 4U | static_cast<std::uint64_t>(is_digit ? c - '0' : c - 'a' + 10);
-  }
-  return value;
+  const std::optional<std::uint64_t> value = base::parse_number<std::uint64_t>(text, 16);
+  return value && base::hex(*value) == text ? value : std::nullopt;
 }
 
-// Before an address of TLS. Members that know none pass it over, as any text that is no address.
+// Before an address of TLS.
 constexpr std::string_view kSecure = "https://";
 
 std::string text_of(const io::Address& address) { return address.security == io::Security::none ? io::to_text(address) : io::to_url(address); }
@@ -54,10 +49,9 @@ base::Result<io::Address> parse_address(std::string_view text) {
 
 std::vector<io::Address> parse_addresses(std::string_view text) {
   std::vector<io::Address> addresses;
-  while (!text.empty() && addresses.size() < kHelloAddressesMax) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    if (base::Result<io::Address> address = parse_address(text.substr(0, comma))) addresses.push_back(std::move(*address));
-    text.remove_prefix(std::min(comma + 1, text.size()));
+  for (const std::string_view part : base::split(text, ',')) {
+    if (addresses.size() == kHelloAddressesMax) break;
+    if (base::Result<io::Address> address = parse_address(part)) addresses.push_back(std::move(*address));
   }
   return addresses;
 }

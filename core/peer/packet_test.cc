@@ -2,6 +2,7 @@
 
 #include "core/base/codec.h"
 #include "core/base/hash.h"
+#include "core/base/text.h"
 #include "core/peer/hello.h"
 #include "core/peer/message_codec.h"
 #include "core/peer/peer.pb.h"
@@ -64,25 +65,16 @@ PROPERTY("messages are put together as they were cut, whatever the size of a pac
 // docs/formats/peer.md: bytes that are on the wire somewhere must stay readable.
 TEST_CASE("packets are written as they always were") {
   const Hello hello{1, base::ClusterId(0xc1), base::MemberId(1), base::MemberId(2)};
-  const auto hex_of_packet = [&](const std::string& packet) {
-    std::string out;
-    for (const char c : packet) {
-      const auto byte = static_cast<unsigned char>(c);
-      out += "0123456789abcdef"[byte >> 4U];
-      out += "0123456789abcdef"[byte & 15U];
-    }
-    return out;
-  };
-  const auto hex_of = [&](const raft::Message& message) { return hex_of_packet(packet_of(message, hello.salt(lane_of(message)))); };
+  const auto hex_of = [&](const raft::Message& message) { return base::to_hex(packet_of(message, hello.salt(lane_of(message)))); };
   CHECK_EQ(hex_of(raft::Heartbeat{base::Term(3), base::LogIndex(300), raft::Round{7}}), "09a195aeb5bf87639212093207080310ac021807");
   CHECK_EQ(hex_of(sample_append("hello")),
            "09eb7071fd71b7f52712591a5708091204080710641880d0acf30e220910011a0568656c6c6f22020802223810021a340103000000010000000000000002"
            "030000006f6e650200000000000000010000000007000000000000000605000000736576656e");
   PacketWriter writer(hello.salt(Lane::snapshots), 4);
   std::string all;
-  for (const std::string& packet : packets_of(writer, SnapshotPiece{"ABCDEFGHIJ"})) all += hex_of_packet(packet) + " ";
-  all += hex_of_packet(packets_of(writer, SnapshotPiece{"KLMN"}).front()) + " ";
-  all += hex_of_packet(packets_of(writer, SnapshotEnd{2, 300}).front());
+  for (const std::string& packet : packets_of(writer, SnapshotPiece{"ABCDEFGHIJ"})) all += base::to_hex(packet) + " ";
+  all += base::to_hex(packets_of(writer, SnapshotPiece{"KLMN"}).front()) + " ";
+  all += base::to_hex(packets_of(writer, SnapshotEnd{2, 300}).front());
   CHECK_EQ(all,
            "094642a19f98abb632320441424344 0995709ac9d0126ea0320445464748 09c81ea312a1edafc83a02494a 09a8355463672771c52a044b4c4d4e "
            "090efb2496e510feb54205080210ac02");
