@@ -16,7 +16,7 @@ constexpr ExemptionInfo kExemptions[] = {
     {Exemption::raft_oracles_off, "raft_oracles_off",
      "The Raft and store oracles follow one history, so they are off in scenarios with several histories or with imported data."},
     {Exemption::recovery_oracles_off, "recovery_oracles_off",
-     "Needless recovery and steady progress are not judged for plain state machines, or if crashing handlers may need an operator."},
+     "Needless recovery and steady progress are not judged in scenarios without recovery rules, or if crashing handlers may need an operator."},
     {Exemption::needed_member_heals, "needed_member_heals",
      "A member that should stay broken heals if the cluster has no quorum without it."},
     {Exemption::joiner_without_leader, "joiner_without_leader",

@@ -122,7 +122,6 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
       course_.oracles.on_start(node);
     }
   }
-  if (std::holds_alternative<io::Recovered>(event) && is_ready_) has_served_ = true;
   if (std::holds_alternative<io::WroteEntries>(event)) is_syncing_ = true;
   if (std::holds_alternative<io::LogSynced>(event)) is_syncing_ = false;
   if (course_.recorder != nullptr) course_.recorder->on_event(number_, event);
@@ -158,7 +157,7 @@ void Member::on_ready() {
   if (!course_.is_inspecting) course_.oracles.fence().on_ready(name());
   is_ready_ = true;
   if (course_.recovery != nullptr) course_.recovery->on_ready(number_);
-  // A plain server accepts clients while it waits for its peers, before it has any files.
+  // The engine knows neither the ID nor the files of a member that does not report its Raft events.
   const bool has_files = course_.oracles.configurations().id_of(name()) != base::MemberId::none;
   has_served_ = has_served_ || (has_files && !course_.is_inspecting);
   if (!course_.is_inspecting) tell(StoryKind::ready);

@@ -11,6 +11,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/peer/protobuf_log.h"
 #include "io/sim/simulation.h"
 #include "sim/exemptions.h"
 #include "sim/features.h"
@@ -28,6 +29,9 @@ namespace {
 
 using io::sim::Node;
 using io::sim::VirtualTime;
+
+// Every simulator links this file. A main() may install another handler.
+[[maybe_unused]] const bool kDiscardsProtobufLog = (peer::discard_protobuf_log(), true);
 
 // Then whoever lost its disk is started with an empty one, by mistake; by now all the others know again that it has been there.
 constexpr base::Duration kMistakeAfter = std::chrono::seconds(15);

@@ -1,4 +1,4 @@
-// sim/system_under_test.h: what the simulator's engine runs. `Tenant` and `Teller` are the released names of these two classes.
+// sim/system_under_test.h: what the simulator's engine runs. `Tenant` and `Teller` are older names of these two classes.
 #pragma once
 
 #include "sim/report/teller.h"  // IWYU pragma: export

@@ -50,12 +50,7 @@ std::optional<Hello> decode_bootstrap_request(std::string_view bytes) {
 
 BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity, const raft::Configuration& configuration,
                                const BootstrapOptions& options, io::Completion& done)
-    : world_(world),
-      identity_(identity),
-      history_(options.history),
-      wait_listener_(options.wait_listener),
-      done_(done),
-      warn_at_(world.clock.now() + kBootstrapFirstWarning) {
+    : world_(world), identity_(identity), history_(options.history), done_(done), warn_at_(world.clock.now() + kBootstrapFirstWarning) {
   for (const raft::Member& member : configuration.members) {
     if (member.is_learner && !options.is_joining) learners_.insert(member.id);
   }
@@ -108,7 +103,6 @@ void BootstrapCheck::on_timer() {
   warn_at_ = now + kBootstrapWarningInterval;
   world_.observer.log(io::Level::warn, "the data directory is empty; waiting for other members to confirm that this member is new",
                       {{"confirmed", static_cast<std::int64_t>(confirmed_.size())}, {"needed", static_cast<std::int64_t>(needed_)}});
-  if (wait_listener_ != nullptr) std::exchange(wait_listener_, nullptr)->on_waiting_for_peers();  // may destroy this check
 }
 
 // Every decision is made in on_timer(), so that `done_` has a turn of its own.

@@ -50,22 +50,12 @@ class MemberHistory {
   ~MemberHistory() = default;
 };
 
-class BootstrapWaitListener {
- public:
-  // Called at most once, on a separate turn, if the check has no majority after half a second. The wait may be long.
-  virtual void on_waiting_for_peers() = 0;
-
- protected:
-  ~BootstrapWaitListener() = default;
-};
-
 struct BootstrapOptions {
   std::map<base::MemberId, std::vector<io::Address>> members;  // may include this member
   // The member joins a running cluster. Its member list may be outdated, so one response is enough.
   bool is_joining = false;
-  // Both outlive the member.
+  // It outlives the member.
   const MemberHistory* history = nullptr;
-  BootstrapWaitListener* wait_listener = nullptr;
 };
 
 class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
@@ -102,7 +92,6 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
   const io::World& world_;
   const Identity identity_;
   const MemberHistory* const history_;
-  BootstrapWaitListener* wait_listener_;  // null once it has been called
   io::Completion& done_;
   std::vector<Target> targets_;
   std::set<base::MemberId> learners_;  // their confirmations do not count

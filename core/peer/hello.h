@@ -43,7 +43,7 @@ inline constexpr std::size_t kHelloAddressesMax = 8;  // of a caller: what it sa
 
 // Connections that one member makes for another one, which cannot dial it.
 enum class Reverse : std::uint8_t {
-  unknown,  // to the caller's version
+  unknown,  // the caller makes none, or its metadata is corrupted
   offered,  // the caller makes them, when it is asked
   used,     // this stream runs over one
 };
@@ -56,10 +56,10 @@ struct Hello {
   // Where the caller is reached, as it says. Nobody has proved anything: this may be where to ask or to answer, and says nothing of who
   // belongs to the group.
   std::vector<io::Address> addresses = {};
-  // Drawn by each process: who says the same `from` and another number is another caller. 0: a version that says none.
+  // Drawn by each process: who says the same `from` and another number is another caller. 0: the metadata is corrupted.
   std::uint64_t process = 0;
   Reverse reverse = Reverse::unknown;
-  // Whether the caller has ever seen `to` running (bootstrap_check.h). Earlier releases do not say.
+  // Whether the caller has ever seen `to` running (bootstrap_check.h). Nullopt: the metadata is corrupted.
   std::optional<bool> has_seen = {};
 
   // Of the ids and the version. Goes into every checksum on the stream: a changed byte in these words must not put one member's messages

@@ -11,11 +11,9 @@ peer_sources = files('acceptor.cc', 'bootstrap.cc', 'bootstrap_check.cc', 'dial.
   'seen_peers.cc', 'snapshot_receiver.cc', 'snapshot_sender.cc', 'transport.cc', 'tunnel.cc')
 peer_lib = static_library('lockstep_peer', peer_sources, peer_generated, kwargs: library_settings, dependencies: peer_deps + [protobuf_dep])
 peer_dep = declare_dependency(link_with: peer_lib, include_directories: root_inc, dependencies: peer_deps)
-# By itself: a planted bug (sim/bugs/low_level) puts another plain_server.cc in the place of this one.
-plain_server_lib = static_library('lockstep_plain_server', 'plain_server.cc', kwargs: library_settings, link_with: peer_lib, dependencies: peer_deps)
-plain_server_dep = declare_dependency(link_with: plain_server_lib, dependencies: peer_dep)
+plain_server_dep = peer_dep
 
-test('peer', executable('peer_test', 'acceptor_test.cc', 'hello_test.cc', 'member_test.cc', 'message_codec_test.cc', 'mixed_versions_test.cc', 'packet_test.cc',
-  'plain_server_test.cc', 'reverse_test.cc', 'sealed_test.cc', 'snapshot_faults_test.cc', 'snapshot_receiver_test.cc', 'snapshot_test.cc',
+test('peer', executable('peer_test', 'acceptor_test.cc', 'bootstrap_test.cc', 'hello_test.cc', 'member_test.cc', 'message_codec_test.cc', 'mixed_versions_test.cc', 'packet_test.cc',
+  'reverse_test.cc', 'sealed_test.cc', 'snapshot_faults_test.cc', 'snapshot_receiver_test.cc', 'snapshot_test.cc',
   'transport_test.cc', 'tunnel_test.cc', peer_generated[1],
-  implicit_include_directories: false, dependencies: [plain_server_dep, protobuf_dep, io_sim_dep, test_dep]), timeout: 120)
+  implicit_include_directories: false, dependencies: [file_machine_dep, peer_dep, protobuf_dep, io_sim_dep, test_dep]), timeout: 120)

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -45,16 +46,19 @@ struct Machine final : replica::ReplicaListener {
       addresses[base::MemberId(i)] = {{"m" + std::to_string(i), kPort}};
     }
   }
-  void start() {
+  void start(BootstrapOptions bootstrap = {}) {
     if (addresses.size() > 1) REQUIRE(member.server().listen({node.name(), kPort}));
-    member.start(options);
+    member.start(options, std::move(bootstrap));
   }
   void on_started() override {
     is_started = true;
     if (joins) member.join(addresses, hastens_election);
   }
   void on_leader(base::MemberId now) override { leader = now; }
-  void on_stopped(const base::Error& why) override { stopped = why.code; }
+  void on_stopped(const base::Error& why) override {
+    stopped = why.code;
+    stop_detail = why.detail;
+  }
   bool leads() const { return is_started && leader == options.identity.member; }
 
   io::sim::Node& node;
@@ -65,6 +69,7 @@ struct Machine final : replica::ReplicaListener {
   bool is_started = false;
   base::MemberId leader;
   std::optional<base::Code> stopped;
+  std::string stop_detail;
   replica::testing::CounterMachine counter;
   Member member;
 };

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/replica/file_machine.h"
+#include "core/replica/test_file_machine.h"
 
 namespace replica::testing::inline lockstep_internal {
 

@@ -41,7 +41,6 @@ nav:
       - docs/service/embedding.md
       - docs/service/campaigns.md
       - docs/service/sharding.md
-      - docs/service/raw-state-machine.md
       - apps/examples/README.md
       - apps/examples/counter/README.md
   - Replace etcd:

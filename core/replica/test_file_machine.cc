@@ -1,4 +1,4 @@
-#include "core/replica/file_machine.h"
+#include "core/replica/test_file_machine.h"
 
 #include <algorithm>
 #include <utility>

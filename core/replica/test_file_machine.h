@@ -1,4 +1,4 @@
-// core/replica/file_machine.h: a state machine whose whole state is small enough to be written as one file.
+// core/replica/test_file_machine.h: a state machine that writes its whole state as one file. Tests only.
 //
 // The tenant says what a command does and how its state looks as bytes; everything that a replica asks of a store is done here. It
 // is the simplest store that is honest: a job writes index and state to a new file, syncs it, renames it over the old one and syncs
