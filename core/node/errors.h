@@ -2,19 +2,13 @@
 //
 // Stock clients compare the message text, and decide about retries by the code, so both are part of the
 // contract (behaviour reference §1). An application may define further errors as constants of type WireError.
-//
-// Released programs use ErrorId both as an enumeration and as a class, and name all of etcd's errors through this header.
-// property_tests/compat/released/errors_test.cc has those uses.
 #pragma once
 
 #include <array>
-#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
-#include <type_traits>
 
-#include "core/base/assert.h"
 #include "core/rpc/status.h"
 
 namespace node::inline lockstep_internal {
@@ -28,10 +22,6 @@ struct WireError {
 
   // The position in kNumberedErrors, or kErrorCount for an application's own error.
   constexpr std::size_t number() const;
-  template <typename Integer, typename = std::enable_if_t<std::is_integral_v<Integer>>>
-  constexpr explicit operator Integer() const {
-    return static_cast<Integer>(number());
-  }
 
   // Lets errors be the labels of a `switch`, like enumerators. The value is the FNV-1a hash of the text.
   enum class Label : std::uint64_t {};
@@ -45,11 +35,7 @@ struct WireError {
 // Holds any error, including an application's, and names those of the node and of etcd.
 struct ErrorId : WireError {  // NOLINTBEGIN(readability-identifier-naming): the constants are named like enumerators
   using Code = rpc::StatusCode;
-  constexpr ErrorId() : WireError(empty_key) {}  // number 0
   constexpr ErrorId(const WireError& error) : WireError(error) {}
-  // Requires: `position` is below kErrorCount.
-  template <typename Integer, typename = std::enable_if_t<std::is_integral_v<Integer>>>
-  constexpr explicit ErrorId(Integer position);
 
   // Requests.
   static constexpr WireError invalid_client_api_version{Code::invalid_argument, "etcdserver: invalid client api version"};
@@ -166,7 +152,7 @@ struct ErrorId : WireError {  // NOLINTBEGIN(readability-identifier-naming): the
                                              "etcdserver: this cluster is a standby and has not copied its source yet"};
 };  // NOLINTEND(readability-identifier-naming)
 
-// Flight recordings and released programs store positions in this list, so a new error goes at its end.
+// Flight recordings store positions in this list, so a new error goes at its end.
 inline constexpr std::array kNumberedErrors = {
     ErrorId::empty_key,
     ErrorId::key_not_found,
@@ -257,23 +243,7 @@ constexpr std::size_t WireError::number() const {
   return position;
 }
 
-template <typename Integer, typename>
-constexpr ErrorId::ErrorId(Integer position) : ErrorId() {
-  const auto index = static_cast<std::size_t>(position);
-  ASSERT(index < kErrorCount);
-  *this = kNumberedErrors[index];
-}
-
-constexpr std::strong_ordering operator<=>(const WireError& a, const WireError& b) {
-  return a.number() != b.number() ? a.number() <=> b.number() : a.text <=> b.text;
-}
-
 constexpr WireError wire_error(ErrorId id) { return id; }
 rpc::Status to_status(ErrorId id);
 
 }  // namespace node
-
-template <>
-struct std::hash<node::ErrorId> {
-  std::size_t operator()(const node::ErrorId& error) const noexcept { return error.number(); }
-};
