@@ -17,8 +17,6 @@ constexpr base::Duration kBootstrapRetryInterval = std::chrono::milliseconds(250
 constexpr base::Duration kBootstrapObjectionTimeout = std::chrono::seconds(1);
 constexpr base::Duration kBootstrapFirstWarning = std::chrono::milliseconds(500);
 constexpr base::Duration kBootstrapWarningInterval = std::chrono::seconds(30);
-// A status has no checksum, so a single UNIMPLEMENTED may be a corrupted response of a current release.
-constexpr std::size_t kUnimplementedByEarlierRelease = 2;
 
 constexpr std::string_view kAlreadyBootstrapped = " has already been bootstrapped: its data directory is empty, but ";
 
@@ -59,7 +57,7 @@ BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity,
   for (const auto& [peer, addresses] : options.members) {
     if (peer == identity.self) continue;
     for (const io::Address& address : addresses) {
-      targets_.push_back({peer, address, std::make_unique<PeerQuestion>(world, std::vector{address}, listener), false, 0, {}});
+      targets_.push_back({peer, address, std::make_unique<PeerQuestion>(world, std::vector{address}, listener), false, {}});
     }
   }
   world_.clock.arm(*this, world_.clock.now());
@@ -124,18 +122,14 @@ void BootstrapCheck::on_peer_answer(PeerQuestion& question, std::optional<std::s
     if (response == kBootstrapSeen || response == kBootstrapNeverSeen) return on_report(target->peer, response == kBootstrapSeen);
     return on_failure(*target);
   }
-  const bool has_seen = response && history_->has_run(identity_.self, *response);
-  if (has_seen || (response && target->unimplemented_count > 0)) return on_report(target->peer, has_seen);
+  if (response && history_->has_run(identity_.self, *response)) return on_report(target->peer, true);
   schedule();
 }
 
 void BootstrapCheck::on_failure(Target& target) {
   const rpc::Status status = target.question->last_status();
-  const bool is_unimplemented = status.code == rpc::StatusCode::unimplemented;
-  target.unimplemented_count = is_unimplemented ? target.unimplemented_count + 1 : 0;
-  if (is_unimplemented && target.unimplemented_count < kUnimplementedByEarlierRelease) return send_request(target);
   const bool is_refused = status.code == rpc::StatusCode::failed_precondition;
-  if (!is_unimplemented && std::exchange(target.logged_error, status.message) != status.message) {
+  if (std::exchange(target.logged_error, status.message) != status.message) {
     const std::string peer = base::to_text(target.peer);
     const std::string address = io::to_text(target.address);
     world_.observer.log(
@@ -143,12 +137,10 @@ void BootstrapCheck::on_failure(Target& target) {
         {{"peer", std::string_view(peer)}, {"address", std::string_view(address)}, {"error", std::string_view(status.message)}});
     log_if_other_cluster(world_.observer, {kProtocolVersion, identity_.cluster, identity_.self, target.peer}, status.message);
   }
-  if (history_ != nullptr && (is_unimplemented || is_refused)) {
+  if (history_ != nullptr && is_refused) {
     target.is_in_fallback = true;
     return target.question->ask(history_->fallback_path(), kBootstrapRequestTimeout);
   }
-  // An earlier release keeps no record. To wait for one would keep a mixed cluster from ever starting.
-  if (is_unimplemented) return on_report(target.peer, false);
   schedule();
 }
 

@@ -41,8 +41,7 @@ class MemberHistory {
  public:
   // Requires: the replica has started.
   virtual bool has_run(base::MemberId member) const = 0;
-  // The path of a method of the service that provides the same information. It is used for peers of an earlier release, and for peers with
-  // another cluster ID.
+  // The path of a method of the service that provides the same information. It is used for peers with another cluster ID.
   virtual std::string_view fallback_path() const = 0;
   virtual bool has_run(base::MemberId member, const std::string& fallback_response) const = 0;
 
@@ -77,7 +76,6 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
     io::Address address;
     std::unique_ptr<PeerQuestion> question;
     bool is_in_fallback = false;
-    std::size_t unimplemented_count = 0;  // responses in a row
     std::string logged_error;
   };
 

@@ -175,6 +175,15 @@ TEST_CASE("the members of another cluster do not confirm that a member is new") 
   CHECK_FALSE(f.has_wal(2));
 }
 
+TEST_CASE("a server that does not know the bootstrap check does not confirm that a member is new") {
+  BootstrapFixture f(3);
+  rpc::Server stranger(f.node(1).world(), {});
+  REQUIRE(stranger.listen({"m2", kPort}));
+  f.start(0);
+  f.sim.run_for(10s);
+  CHECK_FALSE(f.has_wal(0));
+}
+
 TEST_CASE("a proposal waits for the connection to the leader, and is not lost when a dialled connection replaces a reverse one") {
   BootstrapFixture f(3);
   f.start_all();

@@ -74,7 +74,7 @@ struct Machine final : replica::ReplicaListener {
   Member member;
 };
 
-struct Group final : io::sim::ObserverListener {
+struct Group : io::sim::ObserverListener {
   explicit Group(std::uint64_t count, std::uint64_t seed = 1) : sim(seed) {
     for (std::uint64_t i = 1; i <= count; ++i) sim.add_node("m" + std::to_string(i)).observation().listener = this;
     for (std::uint64_t i = 1; i <= count; ++i) machines.push_back(std::make_unique<Machine>(*sim.nodes()[i - 1], i, count));
