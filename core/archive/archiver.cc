@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/api/auth.pb.h"
-#include "core/api/maintenance.pb.h"
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
 #include "core/node/errors.h"
@@ -107,7 +106,7 @@ void Archiver::on_timer() {
     if (credentials_ && !options_.token.empty()) credentials_->metadata.emplace_back("token", options_.token);
   }
   if (!credentials_) return log_in();
-  std::exchange(needs_alarms_, false) ? request_alarms() : poll();
+  poll();
 }
 
 // --- requests ---------------------------------------------------------------------------------------
@@ -131,28 +130,6 @@ void Archiver::on_login(const rpc::Status& status) {
   poll();
 }
 
-// Unlike the method Alarm, this one needs no quorum, and learners serve it.
-void Archiver::request_alarms() {
-  rpc::CallOptions options = *credentials_;
-  options.deadline = world_.clock.now() + options_.timeout;
-  response_.clear();
-  is_requesting_alarms_ = true;
-  channel_->unary("/etcdserverpb.Maintenance/Status", {}, options, *this);
-}
-
-// After an error the member stays in doubt, and the poll finds out whether it still serves its log.
-void Archiver::on_alarms(const rpc::Status& status) {
-  etcdserverpb::StatusResponse response;
-  if (status.code == rpc::StatusCode::ok && node::parse(response, response_)) {
-    const std::string own = "memberID:" + std::to_string(response.header().member_id()) + " alarm:CORRUPT";
-    const auto concerns_it = [&own](const std::string& error) { return error == own || error == "alarm:CORRUPT"; };
-    is_member_corrupt_ = std::any_of(response.errors().begin(), response.errors().end(), concerns_it);
-    // A member that lags may not have applied its alarm yet.
-    is_old_member_sound_ = !is_member_corrupt_ && response.raftappliedindex() >= position().base_needed_from.value();
-  }
-  poll();
-}
-
 void Archiver::poll() {
   first_ = position().last.next();
   sent_at_ = world_.clock.now();
@@ -167,10 +144,11 @@ void Archiver::poll() {
 
 void Archiver::on_status(const rpc::Status& status) {
   if (!credentials_) return on_login(status);
-  if (std::exchange(is_requesting_alarms_, false)) return on_alarms(status);
   Response response;
-  if (status.code == rpc::StatusCode::ok && node::parse(response, response_) && response.has_source()) return on_response(response);
-  if (status.code == rpc::StatusCode::unimplemented) {
+  const bool has_response = status.code == rpc::StatusCode::ok && node::parse(response, response_) && response.has_source();
+  // A base is safe to take only from a member that says whether it is corrupt.
+  if (has_response && response.has_is_corrupt()) return on_response(response);
+  if (has_response || status.code == rpc::StatusCode::unimplemented) {
     return on_member_error("the member does not serve its log; run this release of Lockstep on it, with --enable-log-api", true);
   }
   const bool is_refused = status.code == rpc::StatusCode::permission_denied || status.code == rpc::StatusCode::unauthenticated ||
@@ -188,20 +166,6 @@ bool Archiver::has_last_entry(const Response& response) const {
   return response.applied().index() >= at.last.value() && has_same_entry;
 }
 
-// Makes the response of an old member that is in doubt look like that of a corrupt one.
-void Archiver::note_corruption(Response& response) {
-  if (response.has_is_corrupt()) {
-    is_member_corrupt_ = response.is_corrupt();
-    return;
-  }
-  const auto is_report = [](const LogEntry& entry) { return reported_divergence(entry).has_value(); };
-  if (std::any_of(response.entries().begin(), response.entries().end(), is_report)) is_old_member_sound_ = false;
-  if (is_old_member_sound_) return;
-  needs_alarms_ = true;
-  response.set_is_corrupt(true);
-  response.mutable_applied()->clear_hash();
-}
-
 void Archiver::on_response(Response& response) {
   const LogSource& ours = position().source;
   const LogSource& theirs = response.source();
@@ -211,7 +175,7 @@ void Archiver::on_response(Response& response) {
                            true);
   }
   was_served_ = true;
-  note_corruption(response);
+  is_member_corrupt_ = response.is_corrupt();
   if (is_linearizable_) failure_count_ = 0;
   if (first_ != position().last.next()) return continue_after({});  // a base has moved the position meanwhile
   if (position().has_ended || !is_same_source(theirs, ours) || !has_last_entry(response)) {
@@ -292,7 +256,7 @@ void Archiver::append(Response& response) {
 // --- bases ------------------------------------------------------------------------------------------
 
 void Archiver::take_base_if_due(const Response& response) {
-  if (download_ != nullptr || world_.clock.now() < next_base_at_ || needs_alarms_) return;
+  if (download_ != nullptr || world_.clock.now() < next_base_at_) return;
   const Header& newest = position().base;
   const base::Duration age(world_.clock.wall_now().nanoseconds - newest.created_at());
   const bool is_outdated =
@@ -337,7 +301,7 @@ void Archiver::disconnect() {
   channel_.reset();
   credentials_.reset();
   base_error_.clear();
-  is_member_corrupt_ = needs_alarms_ = is_requesting_alarms_ = is_old_member_sound_ = false;
+  is_member_corrupt_ = false;
   is_linearizable_ = false;
 }
 

@@ -92,9 +92,6 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   void continue_upkeep();
   void note_damage();
   void log_in();
-  void request_alarms();
-  void on_alarms(const rpc::Status& status);
-  void note_corruption(Response& response);
   void on_login(const rpc::Status& status);
   void poll();
   void on_response(Response& response);
@@ -132,11 +129,6 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   std::size_t refusal_count_ = 0;                // in a row, while no response was ever good
   bool was_served_ = false;
   std::optional<base::Instant> warned_at_;
-
-  // A member up to 0.5.0 does not say whether the CORRUPT alarm concerns it, so the archiver requests its alarms.
-  bool needs_alarms_ = false;
-  bool is_requesting_alarms_ = false;
-  bool is_old_member_sound_ = false;  // according to its alarms since the last report of a divergence
 
   // The poll in progress.
   base::LogIndex first_;

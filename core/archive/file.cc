@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
+#include "core/base/format.h"
 #include "core/base/hash.h"
 #include "core/base/number.h"
 #include "core/base/text.h"
@@ -25,12 +26,6 @@ constexpr std::size_t kPrefixBytes = kMagic.size() + sizeof(kFormatVersion);
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kChecksumBytes = 8;
 constexpr std::size_t kTrailerBytes = kLengthBytes + 6 * sizeof(std::uint64_t) + kChecksumBytes;
-
-// Names sort like their numbers.
-std::string padded(std::uint64_t number, std::size_t width) {
-  const std::string digits = std::to_string(number);
-  return "-" + std::string(width - std::min(width, digits.size()), '0') + digits;
-}
 
 }  // namespace
 
@@ -57,10 +52,11 @@ bool FileName::operator<(const FileName& other) const {
   return order(*this) < order(other);
 }
 
+// Names sort like their numbers.
 std::string to_text(const FileName& name) {
-  const std::string numbers = padded(name.history, 3) + padded(name.index.value(), 14);
+  const std::string numbers = base::format("-{:03}-{:014}", name.history, name.index.value());
   if (name.kind == FileName::Kind::base) return "base" + numbers;
-  return "log" + numbers + (name.kind == FileName::Kind::log ? padded(name.last.value(), 14) : ".part");
+  return "log" + numbers + (name.kind == FileName::Kind::log ? base::format("-{:014}", name.last.value()) : ".part");
 }
 
 std::optional<FileName> parse_file_name(std::string_view text) {
@@ -178,8 +174,8 @@ base::Status FileReader::read_header() {
     return damaged("does not begin like a file of an archive; if it was compressed, encrypted or converted as text, copy the original");
   }
   if (const std::uint32_t version = in.u32(); version != kFormatVersion) {
-    return base::fail(base::Code::invalid, "the file " + to_text(name_) + " has format version " + std::to_string(version) +
-                                               ", but this release reads only version " + std::to_string(kFormatVersion));
+    return base::fail(base::Code::invalid, base::format("the file {} has format version {}, but this release reads only version {}",
+                                                        to_text(name_), version, kFormatVersion));
   }
   offset_ = kPrefixBytes;
   const base::Result<bool> has_header = read_record(bytes);

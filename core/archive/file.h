@@ -31,7 +31,7 @@ bool is_same_source(const LogSource& one, const LogSource& other);
 // `etcd, cluster cdf818194e3a8c32, lineage 5b1c09e2`
 std::string source_text(const LogSource& source);
 
-// As node::reported_divergence(). The archiver decodes the entry itself, because members up to 0.5.0 could not point it out.
+// As node::reported_divergence(), for an entry of the log.
 std::optional<base::LogIndex> reported_divergence(const LogEntry& entry);
 
 // A restore to a time may lack the writes of this long before it. Clocks that differ by more dispute each other.

@@ -10,7 +10,7 @@ namespace archive::inline lockstep_internal {
 
 namespace {
 
-// Members of 0.4.0 do not say how their history began, but its first base may show that.
+// An archive of 0.4.0 does not say how its history began, but its first base may show that.
 bool began_empty(io::Disk& archive, const History& history) {
   if (history.source.began_empty() || history.bases.empty()) return history.source.began_empty();
   base::Result<FileReader> reader = FileReader::open(archive, history.bases.front().name);
