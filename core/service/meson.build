@@ -1,7 +1,7 @@
 # Clients link this without the rest.
 service_client_deps = [rpc_dep, public_dep]
 service_client_lib = static_library('lockstep_service_client',
-  'protocol.cc', 'client/client.cc', 'client/error_origin.cc', 'client/failover.cc', 'client/metadata.cc', 'client/stream_client.cc',
+  'protocol.cc', 'client/client.cc', 'client/failover.cc', 'client/metadata.cc', 'client/stream_client.cc',
   kwargs: library_settings, dependencies: service_client_deps)
 service_client_dep = declare_dependency(link_with: service_client_lib, include_directories: root_inc, dependencies: service_client_deps)
 

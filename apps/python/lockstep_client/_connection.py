@@ -27,7 +27,7 @@ RETRYABLE = (
 _NOT_CONNECTED = re.compile(r'failed to connect to all addresses|DNS resolution failed|errors resolving')
 _BROKEN = re.compile(r'Socket closed|Stream removed|Transport closed|GOAWAY received|Received RST_STREAM|Received http2 header with status'
                      r'|recvmsg|sendmsg|Connection reset by peer|Connection timed out|Broken pipe|End of TCP stream|Secure read failed')
-_BROKEN_CODES = (StatusCode.UNAVAILABLE, StatusCode.UNKNOWN, StatusCode.CANCELLED, StatusCode.INTERNAL, StatusCode.RESOURCE_EXHAUSTED)
+_BROKEN_CODES = (StatusCode.UNKNOWN, StatusCode.CANCELLED, StatusCode.INTERNAL, StatusCode.RESOURCE_EXHAUSTED)
 
 _CHANNEL_OPTIONS = (
     ('grpc.use_local_subchannel_pool', 1),  # A new channel must not inherit a connection that hangs, or its backoff.
@@ -55,7 +55,7 @@ class Attempt:
 
 
 def _is_marked(metadata: Metadata) -> bool:
-    """Whether a member has sent this error, and no proxy. Members of 0.4.0 mark none."""
+    """Whether a member has sent this error, and no proxy."""
     return any(name == 'lockstep-origin' for name, _ in metadata)
 
 
@@ -69,8 +69,8 @@ def _outcome_of(error: Error, metadata: Metadata, deadline: float) -> Outcome:
         return Outcome.TIMED_OUT if has_timed_out else Outcome.RESULT
     if _is_marked(metadata):
         return Outcome.RESULT
-    if code == StatusCode.UNAVAILABLE and _NOT_CONNECTED.match(text):
-        return Outcome.NOT_SENT
+    if code == StatusCode.UNAVAILABLE:  # from grpcio or from a proxy
+        return Outcome.NOT_SENT if _NOT_CONNECTED.match(text) else Outcome.RETRYABLE
     return Outcome.RETRYABLE if code in _BROKEN_CODES and _BROKEN.match(text) else Outcome.RESULT
 
 
@@ -99,7 +99,7 @@ class Connection:
 
     def probe(self, timeout: float) -> Attempt:
         """Calls the health service, which needs no credentials. The outcome is RESULT if the member responds, with any status."""
-        attempt = self._send('/grpc.health.v1.Health/Check', b'', (), timeout)
+        attempt = self.unary('/grpc.health.v1.Health/Check', b'', (), timeout)
         error = attempt.error
         if error is None or attempt.outcome is Outcome.TIMED_OUT:
             return attempt
@@ -108,7 +108,11 @@ class Connection:
 
     def unary(self, path: str, request: bytes, metadata: Metadata, timeout: float) -> Attempt:
         deadline = time.monotonic() + timeout
-        return self._confirm(self._send(path, request, metadata, timeout), deadline)
+        try:
+            response, call = self._channel.unary_unary(path).with_call(request, metadata=metadata, timeout=timeout)
+        except grpc.RpcError as failed:
+            return _failed_attempt(failed, deadline)
+        return Attempt(Outcome.RESULT, response=response or b'', metadata=_metadata_of(call))
 
     def open_stream(self, path: str, request: bytes, metadata: Metadata) -> Any:
         """Returns grpcio's iterator of serialized messages."""
@@ -116,23 +120,4 @@ class Connection:
 
     def stream_failed(self, failed: Any) -> Attempt:
         """`failed` is the exception of such an iterator."""
-        deadline = time.monotonic() + CONNECT_TIMEOUT
-        return self._confirm(_failed_attempt(failed, deadline), deadline)
-
-    def _send(self, path: str, request: bytes, metadata: Metadata, timeout: float) -> Attempt:
-        deadline = time.monotonic() + timeout
-        try:
-            response, call = self._channel.unary_unary(path).with_call(request, metadata=metadata, timeout=timeout)
-        except grpc.RpcError as failed:
-            return _failed_attempt(failed, deadline)
-        return Attempt(Outcome.RESULT, response=response or b'', metadata=_metadata_of(call))
-
-    def _confirm(self, attempt: Attempt, deadline: float) -> Attempt:
-        """An unmarked UNAVAILABLE is a handler's only if the member marks no errors at all (core/service/client/error_origin.h)."""
-        is_unavailable = attempt.error is not None and attempt.error.code() == StatusCode.UNAVAILABLE
-        if attempt.outcome is not Outcome.RESULT or not is_unavailable or _is_marked(attempt.metadata):
-            return attempt
-        unknown_service = b'\x0a\x01?'
-        probe = self._send('/grpc.health.v1.Health/Check', unknown_service, (), deadline - time.monotonic())
-        is_old_member = probe.error is not None and probe.error.code() == StatusCode.NOT_FOUND and not _is_marked(probe.metadata)
-        return attempt if is_old_member else Attempt(Outcome.RETRYABLE, attempt.error)
+        return _failed_attempt(failed, time.monotonic() + CONNECT_TIMEOUT)

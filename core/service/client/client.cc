@@ -60,10 +60,7 @@ void Client::begin_without_session(Call call) {
 
 void Client::cancel() {
   ASSERT(is_busy());
-  if (call_->stage != Stage::pausing) {
-    channel_->cancel(*this);
-    origin_.cancel(*channel_);
-  }
+  if (call_->stage != Stage::pausing) channel_->cancel(*this);
   world_.clock.disarm(*this);
   call_.reset();
 }
@@ -107,7 +104,7 @@ void Client::on_disconnected(const base::Error& why) {
 
 void Client::send() {
   call_->stage = Stage::sent;
-  origin_.on_sent();
+  is_error_marked_ = false;
   base::Duration timeout = call_->attempt_timeout;
   // The attempts of a waiting call keep its session alive.
   if (session_) timeout = std::min(timeout, std::max<base::Duration>(session_->timeout / 4, std::chrono::seconds(1)));
@@ -136,18 +133,15 @@ void Client::send() {
 }
 
 void Client::on_metadata(std::string_view name, std::string_view value) {
-  origin_.on_metadata(name, value);
+  if (name == rpc::kErrorOriginName) is_error_marked_ = true;
   // Calls follow each other, and none sees an older state than its predecessor.
   if (name == kPositionHeader && parse_position(value)) position_ = value;
 }
 
 void Client::on_status(const rpc::Status& status) {
-  origin_.judge(status, *channel_, world_.clock.now(), [this](const rpc::Status& judged, bool is_result) { on_judged(judged, is_result); });
-}
-
-void Client::on_judged(const rpc::Status& status, bool is_result) {
   const bool has_timed_out = is_attempt_timeout(status);
-  if ((!has_timed_out && is_result) || call_->step == Step::once) return on_result(status);
+  const bool is_result = !has_timed_out && !is_retryable(status, is_error_marked_);
+  if (is_result || call_->step == Step::once) return on_result(status);
   if (call_->step == Step::request) call_->is_in_doubt = true;
   if (!has_timed_out) return retry(rpc::to_text(status));
   // The member's clock may reach the deadline slightly before ours. The timer ends the call.
@@ -215,7 +209,6 @@ void Client::on_deadline() {
   if (call_->stage != Stage::pausing) {
     text += (call_->stage == Stage::sent ? " without a response from " : " while connecting to ") + failover_.member_text();
     channel_->cancel(*this);
-    origin_.cancel(*channel_);
     // Calls whose deadlines are shorter than an attempt must also leave a member that hangs.
     silence_ += world_.clock.now() - call_->attempt_began_at;
     if (silence_ >= kAttemptTimeoutMin) leave_member();

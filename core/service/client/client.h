@@ -20,7 +20,6 @@
 #include "core/base/time.h"
 #include "core/rpc/client.h"
 #include "core/rpc/status.h"
-#include "core/service/client/error_origin.h"
 #include "core/service/client/failover.h"
 #include "core/service/client/metadata.h"
 #include "io/clock.h"
@@ -111,7 +110,6 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void pause(base::Duration time);
   void attempt();
   void send();
-  void on_judged(const rpc::Status& status, bool is_result);
   void on_result(const rpc::Status& status);
   void on_session_opened(const rpc::Status& status);
   void retry(std::string_view failure);
@@ -123,8 +121,8 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   std::unique_ptr<MemberChannel> channel_;  // to the current member, or null
   base::Duration silence_{};                // how long calls have waited for this member since its last response
   ClientMetadata metadata_;
-  ErrorOrigin origin_;
-  std::string position_;  // the position of the last response that had one
+  bool is_error_marked_ = false;  // the current attempt has received rpc::kErrorOriginName
+  std::string position_;          // the position of the last response that had one
   std::optional<Session> session_;
   std::optional<Call> call_;
 };

@@ -66,6 +66,16 @@ struct ClientFixture {
   std::optional<std::string> result;
 };
 
+TEST_CASE("only the member's mark tells a handler's UNAVAILABLE from that of a proxy or a connection") {
+  for (const char* const text : {"no healthy upstream", "connection error: refused"}) {
+    CAPTURE(text);
+    CHECK(is_retryable({rpc::StatusCode::unavailable, text}, false));
+    CHECK_FALSE(is_retryable({rpc::StatusCode::unavailable, text}, true));
+  }
+  CHECK(is_retryable({rpc::StatusCode::unavailable, "lockstep: this member has no leader; try another"}, true));
+  CHECK_FALSE(is_retryable({rpc::StatusCode::permission_denied, "the proxy refuses this client"}, false));
+}
+
 TEST_CASE_FIXTURE(ClientFixture, "the client opens one session at its first call, and closes it") {
   CHECK(has_sessions(0));
   CHECK(call("Add", 1) == "1");

@@ -57,20 +57,14 @@ bool is_retryable(const rpc::Status& status, bool is_marked) {
       {StatusCode::deadline_exceeded, "grpc: request timed out"},
   };
   constexpr Known kOfConnections[] = {
-      {StatusCode::unavailable, "connection error: "},
-      {StatusCode::unavailable, "the connection is closed"},
-      {StatusCode::unavailable, "the connection cannot accept new calls"},
-      {StatusCode::unavailable, "the server sent GOAWAY"},
-      {StatusCode::unavailable, "not sent: "},
-      {StatusCode::unavailable, "unexpected HTTP status code"},
-      {StatusCode::unavailable, "stream terminated by RST_STREAM"},
       {StatusCode::cancelled, "stream terminated by RST_STREAM"},
       {StatusCode::internal, "stream terminated by RST_STREAM"},
       {StatusCode::internal, "server closed the stream without sending trailers"},
       {StatusCode::resource_exhausted, "stream terminated by RST_STREAM"},
   };
   const auto matches = [&status](const Known& known) { return known.code == status.code && status.message.starts_with(known.prefix); };
-  return std::ranges::any_of(kOfMembers, matches) || (!is_marked && std::ranges::any_of(kOfConnections, matches));
+  if (std::ranges::any_of(kOfMembers, matches)) return true;
+  return !is_marked && (status.code == StatusCode::unavailable || std::ranges::any_of(kOfConnections, matches));
 }
 
 Failover::Failover(const io::World& world, std::vector<io::Address> members) : world_(world), members_(std::move(members)) {

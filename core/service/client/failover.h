@@ -20,8 +20,9 @@ inline constexpr base::Duration kRetryPause = std::chrono::milliseconds(20);
 
 bool is_attempt_timeout(const rpc::Status& status);
 // Whether another attempt may succeed. A handler may return any code, so only the text shows that the framework or core/rpc made the error.
-// With `is_marked` a member has sent it (error_origin.h), so a text about a connection is a handler's.
-bool is_retryable(const rpc::Status& status, bool is_marked = false);
+// `is_marked` says that the error has a member's trailer (rpc::kErrorOriginName), so a text about a connection is a handler's. An unmarked
+// UNAVAILABLE comes from the connection or from a proxy, whatever its text.
+bool is_retryable(const rpc::Status& status, bool is_marked);
 
 class Failover {
  public:

@@ -52,7 +52,7 @@ void StreamClient::on_timer() {
 }
 
 void StreamClient::on_connected() {
-  origin_.on_sent();
+  is_error_marked_ = false;
   rpc::CallOptions call{std::nullopt, options_.metadata};
   if (!history_.empty()) call.metadata.emplace_back(kPositionHeader, history_);
   channel_->stream(options_.path, lockstep::detail::encode(*request_), call, *this);
@@ -76,7 +76,7 @@ void StreamClient::on_probed(const rpc::Status& status) {
 }
 
 void StreamClient::on_metadata(std::string_view name, std::string_view value) {
-  origin_.on_metadata(name, value);
+  if (name == rpc::kErrorOriginName) is_error_marked_ = true;
   if (name == kCursorHeader) position_field_ = value;
   if (name == kPositionHeader) history_ = value;
 }
@@ -106,8 +106,7 @@ void StreamClient::on_message(std::string_view message) {
 
 void StreamClient::on_status(const rpc::Status& status) {
   if (status.code == rpc::StatusCode::unauthenticated && renew_metadata()) return retry(rpc::to_text(status));
-  origin_.judge(status, *channel_, world_.clock.now(),
-                [this](const rpc::Status& judged, bool is_result) { is_result ? end(judged) : retry(rpc::to_text(judged)); });
+  is_retryable(status, is_error_marked_) ? retry(rpc::to_text(status)) : end(status);
 }
 
 bool StreamClient::renew_metadata() {

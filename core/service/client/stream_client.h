@@ -22,7 +22,6 @@
 
 #include "core/base/hash.h"
 #include "core/rpc/client.h"
-#include "core/service/client/error_origin.h"
 #include "core/service/client/failover.h"
 #include "core/service/client/metadata.h"
 #include "io/clock.h"
@@ -91,7 +90,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
 
   const io::World world_;
   Options options_;
-  ErrorOrigin origin_;
+  bool is_error_marked_ = false;  // the current attempt has received rpc::kErrorOriginName
   Failover failover_;
   const std::unique_ptr<google::protobuf::Message> request_;
   const std::unique_ptr<google::protobuf::Message> response_;  // reused

@@ -56,17 +56,11 @@ class ScriptedMembers:
         def service(details: Any) -> Any:
             method = details.method.rpartition('/')[2]
             if method == 'Check':
-                return grpc.unary_unary_rpc_method_handler(self._check_health)
+                return grpc.unary_unary_rpc_method_handler(lambda _request, _context: b'')
             if method == 'Watch':
                 return grpc.unary_stream_rpc_method_handler(lambda _, context: self._stream(number, context))
             return grpc.unary_unary_rpc_method_handler(lambda _, context: self._unary(number, method, context))
         return mock.Mock(spec=['service'], service=service)
-
-    def _check_health(self, request: bytes, context: Any) -> bytes:
-        if request:
-            context.set_trailing_metadata(self.origin)
-            context.abort(StatusCode.NOT_FOUND, 'unknown service')
-        return b''
 
     def _unary(self, number: int, method: str, context: Any) -> bytes:
         self.metadata = dict(context.invocation_metadata())
@@ -130,10 +124,10 @@ class RulesTest(unittest.TestCase):
         for sequence, code in enumerate(set(StatusCode) - {StatusCode.OK}, 2):
             self.assertEqual(self.put((code, 'mine')), ((code, 'mine'), [f'm0 Put 1/{sequence}']))
 
-    def test_an_unmarked_error_is_a_proxys_unless_the_member_marks_none(self) -> None:
+    def test_an_unmarked_error_is_a_proxys_and_a_marked_one_is_a_handlers(self) -> None:
         self.assertEqual(self.put(OF_PROXY), (None, ['m0 Open', 'm0 Put 1/1', 'm1 Put 1/1']))
-        self.members.origin = []
-        self.assertEqual(self.put(OF_PROXY), (OF_PROXY, ['m1 Put 1/2']))
+        of_handler = (StatusCode.UNAVAILABLE, 'Socket closed')
+        self.assertEqual(self.put(of_handler), (of_handler, ['m1 Put 1/2']))
 
     def test_a_rejected_stream_resumes_with_the_current_metadata(self) -> None:
         self.members.script = [[], (StatusCode.UNAUTHENTICATED, 'expired'), [Row(value='one')]]
@@ -241,9 +235,7 @@ class SameRulesTest(unittest.TestCase):
 
     def test_the_retryable_errors(self) -> None:
         rows = [(StatusCode[code.upper()], text) for code, text in re.findall(r'(?m)^ +\{StatusCode::(\w+), "(.*?)"\},', self.source)]
-        of_transport = ('server closed the stream without sending trailers',
-                        'connection error: ', 'the connection is closed', 'the connection cannot accept new calls', 'not sent: ',
-                        'the server sent GOAWAY', 'unexpected HTTP status code', 'stream terminated by RST_STREAM')  # grpcio has its own
+        of_transport = ('server closed the stream without sending trailers', 'stream terminated by RST_STREAM')  # grpcio has its own
         self.assertEqual(tuple(row for row in rows if row[1] not in of_transport), _connection.RETRYABLE)
         for text in (_caller.SESSION_EXPIRED, _caller.FOREIGN_POSITION):
             self.assertTrue(f'"{text.removeprefix("lockstep: ")}"' in self.source, text)
