@@ -4,7 +4,9 @@
 usage: export_test.py LOCKSTEP TRACES_RELEASED
 """
 import fcntl
+import itertools
 import json
+import re
 import shutil
 import struct
 import subprocess
@@ -14,8 +16,10 @@ import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 LOCKSTEP, RELEASED = (Path(argument).resolve() for argument in sys.argv[1:3])
+MANUAL = Path(__file__).resolve().parents[3] / 'docs/formats/raw.md'
 SEGMENT = 'wal/0000000000000001.log'
 
 Line = dict[str, Any]
@@ -128,6 +132,19 @@ class ExportTest(unittest.TestCase):
         directory = self.unpack('three/leader')
         [command], lacking = self.check_against_responses(directory, self.export(directory))
         self.assertEqual((command['type'], bytes.fromhex(command['bytes']), lacking), ('uncertain', b'take Z9 unacknowledged', []))
+
+    def test_the_manuals_program_keeps_every_acknowledged_write_with_any_majority(self) -> None:
+        [program] = re.findall(r'(?s)```python\n(.*?)```', MANUAL.read_text(encoding='utf-8'))
+        files = [self.folder / f'{name}.jsonl' for name in ('killed', 'stopped', 'leader')]
+        for file in files:
+            self.assertEqual(self.run_tool(self.unpack(f'three/{file.stem}'), file).returncode, 0)
+        last_read = json.loads((self.folder / 'three/responses.json').read_text(encoding='ascii'))[-1]['read']
+        for majority in itertools.permutations(files, 2):
+            names: dict[str, Any] = {'decode_state': Seats, 'apply_command': Seats.apply}
+            with mock.patch.object(sys, 'argv', ['move', *majority]):
+                exec(program, names)
+            seats = [seat for seat in names['state'].read(0).split()[1:] if seat != b'Z9=unacknowledged']
+            self.assertEqual(seats, bytes.fromhex(last_read).split()[1:], majority)
 
     def test_an_only_member_without_a_state_file_has_committed_all_its_commands(self) -> None:
         directory = self.unpack('one/stopped')
