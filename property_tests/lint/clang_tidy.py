@@ -4,6 +4,7 @@ Nearly all of its time goes into what files include: sixteen seconds for one of 
 target are read as one, which they may be (docs/decisions/0007-unity-builds.md). Only what it says of new files counts.
 """
 import concurrent.futures
+import functools
 import json
 import os
 import re
@@ -11,8 +12,12 @@ import subprocess
 import tempfile
 from dataclasses import dataclass
 
-PROGRAM = 'clang-tidy-14'
-COMPILER = 'clang++'
+PROGRAM = 'clang-tidy-22'
+COMPILER = 'clang++-22'
+CLANG_COMMAND = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../.ci/clang.sh')
+# The flags are those of a build with GCC, so they lack what meson.build adds for Clang.
+DEPENDENCY_WARNINGS = ('-Wno-nullability-extension', '-Wno-c2y-extensions', '-Wno-deprecated-declarations')
+DOCTEST_COUNTER = '-DDOCTEST_COUNTER=__COUNTER__'
 
 
 @dataclass(frozen=True)
@@ -32,15 +37,16 @@ def sources_of(part: dict[str, list[str]]) -> list[str]:
     return sources
 
 
-def flags_of(part: dict[str, list[str]]) -> tuple[str, ...]:
-    """Clang 14 knows C++23 only by its draft's name."""
-    return tuple('--std=c++2b' if flag == '--std=c++23' else flag for flag in part['parameters'])
+@functools.cache
+def standard_library_flags() -> tuple[str, ...]:
+    """By itself, Clang would read the headers of the distribution's GCC."""
+    return tuple(word for word in subprocess.check_output(CLANG_COMMAND, text=True).split() if word.startswith('--gcc-install-dir='))
 
 
 def read_targets(root: str, build: str) -> list[Target]:
     with open(os.path.join(build, 'meson-info', 'intro-targets.json'), encoding='utf-8') as file:
         parts = [part for target in json.load(file) for part in target['target_sources'] if part.get('language') == 'cpp']
-    return [Target(flags_of(part), tuple(os.path.relpath(source, root) for source in sources_of(part))) for part in parts]
+    return [Target(tuple(part['parameters']), tuple(os.path.relpath(source, root) for source in sources_of(part))) for part in parts]
 
 
 def generate_headers(build: str) -> None:
@@ -82,6 +88,7 @@ def check(root: str, build: str, paths: list[str]) -> list[str]:
                 file.writelines(f'#include "{os.path.join(root, path)}"\n' for path in members)
             only = json.dumps([{'name': os.path.join(root, path)} for path in members])
             command = [PROGRAM, '--quiet', f'--config-file={root}/.clang-tidy', '--header-filter=.*', f'--line-filter={only}', whole, '--',
+                       *standard_library_flags(), DOCTEST_COUNTER,
                        # Warnings are the compiler's, and may be another's than Clang's.
                        *(flag for flag in target.flags if not flag.startswith('-W'))]
             done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
@@ -99,8 +106,8 @@ def compile_alone(root: str, build: str, paths: list[str]) -> list[str]:
     targets = read_targets(root, build)
 
     def compile_one(path: str) -> str:
-        command = [COMPILER, *target_of(path, targets).flags, '-Werror', '-Wno-unknown-warning-option', '-fno-color-diagnostics',
-                   '-fsyntax-only', '-xc++', '-']
+        command = [COMPILER, *standard_library_flags(), *target_of(path, targets).flags, '-Werror', *DEPENDENCY_WARNINGS,
+                   '-Wno-unknown-warning-option', '-fno-color-diagnostics', '-fsyntax-only', '-xc++', '-']
         source = f'#include "{os.path.join(root, path)}"\n'
         done = subprocess.run(command, input=source, cwd=build, capture_output=True, text=True, check=False)
         return done.stderr.replace(root + os.sep, '') if done.returncode != 0 else ''

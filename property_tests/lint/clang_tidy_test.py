@@ -45,7 +45,7 @@ class Findings(unittest.TestCase):
     def test_mistakes_in_new_files_are_found(self) -> None:
         with tempfile.TemporaryDirectory() as root:
             build = os.path.join(root, 'build')
-            part = {'language': 'cpp', 'parameters': [f'-I{root}', '-std=c++20', '-Wno-such-warning'], 'sources': [],
+            part = {'language': 'cpp', 'parameters': [f'-I{root}', '-std=c++23', '-Wno-such-warning'], 'sources': [],
                     'generated_sources': [f'{build}/a-unity0.cpp']}
             texts = {'a/old.h': BAD.format(name='Old'), 'a/new.h': BAD.format(name='New'), 'a/good.cc': GOOD,
                      'build/a-unity0.cpp': f'#include<{build}/../a/good.cc>\n',

@@ -23,7 +23,6 @@ SKIPPED = 77
 LINE_LENGTH = 140
 # It fixes the linters' versions. Other versions have other rules, which must not fail a correct tree.
 REQUIREMENTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../.ci/requirements.txt')
-RELEASED_COPY = re.compile(r'property_tests/compat/released/[0-9a-f]{7,40}/')  # these never change
 PACKAGE = re.compile(r'apps/|property_tests/(?!lint/)')  # these import modules by their paths from the root
 TEXTS = ('.build', '.cc', '.css', '.h', '.html', '.js', '.json', '.md', '.mjs', '.proto', '.py', '.sh', '.txt')
 
@@ -124,7 +123,6 @@ def main() -> int:
         return SKIPPED
     if options.only is not None:
         paths = options.only if options.clang is not None else [path for path in paths if path in options.only]
-    paths = [path for path in paths if not RELEASED_COPY.match(path)]
 
     cpp = [path for path in paths if path.endswith(('.cc', '.h'))]
     python = [path for path in paths if path.endswith('.py')]

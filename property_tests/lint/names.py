@@ -54,9 +54,14 @@ LANGUAGE = (re.compile(r'\bco_(?:await|return|yield)\b'), 'no coroutines (docs/d
 KEPT_BUFFER = (re.compile(r'(?<!\w )\b\w+_?(?:\.\w+)? = std::string\(\);'), 'the buffer stays; base::release() frees it, clear() keeps it')
 DEBUG_STRING = (re.compile(r'\b(?:Short|Utf8)?DebugString\b'), 'current protobuf randomises this text; use core/api/short_text.h')
 ARENA_CREATE = (re.compile(r'\bArena::Create(?:Message)?\b'), 'differs between protobuf releases; use New(&arena) of a message')
-LANGUAGE_HEADERS = {'format': 'Clang 14 has no <format>', 'ranges': 'Clang 14 has no <ranges> views',
-                    'source_location': 'Clang 14 has no <source_location>', 'coroutine': 'no coroutines',
-                    'random': 'use named draws (io/random.h)'}
+LANGUAGE_HEADERS = {'coroutine': 'no coroutines', 'random': 'use named draws (io/random.h)'}
+
+# Each of these has one home. The examples stand for users' programs, which cannot include it.
+FORMAT = (re.compile(r'\bstd::(?:v?format(?:_to(?:_n)?)?|print|println|vprint_\w+)\b'), 'slow to compile; use core/base/format.h')
+# A call that names a chars_format reads a floating-point number.
+FROM_CHARS = (re.compile(r'\bfrom_chars(?=\s*\((?![^;]*\bchars_format\b))'), 'use core/base/number.h')
+HOMES = {FORMAT: ('core/base/format.h', 'core/base/format.cc'), FROM_CHARS: ('core/base/number.h',)}
+PRINT = (re.compile(r'\bbase::print(?:ln)?\b'), 'only programs print; a member logs')
 
 ABSEIL_HASH_HEADER = re.compile(r'absl/container/\w+_hash_')
 HASH_TABLE = re.compile(r'\b(?:std::unordered_(?:multi)?(?:map|set)|absl::(?:flat|node)_hash_(?:map|set))\s*<')
@@ -79,6 +84,11 @@ def check(source):
     yield from find(source, KEPT_BUFFER)
     yield from find(source, DEBUG_STRING)
     yield from find(source, ARENA_CREATE)
+    for rule, homes in HOMES.items():
+        if not under(source.path, (*homes, 'apps/examples')):
+            yield from find(source, rule)
+    if under(source.path, ('core', 'storage')) and not source.is_test:
+        yield from find(source, PRINT)
     has_cstdint = False
     for line, path, is_ours in source.includes():
         if not is_ours and path in LANGUAGE_HEADERS:

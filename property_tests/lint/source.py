@@ -7,8 +7,6 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)', re.MULTILINE)
 CPP_ENDINGS = ('.h', '.cc')
 TEXT_ENDINGS = CPP_ENDINGS + ('.md', '.py', '.sh', '.build', '.proto', '.patch', '.txt', '.json', '.mjs', '.js')
 NOT_OURS = ('build', '.git', 'node_modules', '__pycache__')
-# Copies of what stood at a commit, which never change (property_tests/compat/released).
-COPIES = re.compile(r'property_tests/compat/released/[0-9a-f]{7,40}/')
 
 # What may stand between a backslash and the end of a token: comments, texts, characters, raw texts.
 _SKIPPED = re.compile(
@@ -78,8 +76,6 @@ def read_tree(root):
         folders[:] = sorted(f for f in folders if not f.startswith(NOT_OURS) and not f.endswith('.etcd'))
         for name in sorted(files):
             path = os.path.relpath(os.path.join(folder, name), root).replace(os.sep, '/')
-            if COPIES.match(path):
-                continue
             if name.endswith(TEXT_ENDINGS) or path in ('run', 'test', '.ci/run'):
                 with open(os.path.join(folder, name), encoding='utf-8', errors='replace') as file:
                     sources.append(Source(path, file.read()))

@@ -116,9 +116,20 @@ class Names(Samples):
         self.assert_found('core/etcd/a.cc', table + 'auto i = waiting_.begin();\n', 'walks')
         self.assert_found('core/etcd/a.cc', 'std::unordered_set<int> seen;\nstd::sort(seen.begin(), x);\n', 'walks')
 
-    def test_headers_that_clang_14_lacks_are_found(self):
-        for header in ('format', 'ranges', 'source_location', 'coroutine'):
+    def test_banned_headers_are_found(self):
+        for header in ('coroutine', 'random'):
             self.assert_found('apps/lockstepd/a.cc', f'#include <{header}>\n', header)
+        self.assert_clean('apps/lockstepd/a.cc', '#include <ranges>\n')
+
+    def test_text_is_formatted_and_parsed_through_the_shared_helpers(self):
+        for call in ('std::format("{}", 1)', 'std::println("a")', 'std::format_to(out, "a")'):
+            self.assert_found('apps/lockstepd/a.cc', f'{call};\n', 'core/base/format.h')
+            self.assert_clean('core/base/format.cc', f'{call};\n')
+            self.assert_clean('apps/examples/kv/a.cc', f'{call};\n')
+        self.assert_clean('apps/lockstepd/a.cc', 'std::format_string<int> pattern;\nbase::println("a");\n')
+        self.assert_found('core/etcd/a.cc', 'std::from_chars(a, b, n);\nf(std::chars_format::fixed);\n', 'core/base/number.h')
+        self.assert_clean('core/etcd/a.cc', 'std::from_chars(a, b, x,\n    std::chars_format::fixed);\n')
+        self.assert_found('storage/wal/a.cc', 'base::println("a");\n', 'only programs print')
 
     def test_unfinished_work_and_machine_paths_are_found_in_any_text(self):
         self.assert_found('docs/a.md', 'TO' 'DO: write\n', 'finish it')
@@ -282,10 +293,6 @@ class TheProgram(unittest.TestCase):
         program = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'tidy.py')
         with tempfile.TemporaryDirectory() as root:
             self.assertEqual(subprocess.run([sys.executable, program, root], capture_output=True, check=False).returncode, 1)
-            # Copies of what was released are nobody's to mend.
-            os.makedirs(os.path.join(root, 'property_tests/compat/released/1778173/core/raft'))
-            with open(os.path.join(root, 'property_tests/compat/released/1778173/core/raft/b.cc'), 'w', encoding='utf-8') as file:
-                file.write('std::mutex m;\n')
             os.makedirs(os.path.join(root, 'core/raft'))
             path = os.path.join(root, 'core/raft/a.cc')
             for text, code in (('int x = 0;\n', 0), ('std::mutex m;\n', 1)):
