@@ -5,10 +5,12 @@
 # `ninja -C build image` runs only the second stage, on the programs of that build directory.
 ARG BASE=debian:12
 FROM $BASE AS build
+# With it, ./run downloads GCC 16 and Python 3.15.
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
 COPY . /source
 WORKDIR /source
-RUN bash -ec 'root=$PWD; . .ci/prepare.sh; require_packages $(debian_packages build) ca-certificates; configure build ""' && \
-    ninja -C build image-root && mv build/image-root /image-root
+RUN ./run --build image-root && mv build/image-root /image-root
 
 FROM scratch
 COPY --from=build /image-root /

@@ -15,10 +15,12 @@ project('lockstep', 'cpp',
   ])
 
 cpp = meson.get_compiler('cpp')
-# The installed headers also compile as C++20 (docs/decisions/0032-toolchains.md). Clang 14 knows C++23 only by its draft's name.
+if not cpp.compiles(files('apps/packages/cmake/check_compiler.cc'), name: 'the compiler is new enough')
+  error('Lockstep needs GCC 16, or Clang 22 with the libstdc++ of GCC 16; docs/operating/install.md says how to get them.')
+endif
 # With one hyphen, Meson would warn every project that includes this one.
-add_project_arguments(cpp.first_supported_argument('--std=c++23', '--std=c++2b'), language: 'cpp')
-add_project_arguments(cpp.get_supported_arguments(
+add_project_arguments('--std=c++23', language: 'cpp')
+add_project_arguments(
     '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor',
     # doctest and absl are system headers; ours has to be clean.
     '-fno-strict-aliasing', '-fno-omit-frame-pointer',
@@ -26,7 +28,7 @@ add_project_arguments(cpp.get_supported_arguments(
     '-g1',
     # Unity builds name their parts by absolute paths. Without those in assertions two checkouts compile the same, and the second one finds
     # in ccache what the first has compiled.
-    '-ffile-prefix-map=' + meson.global_build_root() / '..' + '/=../'),
+    '-ffile-prefix-map=' + meson.global_build_root() / '..' + '/=../',
   language: 'cpp')
 if get_option('dassert')
   add_project_arguments('-DLOCKSTEP_DASSERT', '-D_GLIBCXX_ASSERTIONS', language: 'cpp')
@@ -42,25 +44,19 @@ if get_option('fuzzers')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
 endif
 # ./test makes warnings errors, but only with the compilers whose warnings we have seen.
-tested_compilers = {'gcc': ['12', '14', '16'], 'clang': ['14', '22']}
-if get_option('tested_werror') and cpp.version().split('.')[0] in tested_compilers.get(cpp.get_id(), [])
+tested_compilers = {'gcc': '16', 'clang': '22'}
+if get_option('tested_werror') and cpp.version().split('.')[0] == tested_compilers.get(cpp.get_id(), '')
   add_project_arguments('-Werror', language: 'cpp')
 endif
-# GCC reports false positives in optimised standard-library code.
 if cpp.get_id() == 'gcc'
-  add_project_arguments('-Wno-restrict', '-Wno-maybe-uninitialized', language: 'cpp')
-  if cpp.version().version_compare('>=13')
-    add_project_arguments('-Wno-stringop-overflow', '-Wno-error=dangling-pointer', language: 'cpp')
-  endif
-  # Debian's Abseil includes <ciso646>, which has a #warning since this version.
-  if cpp.version().version_compare('>=15')
-    add_project_arguments('-Wno-cpp', language: 'cpp')
-  endif
-endif
-if cpp.get_id() == 'clang' and cpp.version().version_compare('>=22')
+  # GCC reports false positives in optimised standard-library code.
+  add_project_arguments('-Wno-restrict', '-Wno-maybe-uninitialized', '-Wno-stringop-overflow', '-Wno-error=dangling-pointer', language: 'cpp')
+  # Debian's Abseil includes <ciso646>, which has a #warning.
+  add_project_arguments('-Wno-cpp', language: 'cpp')
+else
   # The code that protoc generates expands Abseil's checks, whose _Nonnull is an extension.
   add_project_arguments('-Wno-nullability-extension', language: 'cpp')
-  # This version reports __COUNTER__ as an extension too. So doctest 2.5 names a case after its line, and the cases of one unit would clash.
+  # Clang reports __COUNTER__ as an extension too. So doctest 2.5 names a case after its line, and the cases of one unit would clash.
   add_project_arguments('-Wno-c2y-extensions', '-DDOCTEST_COUNTER=__COUNTER__', language: 'cpp')
   # It reports the std::aligned_storage in rapidcheck's templates, although they are in system headers.
   add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
@@ -121,7 +117,7 @@ else
   test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep, without_lines],
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
   python = find_program(configure_file(input: 'property_tests/support/python.in', output: 'python', configuration: {
-    'root': meson.project_source_root(), 'python': find_program(get_option('python'), 'python3').full_path()}))
+    'root': meson.project_source_root(), 'python': find_program(get_option('python'), version: '>=3.15').full_path()}))
   simulate = find_program('property_tests/support/simulate.sh')
   needs = find_program('property_tests/support/needs.sh')
 endif
@@ -164,8 +160,6 @@ if meson.is_subproject()
   elif yaml_dep.found()
     meson.override_dependency('lockstep-simulation', public_simulation_dep)
   endif
-  meson.override_dependency('lockstep', declare_dependency(dependencies: [plain_server_dep, io_real_dep]))
-  meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [plain_server_dep, runs_dep]))
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
 elif not is_subproject
   subdir('property_tests')

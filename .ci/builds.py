@@ -25,7 +25,7 @@ class Test:
 class Build:
     """A folder in the root of the tree. Several stages share one, and each builds only what it lacks."""
     folder: str
-    compiler: str  # empty for $CXX, or else GCC
+    compiler: str  # `clang`, or empty for $CXX or GCC
     options: tuple[str, ...] = ()  # the options for `meson setup`
     launcher: tuple[str, ...] = ()  # precedes every command, to provide another toolchain
     environment: tuple[str, ...] = ()  # NAME=VALUE, for the tests

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs a command with conda-forge's compilers and libraries instead of the system's. ./run and ./test use the environment in build-conda
-# where they cannot use apt.
+# where they cannot get the libraries from apt.
 #
 # usage: .ci/conda.sh PREFIX                         create the environment in PREFIX, unless it is up to date
 #        .ci/conda.sh PREFIX gcc|clang COMMAND...    also run COMMAND with that compiler and the environment's libraries

@@ -2,12 +2,15 @@
 
 # set_up GROUP...: provides these groups of packages.txt, or says what is missing and fails.
 #
-# LOCKSTEP_PACKAGES chooses the source: `apt`, `conda`, or `none`, which installs nothing. Without it, the first of these applies:
+# LOCKSTEP_PACKAGES chooses the source of the libraries: `apt`, `conda`, or `none`, which installs nothing. Without it, the first of these
+# applies:
 #
-#   conda   if build/ already uses it
-#   apt     if it offers the requirements that the system lacks, and this user may install them
-#   none    if the system lacks no requirement
+#   conda        if build/ already uses it
+#   apt          if it offers the libraries that the system lacks, and this user may install them
+#   the system   if it lacks no library
 #   conda
+#
+# conda's libraries come with its tools. With the system's libraries, only the tools that are too old come from conda-forge.
 set_up() {
   local source=${LOCKSTEP_PACKAGES-} missing
   case $source in
@@ -15,16 +18,23 @@ set_up() {
     apt | conda | none) ;;
     *) echo "LOCKSTEP_PACKAGES is '$source'. Set it to apt, conda or none, or unset it."; return 1 ;;
   esac
-  if [ "${source:-apt}" = apt ] && command -v dpkg-query >/dev/null; then
-    install_offered_packages "$@" || return
-  fi
   if [ "$source" != conda ]; then
+    use_downloaded_tools
+    if [ "$source" != none ] && command -v dpkg-query >/dev/null; then
+      install_offered_packages "$@" || return
+    fi
     missing=$(missing_requirements "$@")
+    # Only a compiler can look for the headers. If anything else is missing too, the tools alone would not help.
+    if [ -n "$missing" ] && [ "$source" != none ] && [ -n "$(conda_installer)" ] && ! has_old_cxx &&
+      ! grep -qvE '^(tool|header):' <<<"$missing"; then
+      download_tools $(sed -n 's/^tool:\([a-z]*\).*/\1/p' <<<"$missing") || return
+      missing=$(missing_requirements "$@")
+    fi
     if [ -z "$missing" ]; then
       note_conda_use no
       return 0
     fi
-    if [ -n "$source" ] || [ -z "$(conda_installer)" ]; then
+    if [ -n "$source" ] || [ -z "$(conda_installer)" ] || has_old_cxx; then
       explain_missing_requirements "$missing" "$source"
       return 1
     fi
@@ -59,7 +69,7 @@ package_rows() {
 # debian_packages GROUP...: prints their names in Debian.
 debian_packages() {
   local debian
-  package_rows "$@" | while read -r debian _; do echo "${debian%>=*}"; done
+  package_rows "$@" | while read -r debian _; do [ "$debian" = - ] || echo "${debian%>=*}"; done
 }
 
 # --- what the system has ------------------------------------------------------------------------------
@@ -75,9 +85,9 @@ default_compiler() {
   fi
 }
 
-# Prints the Python that runs the tests. Without set_up_python that is Debian's own, which sees the modules that apt installs.
-test_python() {
-  echo "${LOCKSTEP_PYTHON:-$(command -v /usr/bin/python3 || echo python3)}"
+# No download can replace a compiler that the user has chosen.
+has_old_cxx() {
+  [ -n "${CXX-}" ] && ! has_requirement tool:gcc
 }
 
 # is_version_at_least VERSION OLDEST
@@ -89,9 +99,10 @@ is_version_at_least() {
 has_requirement() {
   local name=${1#*:}
   case $1 in
-    compiler)
-      printf '#include <span>\n#if __GNUC__ < 12 && __clang_major__ < 14\n#error\n#endif\n' | $(default_compiler) -std=c++20 -E -xc++ - ;;
-    'python>='*) is_version_at_least "$("$(test_python)" --version | cut -d' ' -f2)" "${1#*>=}" ;;
+    tool:gcc) $(default_compiler) -E "$root/apps/packages/cmake/check_compiler.cc" ;;
+    tool:cmake) is_version_at_least "$(cmake --version | sed -n 's/^cmake version //p')" 4.4 ;;
+    # A version manager may have the program without that version, so this runs it. Debian has ensurepip in a separate package.
+    tool:python) "$(current_python)" -c 'import ensurepip' ;;
     program:*'>='*) is_version_at_least "$("${name%>=*}" --version)" "${name#*>=}" ;;
     program:*) command -v "$name" ;;
     module:*) "${PKG_CONFIG:-pkg-config}" --exists "$name" ;;
@@ -112,20 +123,27 @@ explain_missing_requirements() {
   local requirement debian names=()
   echo "This machine lacks what the build needs:"
   while read -r requirement debian; do
-    names+=("${debian%>=*}")
+    [ "$debian" = - ] || names+=("${debian%>=*}")
     case $requirement in
-      compiler) requirement="GCC>=12 or Clang>=14${CXX:+, as \$CXX, which is '$CXX'}" ;;
+      tool:gcc) requirement="GCC 16, or Clang 22 with the libstdc++ of GCC 16${CXX:+, as \$CXX, which is '$CXX'}" ;;
+      tool:cmake) requirement='CMake 4.4' ;;
+      tool:python) requirement="the program $(current_python)" ;;
       module:*) requirement="the pkg-config module ${requirement#*:}" ;;
       *:*) requirement="the ${requirement/:/ }" ;;
     esac
-    echo "  $requirement"
+    # Without a compiler, it is not known whether a header is missing.
+    [[ $requirement == 'the header'* && $1 == *tool:gcc* ]] || echo "  $requirement"
   done <<<"$1"
-  echo "Install these. On Debian 12 or later, run as root:"
-  echo "  apt-get update && apt-get install --no-install-recommends ${names[*]}"
-  if [ -n "$2" ]; then
-    echo "Or unset LOCKSTEP_PACKAGES, which is '$2'."
+  if grep -qvE '^(tool|header):' <<<"$1" || [[ $1 == *header:* && $1 != *tool:gcc* ]]; then
+    echo "On Debian 12 or later, root can install the libraries and the build tools:"
+    echo "  apt-get update && apt-get install --no-install-recommends ${names[*]}"
+  fi
+  if has_old_cxx; then
+    echo "Unset CXX, and run this command again."
+  elif [ -n "$(conda_installer)" ]; then
+    echo "Install what is missing, or unset LOCKSTEP_PACKAGES, which is '$2'."
   else
-    echo "Or put micromamba, mamba or conda in PATH, and run this command again. It then gets everything from conda-forge, without root."
+    echo "Install what is missing, or put micromamba, mamba or conda in PATH, and run this command again. It then uses conda-forge, without root."
     echo "micromamba is a single file: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
   fi
 }
@@ -176,7 +194,7 @@ install_offered_packages() {
       wanted+=("${debian%>=*}")
     elif [ "$requirement" = - ]; then
       ! grep -qxF -- "$debian" <<<"$uninstalled" || not_offered+=("$debian")
-    elif ! has_requirement "$requirement" && ! apt_offers "$debian"; then
+    elif [ "$debian" != - ] && ! has_requirement "$requirement" && ! apt_offers "$debian"; then
       echo "apt does not offer $debian"
       return 0
     fi
@@ -222,6 +240,19 @@ conda_installer() {
   type -P micromamba || type -P mamba || type -P conda || echo "${MAMBA_EXE:-${CONDA_EXE-}}"
 }
 
+# Puts the tools of earlier downloads first in PATH.
+use_downloaded_tools() {
+  [[ ! -d $root/build-toolchain/bin || $PATH == "$root/build-toolchain/bin:"* ]] || export PATH=$root/build-toolchain/bin:$PATH
+}
+
+# download_tools TOOL...: those of apps/packages/toolchain.sh.
+download_tools() {
+  [ $# -gt 0 ] || return 0
+  echo "downloading from conda-forge into build-toolchain/, because this machine's are missing or too old: $*"
+  with_conda_cache "$root/build-toolchain-cache" "$root/apps/packages/toolchain.sh" "$root/build-toolchain" "$@" || return
+  use_downloaded_tools
+}
+
 # create_conda_environment PREFIX [PACKAGE...]: installs these and all packages of packages.txt, unless PREFIX has them. One environment
 # serves all modes, because a later installation could replace a library that build/ has been compiled with.
 create_conda_environment() {
@@ -252,16 +283,21 @@ create_conda_environment() {
   printf '%s\n' "${packages[@]}" >"$list"
 }
 
-# run_conda_installer PROGRAM ACTION PREFIX PACKAGE...: it writes only into PREFIX and PREFIX-cache. micromamba registers each environment in
-# the home directory, and no setting prevents that. So it gets a home of its own, with links to the user's settings for mirrors and proxies.
+# run_conda_installer PROGRAM ACTION PREFIX PACKAGE...: it writes only into PREFIX and PREFIX-cache.
 run_conda_installer() {
-  local cache=$3-cache settings
+  with_conda_cache "$3-cache" "$1" "$2" --yes --prefix "$3" --override-channels --channel conda-forge "${@:4}"
+}
+
+# with_conda_cache CACHE COMMAND...: micromamba registers each environment in the home directory, and no setting prevents that. So the
+# command gets a home of its own in CACHE, with links to the user's settings for mirrors and proxies.
+with_conda_cache() {
+  local cache=$1 settings
   mkdir -p "$cache/home/.conda"
   for settings in .condarc .mambarc .conda/.condarc .config .netrc; do
     [ ! -e "${HOME-}/$settings" ] || ln -sfn "${HOME-}/$settings" "$cache/home/$settings"
   done
   quietly "$cache/install.log" env HOME="$cache/home" MAMBA_ROOT_PREFIX="$cache" CONDA_PKGS_DIRS="$cache/pkgs" XDG_CACHE_HOME="$cache" \
-    "$1" "$2" --yes --prefix "$3" --override-channels --channel conda-forge "${@:4}"
+    "${@:2}"
 }
 
 # activate_conda_environment PREFIX: makes builds use its programs and libraries. The caller chooses the compiler.

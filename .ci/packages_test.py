@@ -16,6 +16,7 @@ build  builder>=2  conda-builder  program:builder>=2
 build  helper      -              -
 test   client      conda-client   -
 '''
+TOOL_PACKAGES = PACKAGES + 'build  -  conda-gcc  tool:gcc\n'
 
 
 class SetUp(unittest.TestCase):
@@ -26,6 +27,7 @@ class SetUp(unittest.TestCase):
         for name in TOOLS:
             (self.root / 'bin' / name).symlink_to(shutil.which(name) or name)
         (self.root / '.ci/packages.txt').write_text(PACKAGES, encoding='utf-8')
+        (self.root / '.python-version').write_text('3.15', encoding='utf-8')
         self.program('id', 'echo 1000')
 
     def program(self, name: str, commands: str) -> None:
@@ -43,6 +45,15 @@ class SetUp(unittest.TestCase):
 
     def add_conda(self) -> None:
         self.recorder('micromamba', 'mkdir -p "$4" "$HOME/.conda"; echo "$4" >>"$HOME/.conda/environments.txt"')
+
+    def add_old_compiler(self) -> None:
+        """The compiler becomes a requirement, and toolchain.sh installs one that meets it."""
+        (self.root / '.ci/packages.txt').write_text(TOOL_PACKAGES, encoding='utf-8')
+        self.program('g++', 'exit 1')
+        self.program('new++', 'true')
+        self.recorder('toolchain.sh', f'mkdir -p "$1/bin"; ln -s {self.root}/bin/new++ "$1/bin/g++"')
+        (self.root / 'apps/packages').mkdir(parents=True)
+        (self.root / 'bin/toolchain.sh').rename(self.root / 'apps/packages/toolchain.sh')
 
     def shell(self, commands: str, **variables: str) -> tuple[int, str, list[str]]:
         """Returns the exit code, the output, and the recorded calls."""
@@ -90,6 +101,31 @@ class SetUp(unittest.TestCase):
         self.program('builder', 'echo 2.0')
         self.add_conda()
         self.assertEqual(self.shell('set_up build test'), (0, '', []))
+
+    def test_an_old_compiler_is_replaced_once_and_the_libraries_stay_the_systems(self) -> None:
+        self.program('builder', 'echo 2.0')
+        self.add_old_compiler()
+        self.add_conda()
+        code, output, calls = self.shell('set_up build')
+        self.assertEqual((code, calls), (0, [f'toolchain.sh {self.root}/build-toolchain gcc']), output)
+        self.assertEqual(self.shell('set_up build; command -v g++'), (0, f'{self.root}/build-toolchain/bin/g++\n', []))
+
+    def test_without_the_libraries_the_compiler_comes_only_with_the_whole_environment(self) -> None:
+        self.add_old_compiler()
+        self.add_conda()
+        code, output, calls = self.shell('set_up build')
+        self.assertEqual((code, [call.split()[0] for call in calls]), (0, ['micromamba']), output)
+
+    def test_an_old_compiler_that_cannot_be_replaced_is_refused(self) -> None:
+        self.program('builder', 'echo 2.0')
+        self.add_old_compiler()
+        code, output, _ = self.shell('set_up build')
+        self.assertEqual(code, 1)
+        self.assertRegex(output, r'(?s)GCC 16.*put micromamba')
+        self.add_conda()
+        code, output, calls = self.shell('set_up build', CXX='g++')
+        self.assertEqual((code, calls), (1, []))
+        self.assertIn('Unset CXX', output)
 
     def test_without_any_source_it_lists_what_is_missing(self) -> None:
         self.program('builder', 'echo 1.9')

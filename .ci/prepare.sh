@@ -61,10 +61,15 @@ use_conda_tools() {
   PATH=$PATH:$into/bin
 }
 
-# configure DIRECTORY COMPILER [MESON OPTION...]: creates a build directory, or gives an existing one these options. An empty COMPILER
-# stands for $CXX; without that, for the compiler that the directory already has, or GCC.
+# configure DIRECTORY COMPILER [MESON OPTION...]: creates a build directory, or gives an existing one these options. COMPILER is `clang` or
+# empty. An empty one stands for $CXX; without that, for the downloaded GCC, the compiler that the directory already has, or the system's.
 configure() {
-  local directory=$root/$1 compiler=${2:-${CXX-}} before
+  local directory=$root/$1 compiler=${CXX-} before
+  if [ "$2" = clang ]; then
+    compiler=$("$root/.ci/clang.sh")
+  elif [ -z "$compiler" ] && [ -x "$root/build-toolchain/bin/g++" ]; then
+    compiler=$root/build-toolchain/bin/g++
+  fi
   shift 2
   # It counts as an option, because ./run may have configured the directory before ./test installed the tests' Python.
   set -- "$@" ${LOCKSTEP_PYTHON:+"-Dpython=$LOCKSTEP_PYTHON"}
@@ -77,7 +82,9 @@ configure() {
   if [ ! -f "$directory/build.ninja" ]; then
     compiler=${compiler:-$(default_compiler)}
     rm -rf "$directory/meson-private" "$directory/options.txt"
-    quietly "$directory/setup.log" env CXX="$(compiler_command "$compiler")" meson setup "$directory" "$root" "$@"
+    # With Python's full path, Ninja also works in a shell that has another PATH.
+    quietly "$directory/setup.log" env CXX="$(compiler_command "$compiler")" \
+      meson setup "$directory" "$root" "-Dpython=$(command -v "$(current_python)")" "$@"
     echo "$compiler" >"$directory/compiler.txt"
   elif [ $# -gt 0 ] && [ "$*" != "$(cat "$directory/options.txt" 2>/dev/null)" ]; then
     quietly "$directory/setup.log" meson setup --reconfigure "$directory" "$root" "$@"

@@ -1,26 +1,20 @@
-# .ci/python.sh: provides the Python that .python-version names, with modules from PyPI. prepare.sh sources it.
+# .ci/python.sh: provides an environment of the Python that .python-version names, with modules from PyPI. prepare.sh sources it.
 
 # Prints the name of that Python's program, such as python3.15.
 current_python() {
   echo "python$(cat "$root/.python-version")"
 }
 
-# Sets LOCKSTEP_PYTHON to an environment with the modules of requirements.txt. The tests keep the system's Python and its modules if the
-# machine cannot have that environment. They also keep a LOCKSTEP_PYTHON that the user has set.
+# Sets LOCKSTEP_PYTHON to an environment with the modules of requirements.txt, unless the user has set it, or wants nothing installed.
 set_up_python() {
-  [ -z "${LOCKSTEP_PYTHON-}" ] && [ "${LOCKSTEP_PACKAGES-}" != none ] || return 0
-  if ! has_current_python && [ -z "$(conda_installer)" ]; then
-    echo "PATH has neither $(current_python) nor micromamba. The tests use the system's Python, and its linters count as skipped."
-    return 0
+  [ -z "${LOCKSTEP_PYTHON-}" ] || return 0
+  if [ "${LOCKSTEP_PACKAGES-}" = none ]; then
+    LOCKSTEP_PYTHON=$(command -v "$(current_python)")
+  else
+    install_python_modules "$root/build/venv" "$root/.ci/requirements.txt" "$root/.ci/regenerate_etcd3.py" || return
+    LOCKSTEP_PYTHON=$root/build/venv/bin/python3
   fi
-  local into=$root/build/venv
-  install_python_modules "$into" "$root/.ci/requirements.txt" "$root/.ci/regenerate_etcd3.py" || return
-  export LOCKSTEP_PYTHON=$into/bin/python3
-}
-
-# A version manager may have the program without the version, so this runs it. Debian has ensurepip in a separate package.
-has_current_python() {
-  "$(current_python)" -c 'import ensurepip' >/dev/null 2>&1
+  export LOCKSTEP_PYTHON
 }
 
 # install_python_modules FOLDER REQUIREMENTS [SCRIPT]: makes FOLDER an environment with these modules, and then runs SCRIPT in it.
@@ -30,15 +24,10 @@ install_python_modules() {
   wanted=$(cat "$root/.python-version" "${@:2}")
   [ ! -x "$into/bin/python3" ] || [ "$wanted" != "$(cat "$into/installed" 2>/dev/null)" ] || return 0
 
+  has_requirement tool:python || download_tools python || return
   echo "installing the modules of ${requirements#"$root"/} in ${into#"$root"/}/"
   rm -rf "$into"
-  if has_current_python; then
-    quietly "$into.log" "$(current_python)" -m venv "$into" || return
-  elif [ -n "$(conda_installer)" ]; then
-    run_conda_installer "$(conda_installer)" create "$into" "python=$(cat "$root/.python-version")" pip || return
-  else
-    quietly "$into.log" "$(test_python)" -m venv "$into" || return
-  fi
+  quietly "$into.log" "$(current_python)" -m venv "$into" || return
   quietly "$into.log" "$into/bin/python3" -m pip install --no-cache-dir --requirement "$requirements" || return
   [ -z "$script" ] || quietly "$into.log" "$into/bin/python3" "$script" || return
   echo "$wanted" >"$into/installed"

@@ -14,14 +14,14 @@ if [ -n "$tag" ] && [ "$tag" != "v$(cat VERSION)" ]; then
   echo "The tag is $tag, but the file VERSION says $(cat VERSION). Change that file, or tag the commit as v$(cat VERSION)." >&2
   exit 2
 fi
-require_packages $(debian_packages build) buildah ca-certificates git
+require_packages buildah ca-certificates git
+LOCKSTEP_PACKAGES=apt set_up build
 if [ -n "$tag" ] && [[ ! $(apps/packages/commit.py) =~ ^[0-9a-f]+$ ]]; then
   echo "The commit of this tree is $(apps/packages/commit.py). Build a release in a clone without uncommitted changes." >&2
   exit 2
 fi
 
-# Every user can link a framework that Debian's compiler has built.
-configure build "${CXX:-/usr/bin/g++}"
+configure build ''
 rm -rf build/release build/image
 quietly "$root/build/build.log" ninja -j "$BUILD_JOBS" -C build packages image
 mkdir build/release

@@ -27,7 +27,7 @@ DEADLINE_MINUTES = 88  # CI ends the run after 90, without a summary
 LINT = (sys.executable, str(ROOT / 'property_tests/lint/lint.py'))
 OTHER_MODES = '''These were the fast tests. The other modes add:
   ./test --full     the tests of all other parts, the examples and the linters
-  ./test --all      slow tests, released programs, packages, clang-tidy and the sanitizers, as in CI
+  ./test --all      slow tests, the previous release's programs, packages, clang-tidy and the sanitizers, as in CI
   ./test --nightly  long simulations, comparisons with etcd, upgrades, power cuts, fuzzers and other compilers'''
 
 

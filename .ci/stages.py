@@ -1,24 +1,20 @@
 """What ./test runs: its build directories, and the stages of each mode. No list depends on the commit, the machine or the time."""
-import os
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from builds import ROOT, Build, Test
 
 GCC = Build('build', '')
-CLANG = Build('build-clang', 'clang++')
-# The oldest toolchain that we support: Debian 12's GCC, CMake, Python and Python modules.
-GCC_12 = Build('build-gcc12', 'g++', launcher=('env', '-u', 'LOCKSTEP_PYTHON', f'PATH=/usr/bin:{os.environ["PATH"]}'))
 # Only a build file by file finds a missing include (docs/decisions/0007-unity-builds.md). Its programs never run, so it does not optimise.
-FILE_BY_FILE = Build('build-file-by-file', 'clang++', ('-Dunity=off', '-Doptimization=0'))
+FILE_BY_FILE = Build('build-file-by-file', 'clang', ('-Dunity=off', '-Doptimization=0'))
 
 SANITIZER_OPTIONS = ('-Db_lundef=false', '-Doptimization=1')
 ASAN_OPTIONS = (*SANITIZER_OPTIONS, '-Db_sanitize=address,undefined', '-Ddassert=true')
 ASAN_ENVIRONMENT = ('ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1',
                     'UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1')
-ASAN = Build('build-asan', 'clang++', (*ASAN_OPTIONS, '-Dfuzzers=false'), environment=ASAN_ENVIRONMENT, timeout_factor=20)
-FUZZERS = Build('build-fuzz', 'clang++', (*ASAN_OPTIONS, '-Dfuzzers=true'), environment=ASAN_ENVIRONMENT, timeout_factor=10)
-TSAN = Build('build-tsan', 'clang++', (*SANITIZER_OPTIONS, '-Db_sanitize=thread'), environment=('TSAN_OPTIONS=halt_on_error=1',),
+ASAN = Build('build-asan', 'clang', (*ASAN_OPTIONS, '-Dfuzzers=false'), environment=ASAN_ENVIRONMENT, timeout_factor=20)
+FUZZERS = Build('build-fuzz', 'clang', (*ASAN_OPTIONS, '-Dfuzzers=true'), environment=ASAN_ENVIRONMENT, timeout_factor=10)
+TSAN = Build('build-tsan', 'clang', (*SANITIZER_OPTIONS, '-Db_sanitize=thread'), environment=('TSAN_OPTIONS=halt_on_error=1',),
              timeout_factor=10)
 
 
@@ -51,8 +47,6 @@ SLOWEST_TESTS = ('sim_etcd', 'single', 'cluster', 'membership', 'checks', 'sim_l
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 # One cluster has members from two builds, with different releases of protobuf.
 MIXED_PROTOBUF_TESTS = ('catalog_from_gcc', 'catalog_to_gcc')
-# These tests link the framework inside a minimal Debian, so Debian's compiler must have built it.
-DEBIAN_COMPILER_TESTS = ('new_image',)
 CATALOGS = ('property_tests/process/service/catalog_old', 'property_tests/process/service/catalog_new')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
 SIMULATOR = ('apps/lockstep/lockstep',)
@@ -125,18 +119,15 @@ ALL = (
     Stage('promises', GCC, suites('promise')),
 )
 
-# One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
-DIGESTS = Stage('digests', ASAN, named('digests'), gcc_targets=SIMULATOR)
 OTHER_NIGHTLY = (
     Stage('slowest-full', GCC, named(*SLOWEST_TESTS)),
-    DIGESTS,
+    # One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
+    Stage('digests', ASAN, named('digests', 'digests_long'), gcc_targets=SIMULATOR),
     Stage('asan-unit', ASAN, suites('', 'corpus')),
     Stage('asan-sim', ASAN, suites('sim')),
     Stage('asan-process', ASAN, suites('process')),
     Stage('tsan-embedded', TSAN, named('embedded', 'embedded_processes')),
     Stage('fuzzers', FUZZERS, suites('fuzz', 'corpus')),
-    Stage('gcc-12', GCC_12, lambda test: is_basic(test) or test.suite == 'promise', EVERYTHING),
-    Stage('clang-14', CLANG, lambda test: is_basic(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
     Stage('file-by-file', FILE_BY_FILE, named('tidy'), PROGRAMS),
     Stage('conda-gcc', CONDA_GCC, lambda test: is_toolchain_test(test) or test.name in MIXED_PROTOBUF_TESTS, EVERYTHING, CATALOGS),
     Stage('conda-clang', CONDA_CLANG, is_toolchain_test, EVERYTHING),
@@ -146,18 +137,12 @@ OTHER_NIGHTLY = (
 def nightly(tests: Sequence[Test]) -> list[Stage]:
     """One stage for each long test, and then the other stages."""
     long = [test.name for test in tests if test.suite == 'long']
-    return [*(Stage(name, GCC_12 if name in DEBIAN_COMPILER_TESTS else GCC, named(name)) for name in long), *OTHER_NIGHTLY]
+    return [*(Stage(name, GCC, named(name)) for name in long), *OTHER_NIGHTLY]
 
 
 def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:
     """What each name on the command line stands for. `long` is all stages of long tests, and `long-1` is their first part."""
     names = {stage.name: [stage] for stage in known}
-    if REGULAR in known:
-        # Earlier releases had these stages in ./test --all.
-        names |= {'fast': [*REGULAR_STAGES], 'full': [*REGULAR_STAGES], 'digests': [DIGESTS]}
-    if 'conda-gcc' in names:
-        # Earlier releases named these stages after the compilers' versions.
-        names |= {'gcc-14': names['conda-gcc'], 'clang-18': names['conda-clang']}
     if long := [stage for stage in known if stage not in (*ALL, *OTHER_NIGHTLY)]:
         names['long'] = long
         names |= {f'long-{part + 1}': long[part::LONG_PARTS] for part in range(LONG_PARTS)}

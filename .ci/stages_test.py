@@ -58,10 +58,6 @@ class Stages(unittest.TestCase):
         disabling = [str(path) for path in files if 'disabler' in path.read_text(encoding='utf-8')]
         self.assertEqual(disabling, [], 'A disabler removes tests silently. Run them through needs.sh instead.')
 
-    def test_the_stages_of_earlier_releases_keep_their_names(self) -> None:
-        self.assertLessEqual({'fast', 'full', 'promises', 'asan', 'digests', 'clang-tidy', 'tsan'}, set(stages.by_name(stages.ALL)))
-        self.assertLessEqual({'gcc-14', 'clang-18'}, set(stages.by_name(NIGHTLY)))
-
     def test_other_compilers_leave_the_slow_suites_out(self) -> None:
         tests = [Test('base', ''), Test('sim_etcd', ''), Test('tidy', 'tree'), Test('clients', 'process'), Test('kill', 'process'),
                  Test('cluster', 'sim'), Test('rot', 'long')]

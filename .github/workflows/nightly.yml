@@ -25,11 +25,11 @@ jobs:
       fail-fast: false
       matrix:
         # GitHub ends a job after six hours, so the long tests run in four parts.
-        stages: [long-1, long-2, long-3, long-4, slowest-full digests, asan-unit asan-sim, asan-process, tsan-embedded, fuzzers, gcc-12, clang-14, file-by-file, conda-gcc, conda-clang]
+        stages: [long-1, long-2, long-3, long-4, slowest-full digests, asan-unit asan-sim, asan-process, tsan-embedded, fuzzers, file-by-file, conda-gcc, conda-clang]
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0  # the upgrade tests build earlier releases
+          fetch-depth: 0  # the upgrade test builds the previous release
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.stages }}

@@ -26,6 +26,9 @@ jobs:
       options: --privileged  # for buildah
     steps:
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2  # the script gets GCC and Python from conda-forge
+        with:
+          init-shell: none
       - run: .ci/release.sh "$TAG"
         env:
           TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}

@@ -25,6 +25,9 @@ jobs:
       - uses: actions/configure-pages@v5
         id: pages
         if: github.ref == 'refs/heads/main'
+      - uses: mamba-org/setup-micromamba@v2  # the script gets Python from conda-forge
+        with:
+          init-shell: none
       - run: docs/site/build.sh
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}

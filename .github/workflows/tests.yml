@@ -33,7 +33,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0  # the linters ask the history which files are new
+          fetch-depth: 0  # the linters and the test of the previous release read the history
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.stages }}

@@ -5,7 +5,7 @@ import tempfile
 from pathlib import Path
 
 # liblockstep.a contains inline code and generated code of these, so it works only with the version that it was compiled with.
-HEADERS_WITH_ABI = ('libabsl-dev', 'libexpected-dev', 'libprotobuf-dev', 'librapidcheck-dev')
+HEADERS_WITH_ABI = ('libabsl-dev', 'libprotobuf-dev', 'librapidcheck-dev')
 
 
 def installed_version(package: str) -> str:
@@ -17,9 +17,8 @@ def shared_libraries(programs: list[Path]) -> list[str]:
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, 'debian').mkdir()
         Path(folder, 'debian/control').write_text('Source: lockstep\n\nPackage: lockstep\nArchitecture: any\n', encoding='utf-8')
-        # Debian's directories come first, because the loader may prefer the libstdc++ of a compiler that no package owns.
-        triplet = subprocess.check_output(['dpkg-architecture', '--query', 'DEB_HOST_MULTIARCH'], text=True).strip()
-        command: list[str | Path] = ['dpkg-shlibdeps', f'-l/lib/{triplet}', f'-l/usr/lib/{triplet}', '--warnings=0', '-O', *programs]
+        # No package owns the libstdc++ of a compiler that is not Debian's.
+        command: list[str | Path] = ['dpkg-shlibdeps', '--ignore-missing-info', '--warnings=0', '-O', *programs]
         done = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, text=True, check=True)
     return done.stdout.strip().removeprefix('shlibs:Depends=').split(', ')
 

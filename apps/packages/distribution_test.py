@@ -98,7 +98,7 @@ class AddProtoTest(unittest.TestCase):
         write(project / 'orders/order.proto', 'syntax = "proto3"; import "money.proto"; message Order { Money price = 1; }')
         write(project / 'shop/shop.proto', 'syntax = "proto3"; import "order.proto"; message Shop { Order last = 1; }')
         write(project / 'CMakeLists.txt', f'''
-            cmake_minimum_required(VERSION 3.21)
+            cmake_minimum_required(VERSION 4.4)
             project(shop CXX)
             find_package(PkgConfig)
             pkg_check_modules(Protobuf REQUIRED IMPORTED_TARGET protobuf)
@@ -111,7 +111,7 @@ class AddProtoTest(unittest.TestCase):
             target_link_libraries(models INTERFACE order)
             target_link_libraries(order PUBLIC money)
             target_link_libraries(shop PRIVATE models)''')
-        for arguments in (['-B', 'build', '-DCMAKE_CXX_STANDARD=20'], ['--build', 'build', '--target', 'shop']):
+        for arguments in (['-B', 'build'], ['--build', 'build', '--target', 'shop']):
             done = subprocess.run(['cmake', *arguments], cwd=project, capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 

@@ -44,6 +44,13 @@ class FreshRoot:
             raise RuntimeError(f'{" ".join(map(str, words))} ended with {done.returncode}:\n{done.stdout}')
         return done.stdout
 
+    def share(self, directory: Path, inside: str) -> None:
+        """Makes a directory of this machine appear in the root."""
+        target = self.path / inside.lstrip('/')
+        for path in (directory, target):
+            path.mkdir(parents=True, exist_ok=True)
+        self._mount('--bind', directory, target)
+
     def _mount_kernel_directories(self) -> None:
         for name in ('dev', 'proc', 'sys'):
             self._mount('--rbind', f'/{name}', self.path / name)
@@ -80,13 +87,6 @@ class DebianRoot(FreshRoot):
     def __exit__(self, *_: object) -> None:
         subprocess.run(['umount', '-R', '-l', self.path], check=True)
         subprocess.run(['rm', '-rf', '--one-file-system', self.folder], check=True)
-
-    def share(self, directory: Path, inside: str) -> None:
-        """Makes a directory of this machine appear in the root."""
-        target = self.path / inside.lstrip('/')
-        for path in (directory, target):
-            path.mkdir(parents=True, exist_ok=True)
-        self._mount('--bind', directory, target)
 
 
 def skip_without_debootstrap() -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from apps.packages import gcc_runtime
 
 # The programs and the static library contain code from the headers of these packages.
-COMPILED_IN = ('libabsl-dev', 'libcxxopts-dev', 'libexpected-dev', 'libxxhash-dev', 'nlohmann-json3-dev')
+COMPILED_IN = ('libabsl-dev', 'libcxxopts-dev', 'libxxhash-dev', 'nlohmann-json3-dev')
 COMMON_LICENCES = Path('/usr/share/common-licenses')
 
 

@@ -56,14 +56,11 @@ foreach name, what : {
   'lockstep-service': 'the daemon and the client of replicated services',
   'lockstep-service-no-allocator': 'lockstep-service without jemalloc',
   'lockstep-simulation': 'the simulator and the property tests of replicated services',
-  'lockstep': 'a framework for replicated state machines, and its simulator',
-  'lockstep-sim': 'the simulator of replicated state machines',
   'lockstep-etcd': 'simulated clusters of etcd, and workloads on them',
 }
-  is_low_level = name not in ['lockstep-service', 'lockstep-service-no-allocator', 'lockstep-simulation']
   import('pkgconfig').generate(name: name, description: what, version: version_text,
     requires: (name == 'lockstep-service' ? allocator_requires : []) + framework_requires,
-    subdirs: [public_subdir] + (is_low_level ? ['lockstep'] : []),
+    subdirs: [public_subdir] + (name == 'lockstep-etcd' ? ['lockstep'] : []),
     libraries: ['-L${libdir}', '-llockstep', '-lrapidcheck', '-lresolv', '-pthread'])
 endforeach
 
@@ -79,7 +76,8 @@ foreach name : ['LockstepConfig.cmake', 'LockstepConfigVersion.cmake']
       'public_subdir': public_subdir,
     })
 endforeach
-install_data('cmake/LockstepProto.cmake', 'cmake/LockstepTargets.cmake', install_dir: cmake_dir)
+install_data('cmake/LockstepProto.cmake', 'cmake/LockstepTargets.cmake', 'cmake/LockstepCompiler.cmake', 'cmake/check_compiler.cc',
+  install_dir: cmake_dir)
 
 test('public_headers', python, args: [files('public_headers_test.py'), cpp.cmd_array()], suite: 'tree')
 
@@ -101,16 +99,9 @@ test('distribution', python, suite: 'promise', timeout: 300, args: [files('distr
 test('static', python, suite: 'promise', timeout: 300, args: [files('static/static_test.py'), static_programs])
 test('cmake_source', python, suite: 'promise', timeout: 300, args: files('cmake/source_build_test.py'))
 
-# The Clang that builds users' programs in tests. It must use the standard library that the framework was compiled with.
-users_clang = 'clang++'
-if cpp.get_id() == 'gcc' and cpp.version().version_compare('>=15')
-  libgcc = run_command(cpp.cmd_array(), '-print-libgcc-file-name', check: true).stdout().strip()
-  users_clang = 'clang++-22 --gcc-install-dir=' + fs.parent(libgcc)
-endif
-
-# A user's project on the installed framework, with this build's compiler.
+# A user's project on the installed framework.
 test('own_project', python, suite: 'promise', timeout: 600, depends: installed_targets,
-  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix'), users_clang])
+  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix')])
 
 # --- the container image ------------------------------------------------------------------------------
 image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.get_external_property('sys_root', '/'),

@@ -3,8 +3,8 @@
 
 usage: new_image_test.py BUILD VERSION
 
-The base image is a minimal Debian 12 from debootstrap, so the test needs Debian's archive but no registry of images. buildah runs the steps
-and the member in a chroot, which needs no container runtime.
+The base image is a minimal Debian 12 from debootstrap, and micromamba is this machine's. So the test needs Debian's archive and conda-forge,
+but no registry of images. buildah runs the steps and the member in a chroot, which needs no container runtime.
 """
 import json
 import os
@@ -23,6 +23,8 @@ from property_tests.support.member import ServerProcess, free_port
 HERE = Path(__file__).resolve().parent
 
 BUILD, VERSION = Path(sys.argv[1]).resolve(), sys.argv[2]
+MICROMAMBA = shutil.which('micromamba')
+LOCAL_CAS = '/usr/local/share/ca-certificates'
 
 
 def run(*command: str | Path, cwd: Path | None = None) -> str:
@@ -43,11 +45,14 @@ class NewImageTest(unittest.TestCase):
 
         buildah: list[str | Path] = ['buildah', '--root', folder / 'storage', '--runroot', folder / 'run', '--storage-driver', 'vfs']
         run('unshare', '--mount', 'debootstrap', '--variant=minbase', 'bookworm', folder / 'base')
-        base = run(*buildah, 'from', 'scratch')
-        run(*buildah, 'add', base, folder / 'base', '/')
-        run(*buildah, 'commit', '--rm', base, 'localhost/base')
-        run(*buildah, 'build', '--isolation', 'chroot', '--pull-never', '--build-arg', 'BASE=localhost/base', '-f', 'Containerfile',
-            '-t', 'localhost/hit-count', '.', cwd=project)
+        # The image reaches the network as this machine does, also through a proxy with a CA of its own.
+        shutil.copytree(LOCAL_CAS, folder / 'base' / LOCAL_CAS[1:], dirs_exist_ok=True)
+        for name, source, target in (('base', folder / 'base', '/'), ('micromamba', Path(str(MICROMAMBA)).resolve(), '/bin/micromamba')):
+            container = run(*buildah, 'from', 'scratch')
+            run(*buildah, 'add', container, source, target)
+            run(*buildah, 'commit', '--rm', container, f'localhost/{name}')
+        run(*buildah, 'build', '--isolation', 'chroot', '--pull-never', '--build-arg', 'BASE=localhost/base',
+            '--build-arg', 'MICROMAMBA=localhost/micromamba', '-f', 'Containerfile', '-t', 'localhost/hit-count', '.', cwd=project)
 
         config = json.loads(run(*buildah, 'inspect', '--type', 'image', 'localhost/hit-count'))['OCIv1']['config']
         manifests = (project / 'kubernetes.yaml').read_text(encoding='utf-8')
@@ -70,7 +75,7 @@ class NewImageTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    if os.geteuid() != 0 or not all(map(shutil.which, ('buildah', 'debootstrap'))):
-        print('SKIP: needs root, buildah and debootstrap')
+    if os.geteuid() != 0 or not all(map(shutil.which, ('buildah', 'debootstrap', 'micromamba'))):
+        print('SKIP: needs root, buildah, debootstrap and micromamba')
         sys.exit(77)
     unittest.main(argv=sys.argv[:1])

@@ -28,14 +28,6 @@ def follow_tutorial(project: Path, section: str) -> None:
         file.write_text(file.read_text(encoding='utf-8').replace(old, new), encoding='utf-8')
 
 
-def copy_seats(project: Path) -> None:
-    project.mkdir()
-    for name in ('seats.h', 'seatsd.cc', 'seats_sim.cc'):
-        text = (ROOT / 'property_tests/compat/released/1778173/apps/examples/seats' / name).read_text(encoding='utf-8')
-        (project / name).write_text(text.replace('apps/examples/seats/', ''), encoding='utf-8')
-    (project / 'meson.build').write_text(code_block('meson'), encoding='utf-8')
-
-
 def start_members(test: unittest.TestCase, commands: list[list[str]], cwd: Path = Path('/')) -> None:
     """Returns when all members are ready. They stop at the end of the test."""
     members = [test.enterContext(ServerProcess(command, cwd=cwd)) for command in commands]

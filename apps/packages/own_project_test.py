@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """A new project builds against the installed framework with CMake and with Meson, though it uses the names of our internal classes.
 
-usage: own_project_test.py BUILD PREFIX CLANG
+usage: own_project_test.py BUILD PREFIX
 
 It needs no Debian packages, and takes the compiler from $CXX, so it also runs with other toolchains. Without $CXX, Meson's
-project uses the command CLANG if that is installed.
+project uses Clang if that is installed.
 """
 import os
 import shutil
@@ -15,8 +15,9 @@ import unittest
 from pathlib import Path
 
 from apps.packages.own_project import check_new_project
+from property_tests import ROOT
 
-BUILD, PREFIX, CLANG = sys.argv[1:]
+BUILD, PREFIX = sys.argv[1:]
 
 # Each of these functions has the name that one of the library's would have outside of `lockstep_internal`. The linker would then
 # give the library the user's function, or refuse both.
@@ -85,8 +86,9 @@ class OwnProjectTest(unittest.TestCase):
         check_new_project(self, self.project, lambda *words: list(words))
 
     def test_with_meson(self) -> None:
-        if shutil.which(CLANG.split()[0]):
-            self.environment.setdefault('CXX', CLANG)
+        clang = subprocess.check_output(ROOT / '.ci/clang.sh', text=True).strip()
+        if shutil.which(clang.split()[0]):
+            self.environment.setdefault('CXX', clang)
         self.run_in(self.project, 'meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false')
         self.run_in(self.project, 'meson', 'compile', '-C', 'build')
         check_new_project(self, self.project, lambda *words: list(words))

@@ -17,11 +17,9 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import grpc
-
-from apps.packages.framework_headers import named_headers
+from apps.packages.framework_headers import root_headers
 from apps.packages.fresh_root import FreshRoot
-from apps.packages.own_project import check_new_project, code_block, copy_seats, follow_tutorial, start_members
+from apps.packages.own_project import check_new_project, code_block, follow_tutorial
 from property_tests import ROOT
 from property_tests.support.member import ServerProcess, free_port
 from property_tests.support.mounts import enter_namespace
@@ -33,6 +31,10 @@ PACKAGES = BUILD / 'packages'
 CONFIGURATION = '/etc/lockstep/lockstepd.yml'
 TIMEOUT_SECONDS = 60
 JOBS = len(os.sched_getaffinity(0))
+# The root's PATH has only Debian's tools, which are too old.
+CMAKE, CTEST = (shutil.which(name) or name for name in ('cmake', 'ctest'))
+CXX = os.environ.get('CXX') or shutil.which('c++') or 'c++'
+DOWNLOADED_TOOLS = ROOT / 'build-toolchain'
 
 
 class Service:
@@ -104,6 +106,8 @@ class PackagesTest(unittest.TestCase):
             self.root = self.enterContext(root)
         except OSError as error:
             self.skipTest(f'this machine allows no root file system to install in: {error}')
+        if DOWNLOADED_TOOLS.exists():
+            self.root.share(DOWNLOADED_TOOLS, str(DOWNLOADED_TOOLS))  # the checkout may be on another file system than the root
 
     def install(self, *paths: Path) -> str:
         for path in paths:
@@ -174,23 +178,23 @@ class PackagesTest(unittest.TestCase):
             files = subprocess.check_output(['dpkg-deb', '--contents', package(name)], text=True)
             self.assertIn(f'/usr/share/doc/{name}/third-party/doc/nlohmann-json3-dev/copyright', files)
 
-    def test_each_named_header_compiles_alone(self) -> None:
+    def test_each_header_that_a_program_may_include_compiles_alone(self) -> None:
         self.install(package('liblockstep-dev'))
-        public, lower = (self.root.run('pkg-config', '--cflags', name).split() for name in ('lockstep-service', 'lockstep'))
+        public, lower = (self.root.run('pkg-config', '--cflags', name).split() for name in ('lockstep-service', 'lockstep-etcd'))
         self.assertNotIn('-I/usr/include/lockstep', public)
 
         def check(header: str) -> None:
             flags = public if header.startswith('lockstep/') else lower
-            self.root.run('g++', '-std=c++20', '-fsyntax-only', *flags, '-include', header, '-xc++', '/dev/null')
+            self.root.run(*CXX.split(), '-std=c++23', '-fsyntax-only', *flags, '-include', header, '-xc++', '/dev/null')
 
-        headers = named_headers(ROOT)
-        self.assertLessEqual({'lockstep/simulation.h', 'sim/plain.h', 'core/etcd/auth/jwt.h'}, headers)
+        headers = root_headers(ROOT)
+        self.assertLessEqual({'lockstep/simulation.h', 'sim/etcd/kv.h', 'core/etcd/auth/jwt.h'}, headers)
         with ThreadPoolExecutor(JOBS) as pool:
             list(pool.map(check, sorted(headers)))
 
     def build_with_cmake(self, project: str, *options: str) -> str:
-        self.root.run('cmake', '-S', project, '-B', f'{project}/build', *options)
-        return self.root.run('cmake', '--build', f'{project}/build', f'-j{JOBS}')
+        self.root.run(CMAKE, '-S', project, '-B', f'{project}/build', *options)
+        return self.root.run(CMAKE, '--build', f'{project}/build', f'-j{JOBS}')
 
     @unittest.skipUnless(shutil.which('cmake'), 'cmake is not installed')
     def test_a_new_project_is_built_with_cmake(self) -> None:
@@ -200,11 +204,11 @@ class PackagesTest(unittest.TestCase):
         listed = code_block('cmake', 'find_package(Lockstep REQUIRED)').replace('tally', 'hit_count').splitlines()
         self.assertLessEqual(set(listed), set((project / 'CMakeLists.txt').read_text(encoding='utf-8').splitlines()))
         self.assertNotIn('warning', self.build_with_cmake('/run/hit-count'))
-        self.assertIn('0 tests failed out of 4', self.root.run('ctest', '--test-dir', '/run/hit-count/build'))
+        self.assertIn('100% tests passed out of 4', self.root.run(CTEST, '--test-dir', '/run/hit-count/build'))
         check_new_project(self, project, lambda *words: self.root.command('env', '-C', '/run/hit-count', *words))
 
         def rebuild_and_run(*words: str) -> str:
-            self.root.run('cmake', '--build', '/run/hit-count/build', '--target', 'hit_count_sim')
+            self.root.run(CMAKE, '--build', '/run/hit-count/build', '--target', 'hit_count_sim')
             return self.root.run('env', '-C', '/run/hit-count', 'build/hit_count_sim', *words)
 
         follow_tutorial(project, 'Add a feature')
@@ -222,31 +226,15 @@ class PackagesTest(unittest.TestCase):
         project = shutil.copytree(HERE / 'cmake/test_project', self.root.path / 'run/project')
         self.build_with_cmake('/run/project', '-DCMAKE_PREFIX_PATH=/run/moved/usr')
         self.assertIn('--listen-client-urls', self.root.run('/run/project/build/echod', '--help'))
-        self.assertNotIn('Generating', self.root.run('cmake', '--build', '/run/project/build'))
+        self.assertNotIn('Generating', self.root.run(CMAKE, '--build', '/run/project/build'))
         (project / 'protos/types/text.proto').write_text('syntax = "proto3";\n', encoding='utf-8')
         with self.assertRaisesRegex(RuntimeError, 'echo.proto.*"echo.Text" is not defined'):
-            self.root.run('cmake', '--build', '/run/project/build', '--target', 'echo_proto')
-
-    def test_a_service_of_ones_own_is_built_on_the_framework(self) -> None:
-        self.install(package('liblockstep-dev'))
-        copy_seats(self.root.path / 'run/seats')
-        self.root.run('meson', 'setup', '/run/seats/build', '/run/seats')
-        self.root.run('ninja', '-C', '/run/seats/build', 'seatsd')
-        ports = [free_port() for _ in range(3)]
-        members = ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports, 1))
-        client_ports = [free_port() for _ in range(3)]
-        start_members(self, [self.root.command('/run/seats/build/seatsd', str(number), f'127.0.0.1:{port}', members, f'/run/data-{number}')
-                             for number, port in enumerate(client_ports, 1)])
-        with grpc.insecure_channel(f'127.0.0.1:{client_ports[0]}') as channel:
-            channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=TIMEOUT_SECONDS)
-        with grpc.insecure_channel(f'127.0.0.1:{client_ports[2]}') as channel:
-            self.assertIn(b' 7=ann', channel.unary_unary('/seats.Seats/Read')(b'', wait_for_ready=True, timeout=TIMEOUT_SECONDS))
+            self.root.run(CMAKE, '--build', '/run/project/build', '--target', 'echo_proto')
 
 
 if __name__ == '__main__':
     enter_namespace()
     subprocess.run([sys.executable, HERE / 'make_packages.py', BUILD, VERSION], stdout=subprocess.DEVNULL, check=True)
     os.umask(0o022)
-    # The root's PATH has only Debian's compiler, which cannot link what a later one has compiled.
-    os.environ.setdefault('CXX', shutil.which('c++') or 'c++')
+    os.environ['CXX'] = CXX
     unittest.main(argv=sys.argv[:1], verbosity=2)

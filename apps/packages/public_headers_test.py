@@ -22,13 +22,13 @@ def compiled(text: str, *flags: str) -> str:
     protobuf = subprocess.check_output(['pkg-config', '--cflags', 'protobuf'], text=True).split()
     with tempfile.TemporaryDirectory() as folder:
         (Path(folder) / 'lockstep').symlink_to(ROOT / 'lockstep')
-        command = [*sys.argv[1:], '-std=c++20', f'-I{folder}', *protobuf, *flags, '-xc++', '-']
+        command = [*sys.argv[1:], '-std=c++23', f'-I{folder}', *protobuf, *flags, '-xc++', '-']
         return subprocess.check_output(command, input=text, text=True, cwd=folder)
 
 
 class PublicHeadersTest(unittest.TestCase):
     def test_a_program_may_use_the_names_of_the_lower_layers(self) -> None:
-        names = 'base, io, sim, service, node, client, hosting, rpc, peer, raft, replica, runs, detail, tl, rc, ASSERT, DASSERT'
+        names = 'base, io, sim, service, node, client, hosting, rpc, peer, raft, replica, runs, detail, rc, ASSERT, DASSERT'
         if 'namespace absl' not in compiled('#include <google/protobuf/message.h>\n', '-E'):  # since release 22 protobuf declares it
             names += ', absl'
         compiled(f'{PUBLIC}int {names};\n#if defined(ASSERT) || defined(DASSERT)\n#error\n#endif\n', '-fsyntax-only')

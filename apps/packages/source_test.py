@@ -14,9 +14,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-import grpc
-
-from apps.packages.own_project import check_new_project, code_block, copy_seats
+from apps.packages.own_project import check_new_project, code_block
 from property_tests.support import member
 
 ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:3])
@@ -24,7 +22,6 @@ ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:3])
 # With an empty compiler cache, one build uses half an hour of CPU time on a slow machine.
 member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 3600
 TIMEOUT_SECONDS = 60
-COMPILATIONS_MAX = 20  # the libraries of lockstepd are not among them
 SETUP = ('meson', 'setup', 'build', '--wrap-mode=forcefallback')  # Meson would prefer an installed package
 CMAKE_CACHE_OPTIONS = ['-DCMAKE_CXX_COMPILER_LAUNCHER=ccache'] if shutil.which('ccache') else []
 
@@ -65,18 +62,17 @@ class SourceTest(unittest.TestCase):
                     said = json.load(answer)
             self.assertEqual(said['kvs'][0]['value'], 'YmFy')
 
-    def test_a_project_has_the_framework_as_a_subproject(self) -> None:
-        project = self.folder / 'seats'
-        copy_seats(project)
-        (project / 'subprojects').mkdir()
+    def test_a_workload_has_the_framework_as_a_subproject(self) -> None:
+        project = self.folder / 'tickets'
+        (project / 'subprojects').mkdir(parents=True)
+        shutil.copy(ROOT / 'apps/examples/workloads/tickets_sim.cc', project)
+        (project / 'meson.build').write_text(code_block('meson'), encoding='utf-8')
         wrap = re.sub('^url = .*$', f'url = {self.url}', code_block('ini'), flags=re.MULTILINE)
         (project / 'subprojects/lockstep.wrap').write_text(wrap, encoding='utf-8')
         run(*SETUP, cwd=project)
-        self.assertLess(run('ninja', '-C', 'build', '-n', 'seatsd', cwd=project).count('] Compiling'), COMPILATIONS_MAX)
         self.assertEqual(run('meson', 'introspect', 'build', '--tests', cwd=project).strip(), '[]')
-        run('ninja', '-C', 'build', cwd=project)
-        self.take_a_seat(project / 'build/seatsd')
-        self.assertIn('5 runs of seats: 5 pass', run('build/seats_sim', 'sim', '--seeds', '1..5', cwd=project))
+        self.assertNotIn('apps/lockstepd', run('ninja', '-C', 'build', cwd=project))
+        self.assertIn('5 runs of tickets:', run('build/tickets_sim', 'sim', '--seeds', '1..5', cwd=project))  # a failure sets the exit code
 
     def test_a_new_project_has_the_framework_as_a_subproject(self) -> None:
         run(LOCKSTEP, 'new', 'hit-count', '--lockstep-url', self.url, cwd=self.folder)
@@ -91,17 +87,9 @@ class SourceTest(unittest.TestCase):
         project = self.folder / 'hit-count'
         run('cmake', '-B', 'build', '-DCMAKE_DISABLE_FIND_PACKAGE_Lockstep=ON', *CMAKE_CACHE_OPTIONS, cwd=project)
         self.assertNotRegex(run('cmake', '--build', 'build', '-j2', cwd=project), '(core|sim)/etcd')
-        self.assertRegex(run('ctest', '--test-dir', 'build', cwd=project), '100% tests passed(, 0 tests failed)? out of 4\n')
+        self.assertIn('100% tests passed out of 4\n', run('ctest', '--test-dir', 'build', cwd=project))
         check_new_project(self, project, lambda *words: list(words))
         self.assertNotRegex(run('cmake', '--build', 'build', cwd=project), 'Compiling|Linking')
-
-    def take_a_seat(self, program: Path) -> None:
-        port = member.free_port()
-        command = [str(program), '1', f'127.0.0.1:{port}', f'1=127.0.0.1:{member.free_port()}', str(self.folder / 'data')]
-        self.enterContext(member.ServerProcess(command))
-        with grpc.insecure_channel(f'127.0.0.1:{port}') as channel:
-            channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=TIMEOUT_SECONDS)
-            self.assertIn(b' 7=ann', channel.unary_unary('/seats.Seats/Read')(b'', wait_for_ready=True, timeout=TIMEOUT_SECONDS))
 
 
 if __name__ == '__main__':

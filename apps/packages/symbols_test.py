@@ -15,7 +15,7 @@ RESERVED = {'lockstep', 'lockstep_internal'}
 # The packages of etcd's .proto files.
 GENERATED = {'authpb', 'etcdserverpb', 'leasepb', 'membershippb', 'mvccpb', 'v3electionpb', 'v3lockpb'}
 # Our objects have copies of these libraries' templates and inline functions.
-DEPENDENCIES = {'__gnu_cxx', '__pstl', 'absl', 'cxxopts', 'google', 'nlohmann', 'rc', 'std', 'tl'}
+DEPENDENCIES = {'__gnu_cxx', '__pstl', 'absl', 'cxxopts', 'google', 'nlohmann', 'rc', 'std'}
 # jemalloc looks for these two by name. protoc's tables are named after the path of their .proto file. The rest are the compiler's own,
 # including the type information of function pointers.
 GLOBAL_NAMES = re.compile(r'malloc_conf|malloc_message|\w+_2eproto\w*|DW\.ref\..*|__clang_call_terminate|_ZT[IS]P?(Do)?F\w+')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs ./run and ./test as a newcomer does, in fresh root file systems that have nothing but git.
+"""Runs ./run and ./test as a newcomer does, in fresh root file systems that have nothing but git and micromamba.
 
 usage: systems_test.py [CLASS]
 
@@ -23,6 +23,7 @@ HOME = '/srv/user'
 CACHES = ROOT / 'build/systems'
 BUILD_SECONDS_MAX = 3600
 TIMEOUT_SECONDS = 60
+MICROMAMBA = shutil.which('micromamba')
 INHERITED_VARIABLES = ('_PROXY', 'SSL_CERT_FILE', '_CA_BUNDLE', 'LANG')  # the ends of their names
 
 
@@ -37,12 +38,16 @@ def copy_checkout(target: Path) -> None:
             shutil.copy2(ROOT / name, target / name, follow_symlinks=False)
 
 
+@unittest.skipUnless(MICROMAMBA, 'micromamba is not installed')
 class SystemTest(unittest.TestCase):
     user = ''  # root
 
     def make_system(self, release: str) -> None:
         self.root = self.enterContext(DebianRoot(release))
         copy_checkout(self.root.path / CHECKOUT[1:])
+
+    def add_micromamba(self) -> None:
+        shutil.copy(str(MICROMAMBA), self.root.path / 'usr/local/bin')
 
     def command(self, *words: str) -> list[str]:
         variables = [f'{name}={value}' for name, value in os.environ.items() if name.upper().endswith(INHERITED_VARIABLES)]
@@ -77,6 +82,8 @@ class Debian12(SystemTest):
     def test_run_and_test(self) -> None:
         self.make_system('bookworm')
         self.root.share(CACHES / 'bookworm', f'{HOME}/.cache/ccache')
+        self.root.share(CACHES / 'toolchain', f'{CHECKOUT}/build-toolchain-cache')
+        self.add_micromamba()
         self.check_run_serves_a_put()
         self.check_tests_pass(skipped='0')
 
@@ -85,9 +92,11 @@ class Debian13(SystemTest):
     def test_run_and_test(self) -> None:
         self.make_system('trixie')
         self.root.share(CACHES / 'trixie', f'{HOME}/.cache/ccache')
+        self.root.share(CACHES / 'toolchain', f'{CHECKOUT}/build-toolchain-cache')
+        self.add_micromamba()
         self.check_run_serves_a_put()
         self.check_tests_pass(skipped='0')
-        # Debian 13 has neither etcd 3.4 nor our versions of the linters.
+        # Debian 13 has no etcd 3.4.
         self.check_tests_pass('--full', skipped=r'\d\d?')
 
 
@@ -95,9 +104,7 @@ class WithoutRoot(SystemTest):
     user = 'newcomer'
 
     def test_run_and_test(self) -> None:
-        if (installer := shutil.which('micromamba')) is None:
-            self.skipTest('micromamba is not installed')
-        self.make_system('bookworm')
+        self.make_system('trixie')
         self.root.share(CACHES / 'conda', f'{CHECKOUT}/build-conda-cache')
         self.root.run('useradd', '--create-home', '--home-dir', HOME, self.user)
         self.root.run('chown', '-R', f'{self.user}:', CHECKOUT)
@@ -107,7 +114,7 @@ class WithoutRoot(SystemTest):
         self.assertEqual(refused.returncode, 1)
         self.assertRegex(refused.stdout, r'(?s)lacks what the build needs.*GCC.*the program meson.*put micromamba')
 
-        shutil.copy(installer, self.root.path / 'usr/local/bin')
+        self.add_micromamba()
         self.check_run_serves_a_put()
         self.check_tests_pass(skipped=r'\d\d?')
         self.assertEqual(self.own_files_outside(), files_before)

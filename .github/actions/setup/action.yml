@@ -19,7 +19,7 @@ runs:
       with:
         go-version: stable
         cache: false
-    # With it, ./test installs Python, and at night Kubernetes, an S3 server, Node.js, Maven and other compilers.
+    # With it, the scripts install GCC, CMake and Python, and at night Kubernetes, an S3 server, Node.js and Maven.
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

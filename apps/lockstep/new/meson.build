@@ -19,6 +19,7 @@ foreach template, path : {
   'simulation_main.cc': 'simulation_main.cc',
   'simulation_test.cc': 'simulation_test.cc',
   'test_main.cc': 'test_main.cc',
+  'toolchain.sh': 'toolchain.sh',
 }
   templates += '{"' + path + '", R"template(' + import('fs').read('template' / template + '.in') + ')template"},\n'
 endforeach

@@ -12,6 +12,7 @@
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/new/project_name.h"
 #include "apps/lockstep/new/templates.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -101,10 +102,11 @@ base::Result<int> run_new(const runs::Flags& flags) {
     const base::Status created = create_project_file(directory / with_placeholder_filled(file.path, "@name@", *name), text);
     if (!created) return base::fail(created.error());
   }
-  const char* const build = "cmake -B build && cmake --build build -j2";
-  std::printf("Created %s. To build and simulate it:\n\n  cd %s\n  %s\n  build/%s_sim sim --seeds 1..20\n\n", directory.c_str(),
-              directory.c_str(), build, name->c_str());
-  std::puts("README.md there shows how to run three members, and how to deploy them.");
+  base::println("Created {}. To build and simulate it:\n", directory.native());
+  base::println("  cd {}", directory.native());
+  base::println("  cmake -B build && cmake --build build -j2");
+  base::println("  build/{}_sim sim --seeds 1..20\n", *name);
+  base::println("README.md there shows how to get GCC 16 and CMake 4.4, how to run three members, and how to deploy them.");
   return 0;
 }
 

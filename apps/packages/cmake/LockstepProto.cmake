@@ -16,12 +16,10 @@ function(lockstep_add_proto target)
   endif()
   get_filename_component(root "${arg_ROOT}" ABSOLUTE)
   set(out "${CMAKE_CURRENT_BINARY_DIR}/${target}.lockstep_proto")
+  file(MAKE_DIRECTORY "${out}")
 
-  # protoc needs the ROOT of each linked library too. Before version 3.30, CMake passes only its own properties along links. So each library
-  # leaves its ROOT in an argument file for protoc, in its include directory. The target's own directory comes first.
-  file(GENERATE OUTPUT "${out}/proto_path" CONTENT "--proto_path=${root}\n")
-  set(directories "$<FILTER:$<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>,INCLUDE,\\.lockstep_proto$>")
-  set(argument_files "@$<JOIN:${directories},/proto_path$<SEMICOLON>@>/proto_path")
+  # protoc needs the ROOT of each linked library too. The target's own comes first.
+  set(proto_paths "$<LIST:TRANSFORM,$<TARGET_PROPERTY:${target},LOCKSTEP_PROTO_ROOTS>,PREPEND,--proto_path=>")
 
   set(sources)
   foreach(file IN LISTS arg_UNPARSED_ARGUMENTS)
@@ -33,7 +31,7 @@ function(lockstep_add_proto target)
     string(REGEX REPLACE "\\.proto$" ".pb" stem "${name}")
     add_custom_command(
       OUTPUT "${out}/${stem}.cc" "${out}/${stem}.h"
-      COMMAND "${protoc}" "${argument_files}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
+      COMMAND "${protoc}" "${proto_paths}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
       DEPENDS "${file}" "${protoc}"
       DEPFILE "${out}/${stem}.d"
       COMMAND_EXPAND_LISTS
@@ -42,6 +40,8 @@ function(lockstep_add_proto target)
   endforeach()
 
   add_library(${target} STATIC ${sources})
+  set_target_properties(${target} PROPERTIES TRANSITIVE_COMPILE_PROPERTIES LOCKSTEP_PROTO_ROOTS
+    LOCKSTEP_PROTO_ROOTS "${root}" INTERFACE_LOCKSTEP_PROTO_ROOTS "${root}" CXX_SCAN_FOR_MODULES OFF)
   target_compile_options(${target} PRIVATE -w)
   target_include_directories(${target} SYSTEM PUBLIC "${out}")
   # A member finds its service by name, so no code may refer to the file that declares it. From an archive the linker would drop that file.

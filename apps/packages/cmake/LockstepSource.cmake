@@ -9,6 +9,11 @@ set(here "${CMAKE_CURRENT_LIST_DIR}")
 set(missing "")
 
 # --- programs -----------------------------------------------------------------------------------------
+include("${here}/LockstepCompiler.cmake")
+_lockstep_check_compiler(problem)
+if(problem)
+  message(FATAL_ERROR "${problem}")
+endif()
 find_package(Threads REQUIRED)
 find_package(PkgConfig QUIET)
 if(NOT PKG_CONFIG_FOUND)
@@ -62,22 +67,18 @@ else()
 endif()
 set_property(GLOBAL PROPERTY LOCKSTEP_PROTOC "${protoc}")
 
-# These two have no pkg-config module.
-find_path(LOCKSTEP_EXPECTED_HEADERS tl/expected.hpp)
-if(NOT LOCKSTEP_EXPECTED_HEADERS)
-  list(APPEND missing tl/expected.hpp)
-endif()
+# rapidcheck has no pkg-config module.
 find_path(LOCKSTEP_RAPIDCHECK_HEADERS rapidcheck.h)
 find_library(LOCKSTEP_RAPIDCHECK rapidcheck)
 
 if(missing)
   list(JOIN missing ", " missing)
-  message(FATAL_ERROR "Lockstep needs these programs, pkg-config modules and headers: ${missing}.\n"
+  message(FATAL_ERROR "Lockstep needs these programs and pkg-config modules: ${missing}.\n"
     "The group `build` of ${PROJECT_SOURCE_DIR}/.ci/packages.txt names their packages in Debian and in conda-forge.")
 endif()
 
 set(parts service)
-set(other_headers "${LOCKSTEP_EXPECTED_HEADERS}")
+set(other_headers "")
 set(rapidcheck "")
 if(LOCKSTEP_RAPIDCHECK AND LOCKSTEP_RAPIDCHECK_HEADERS)
   list(APPEND parts simulation lockstep)

@@ -3,7 +3,7 @@
 #   Lockstep::service               <lockstep/service.h> and <lockstep/client.h>; a program also gets jemalloc
 #   Lockstep::service_no_allocator  the same without jemalloc
 #   Lockstep::simulation            those headers and <lockstep/simulation.h>
-#   Lockstep::lockstep              those and the lower-level headers, such as "core/peer/plain_server.h" and "sim/plain.h"
+#   Lockstep::lockstep              those and the headers of the simulated etcd, such as "sim/etcd/application.h"
 #   lockstep_add_proto()            see LockstepProto.cmake
 include("${CMAKE_CURRENT_LIST_DIR}/LockstepProto.cmake")
 
@@ -34,7 +34,7 @@ function(_lockstep_add_targets)
   target_link_libraries(${arg_SERVICE} INTERFACE Lockstep::protobuf ${linked} resolv Threads::Threads)
 
   add_library(Lockstep::service_no_allocator INTERFACE IMPORTED ${arg_SCOPE})
-  target_compile_features(Lockstep::service_no_allocator INTERFACE cxx_std_20)
+  target_compile_features(Lockstep::service_no_allocator INTERFACE cxx_std_23)
   target_include_directories(Lockstep::service_no_allocator INTERFACE "${arg_PUBLIC_HEADERS}")
   target_link_libraries(Lockstep::service_no_allocator INTERFACE ${arg_SERVICE})
 

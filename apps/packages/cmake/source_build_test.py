@@ -30,7 +30,7 @@ class SourceBuildTest(unittest.TestCase):
                               stderr=subprocess.STDOUT, text=True, check=False)
 
     def write_project(self, lines: str) -> None:
-        text = f'cmake_minimum_required(VERSION 3.21)\nproject(own CXX)\n{lines}\nadd_subdirectory("{ROOT}" lockstep)\n'
+        text = f'cmake_minimum_required(VERSION 4.4)\nproject(own CXX)\n{lines}\nadd_subdirectory("{ROOT}" lockstep)\n'
         (self.project / 'CMakeLists.txt').write_text(text, encoding='utf-8')
 
     def configure(self, *options: str) -> None:
@@ -53,7 +53,7 @@ class SourceBuildTest(unittest.TestCase):
         self.assertTrue(command.startswith(f'{compiler} '), command)
         for flag in ('-DFROM_VARIABLE=1', '-DFROM_DIRECTORY="a b"', ' -Os ', ' -w '):
             self.assertIn(flag, command)
-        self.assertRegex(command, r' --std=c\+\+(23|2b) ')
+        self.assertIn(' --std=c++23 ', command)
 
         self.configure('-DCMAKE_CXX_FLAGS=-DFROM_VARIABLE=2')
         self.assertIn('-DFROM_VARIABLE=2', self.compiler_command())
@@ -80,6 +80,16 @@ class SourceBuildTest(unittest.TestCase):
         self.configure('-G', 'Ninja Multi-Config')
         self.assertIn(' -O3 ', self.compiler_command('--config', 'Release'))
         self.assertNotIn(' -O3 ', self.compiler_command('--config', 'Debug'))
+
+    def test_cmake_and_meson_refuse_an_old_standard_library(self) -> None:
+        (self.project / 'old').mkdir()
+        (self.project / 'old/version').write_text('#undef _GLIBCXX_RELEASE\n#define _GLIBCXX_RELEASE 15\n', encoding='utf-8')
+        self.write_project('')
+        for command in (['cmake', '-B', 'build'], ['meson', 'setup', 'meson-build', str(ROOT)]):
+            done = subprocess.run(command, cwd=self.project, env=os.environ | {'CXXFLAGS': f'-I{self.project}/old'}, capture_output=True,
+                                  text=True, check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn('Lockstep needs GCC 16', done.stdout + done.stderr)
 
     def test_all_missing_libraries_are_listed_at_once(self) -> None:
         self.write_project('')

@@ -11,7 +11,7 @@ framework_parts = {
 if rapidcheck_dep.found()
   framework_parts += {
     'simulation': [
-      plain_server_lib, reference_lib, unit_run_lib,
+      reference_lib, unit_run_lib,
       io_sim_lib, sim_lib, sim_node_lib, sim_service_lib, runs_lib, incident_lib, simulation_lib, property_lib,
     ],
     'lockstep': [mvcc_lib, bbolt_lib, etcd_lib, sim_etcd_lib],

@@ -1,5 +1,5 @@
 # For packages_test.py: .proto files in subdirectories and in two libraries, and a header with the path of one of Lockstep's.
-cmake_minimum_required(VERSION 3.21)
+cmake_minimum_required(VERSION 4.4)
 project(echo CXX)
 find_package(Lockstep 0.1 REQUIRED)
 
