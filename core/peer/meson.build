@@ -11,7 +11,6 @@ peer_sources = files('acceptor.cc', 'bootstrap.cc', 'bootstrap_check.cc', 'dial.
   'seen_peers.cc', 'snapshot_receiver.cc', 'snapshot_sender.cc', 'transport.cc', 'tunnel.cc')
 peer_lib = static_library('lockstep_peer', peer_sources, peer_generated, kwargs: library_settings, dependencies: peer_deps + [protobuf_dep])
 peer_dep = declare_dependency(link_with: peer_lib, include_directories: root_inc, dependencies: peer_deps)
-plain_server_dep = peer_dep
 
 test('peer', executable('peer_test', 'acceptor_test.cc', 'bootstrap_test.cc', 'hello_test.cc', 'member_test.cc', 'message_codec_test.cc', 'mixed_versions_test.cc', 'packet_test.cc',
   'reverse_test.cc', 'sealed_test.cc', 'snapshot_faults_test.cc', 'snapshot_receiver_test.cc', 'snapshot_test.cc',
