@@ -51,8 +51,6 @@ endif
 if cpp.get_id() == 'gcc'
   # GCC reports false positives in optimised standard-library code.
   add_project_arguments('-Wno-restrict', '-Wno-maybe-uninitialized', '-Wno-stringop-overflow', '-Wno-error=dangling-pointer', language: 'cpp')
-  # Debian's Abseil includes <ciso646>, which has a #warning.
-  add_project_arguments('-Wno-cpp', language: 'cpp')
 else
   # The code that protoc generates expands Abseil's checks, whose _Nonnull is an extension.
   add_project_arguments('-Wno-nullability-extension', language: 'cpp')
@@ -61,6 +59,8 @@ else
   # It reports the std::aligned_storage in rapidcheck's templates, although they are in system headers.
   add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
 endif
+# Debian's Abseil and doctest include <ciso646>, which has a #warning.
+add_project_arguments('-Wno-cpp', language: 'cpp')
 
 root_inc = include_directories('.')
 

@@ -153,7 +153,7 @@ class Table(unittest.TestCase):
         modules = (ROOT / 'apps/packages/framework/modules.txt').read_text(encoding='utf-8').splitlines()
         table = (ROOT / '.ci/packages.txt').read_text(encoding='utf-8')
         unlisted = {line.split()[0] for line in modules if line[:1].isalpha() and f'module:{line.split()[0]}{os.linesep}' not in table}
-        self.assertEqual(unlisted, {'libcrypto', 'absl_flat_hash_map', 'absl_symbolize'})
+        self.assertEqual(unlisted, {'libcrypto', 'absl_flat_hash_map', 'absl_strings', 'absl_symbolize'})
 
 
 if __name__ == '__main__':

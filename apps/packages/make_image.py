@@ -55,7 +55,7 @@ def compiler_of(build: Path) -> list[str]:
     return list(server['target_sources'][0]['compiler'])
 
 
-def add_foreign_runtime(build: Path, cpu: str, strip: str, root: Path) -> None:
+def add_foreign_runtime(build: Path, cpu: str, sysroot: Path, strip: str, root: Path) -> None:
     """Debian's libstdc++ is too old for a later compiler's code, so the image gets that compiler's in its place."""
     compiler = compiler_of(build)
     if gcc_runtime.has_foreign_runtime(compiler):
@@ -63,6 +63,7 @@ def add_foreign_runtime(build: Path, cpu: str, strip: str, root: Path) -> None:
             target = root / f'lib/{cpu}-linux-gnu' / name
             copy(gcc_runtime.library_of(compiler, name), target)
             run(strip, target)
+            add_libraries(target, sysroot, cpu, root)
 
 
 def make_root(build: Path, cpu: str, sysroot: Path, strip: str) -> Path:
@@ -73,7 +74,7 @@ def make_root(build: Path, cpu: str, sysroot: Path, strip: str) -> Path:
         copy(build / 'apps' / name / name, program)
         run(strip, program)
         add_libraries(program, sysroot, cpu, root)
-    add_foreign_runtime(build, cpu, strip, root)
+    add_foreign_runtime(build, cpu, sysroot, strip, root)
     (root / 'usr/local/bin/etcd').symlink_to('lockstepd')
     copy(SOURCE / 'LICENSE', root / 'usr/share/doc/lockstep/copyright')
     copy(Path('/', CA_BUNDLE), root / CA_BUNDLE)

@@ -46,7 +46,7 @@ PACKAGES = (
             'Saves, verifies and restores backups, benchmarks any etcd server, and runs whole clusters in a deterministic simulator.'),
     Package('liblockstep-dev', 'libdevel', ('usr/include/*', 'usr/lib/*-linux-gnu*/*'), 'framework for replicated state machines',
             'Headers and a static library that provide Raft, a WAL, snapshots, transport and a simulator for your own state machine.',
-            ['libc6-dev', 'libcrypt-dev', 'libjemalloc-dev', 'libnghttp2-dev', 'libsqlite3-dev', 'libssl-dev', 'libxxhash-dev',
+            ['binutils', 'libc6-dev', 'libcrypt-dev', 'libjemalloc-dev', 'libnghttp2-dev', 'libsqlite3-dev', 'libssl-dev', 'libxxhash-dev',
              'libyaml-dev', 'pkg-config', 'protobuf-compiler', 'zlib1g-dev'],
             'lockstep, g++ (>= 4:16), cmake (>= 4.4) | meson, make, doctest-dev'),
 )

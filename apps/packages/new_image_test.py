@@ -3,8 +3,8 @@
 
 usage: new_image_test.py BUILD VERSION
 
-The base image is a minimal Debian 12 from debootstrap, and micromamba is this machine's. So the test needs Debian's archive and conda-forge,
-but no registry of images. buildah runs the steps and the member in a chroot, which needs no container runtime.
+The base image is a minimal Debian 12 from debootstrap, and micromamba is this machine's. So the test needs Debian's archive and
+conda-forge, but no registry of images. buildah runs the steps and the member in a chroot, which needs no container runtime.
 """
 import json
 import os

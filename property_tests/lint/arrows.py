@@ -134,7 +134,7 @@ TABLE = {
     'apps/lib/dump': ['apps/lib/client', 'apps/lib/directory', 'apps/lib/runs', 'core/service/server'],  # of apps/lib/runs, only the command table
     'apps/lib/dump/testing': ['core/service/testing'],
     'apps': ['apps/lib/client', 'apps/lib/daemon', 'apps/lib/flight/incident', 'apps/lib/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
-    'apps/lib/runs': ['sim'],
+    'apps/lib/runs': ['sim', 'io/real'],
     'apps/lib/client': ['core/service/client', 'io/real'],
     'apps/lib/simulation': ['apps/lib/client', 'apps/lib/daemon', 'apps/lib/flight/incident', 'sim/service'],
     'apps/examples': ['apps/lib/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd

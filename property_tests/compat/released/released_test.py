@@ -72,7 +72,9 @@ class ReleasedTest(unittest.TestCase):
         return done.stdout
 
     def start(self, folder: str, *flags: str) -> Member:
-        return self.enterContext(Member(self.project / f'build/{folder}_daemon', self.project / f'{folder}.data', flags))
+        member = Member(self.project / f'build/{folder}_daemon', self.project / f'{folder}.data', flags)
+        self.enterContext(member)
+        return member
 
     def test_the_examples(self) -> None:
         self.extract('apps/examples')
@@ -92,7 +94,7 @@ class ReleasedTest(unittest.TestCase):
         self.assertIn('a job', self.output('build/queue_client', '--endpoints', queue.client_url, 'take'))
         (self.project / 'key').write_text('the secret of this test, which signs no token', encoding='utf-8')
         self.start('orders', '--payment-url=http://127.0.0.1/never-called', f'--jwt-key-file={self.project}/key', '--jwt-sign-method=HS256')
-        embedded = [self.project / 'build/tally_server', f'127.0.0.1:{free_port()}', f'data-dir={self.project}/embedded.data',
+        embedded = [f'{self.project}/build/tally_server', f'127.0.0.1:{free_port()}', f'data-dir={self.project}/embedded.data',
                     f'listen-peer-urls=http://127.0.0.1:{free_port()}']
         self.enterContext(ServerProcess(embedded)).wait_for_log('the member is ready')
         for folder in ('kv', 'ledger', 'profiles', 'sharded'):
