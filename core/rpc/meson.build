@@ -1,5 +1,5 @@
 zlib_dep = dependency('zlib', include_type: 'system')
-rpc_deps = [io_dep, base_dep, nghttp2_dep, zlib_dep]
+rpc_deps = [io_dep, base_dep, nghttp2_dep, zlib_dep, dependency('absl_strings', include_type: 'system')]
 rpc_sources = files('base64.cc', 'call.cc', 'client.cc', 'client_callbacks.cc', 'client_connection.cc', 'connection.cc',
   'gzip.cc', 'h2.cc', 'health.cc', 'http.cc', 'http1_answer.cc', 'http1_parser.cc', 'http1_session.cc', 'http2_exchange.cc', 'http2_request.cc',
   'response_headers.cc', 'http_syntax.cc', 'message_reader.cc', 'metadata.cc', 'open_call.cc', 'overheard.cc', 'compression.cc', 'http_router.cc', 'ping_policy.cc', 'protocol.cc', 'routes.cc',
