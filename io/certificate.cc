@@ -13,12 +13,6 @@ base::Error refused(std::string text) { return {base::Code::invalid, std::move(t
 
 std::string in_quotes(std::string_view text) { return '"' + base::escaped_utf8(text) + '"'; }
 
-std::string joined(const std::vector<std::string>& texts, std::string_view separator) {
-  std::string all;
-  for (const std::string& text : texts) (all += all.empty() ? std::string_view() : separator) += text;
-  return all;
-}
-
 // `*` matches exactly one label, the first. A malformed pattern or host matches only its exact copy. Both are in lower case.
 bool is_match(std::string_view pattern, std::string_view host) {
   const bool is_wildcard = pattern.starts_with("*.");
@@ -29,10 +23,6 @@ bool is_match(std::string_view pattern, std::string_view host) {
   if (!is_wildcard) return pattern == host;
   const std::size_t dot = host.find('.');
   return dot != std::string_view::npos && pattern.substr(1) == host.substr(dot);
-}
-
-bool contains(const std::vector<std::string>& texts, std::string_view text) {
-  return std::find(texts.begin(), texts.end(), text) != texts.end();
 }
 
 // Matches by a reverse lookup of the address, or a forward lookup of the names. If neither matches, reports the resolver's last error.
@@ -53,7 +43,7 @@ base::Status check_caller_names(const std::vector<std::string>& dns_names, const
     if (name.starts_with("*.")) continue;
     const auto addresses = service.addresses_of(name);
     if (!addresses) failure = base::fail(addresses.error());
-    else if (contains(*addresses, ip_address)) return {};
+    else if (std::ranges::contains(*addresses, ip_address)) return {};
   }
   std::string listed;
   for (const std::string& name : dns_names) listed += (listed.empty() ? "" : " ") + in_quotes(name);
@@ -80,11 +70,11 @@ bool is_host_name(std::string_view name) {
 
 base::Status check_host(const Certificate& certificate, std::string_view host) {
   if (is_literal_address(host)) {
-    if (contains(certificate.ip_addresses, host)) return {};
+    if (std::ranges::contains(certificate.ip_addresses, host)) return {};
     if (certificate.ip_addresses.empty()) {
       return base::fail(refused("x509: cannot validate certificate for " + std::string(host) + " because it doesn't contain any IP SANs"));
     }
-    return base::fail(refused("x509: certificate is valid for " + joined(certificate.ip_addresses, ", ") + ", not " + std::string(host)));
+    return base::fail(refused("x509: certificate is valid for " + base::joined(certificate.ip_addresses) + ", not " + std::string(host)));
   }
   const std::string wanted = base::lower(host);
   for (const std::string& name : certificate.dns_names) {
@@ -93,14 +83,14 @@ base::Status check_host(const Certificate& certificate, std::string_view host) {
   if (certificate.dns_names.empty()) {
     return base::fail(refused("x509: certificate is not valid for any names, but wanted to match " + std::string(host)));
   }
-  return base::fail(refused("x509: certificate is valid for " + joined(certificate.dns_names, ", ") + ", not " + std::string(host)));
+  return base::fail(refused("x509: certificate is valid for " + base::joined(certificate.dns_names) + ", not " + std::string(host)));
 }
 
 base::Status admit(const Certificate& certificate, const Admission& admission) {
-  const bool is_name_right = admission.common_names.empty() || contains(admission.common_names, certificate.common_name);
-  const bool is_host_right =
-      admission.host_names.empty() || std::any_of(admission.host_names.begin(), admission.host_names.end(),
-                                                  [&](const std::string& host) { return check_host(certificate, host).has_value(); });
+  const bool is_name_right = admission.common_names.empty() || std::ranges::contains(admission.common_names, certificate.common_name);
+  const bool is_host_right = admission.host_names.empty() || std::ranges::any_of(admission.host_names, [&](const std::string& host) {
+                               return check_host(certificate, host).has_value();
+                             });
   if (is_name_right && is_host_right) return {};
   return base::fail(refused("client certificate authentication failed"));
 }

@@ -1,10 +1,10 @@
 #include "core/base/byte_size.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace base::inline lockstep_internal {
@@ -25,25 +25,26 @@ std::optional<std::uint64_t> bytes_per_unit(std::string_view unit) {
 }  // namespace
 
 Result<std::uint64_t> parse_byte_size(std::string_view text) {
+  constexpr std::string_view kDecimalDigits = "0123456789";
   std::string_view rest = trimmed(text);
-  std::uint64_t whole = 0;
-  const std::from_chars_result number = std::from_chars(rest.data(), rest.data() + rest.size(), whole);
-  rest.remove_prefix(static_cast<std::size_t>(number.ptr - rest.data()));
+  const std::string_view digits = rest.substr(0, rest.find_first_not_of(kDecimalDigits));
+  rest.remove_prefix(digits.size());
   std::string_view fraction;
   if (rest.starts_with('.')) {
     rest.remove_prefix(1);
-    fraction = rest.substr(0, rest.find_first_not_of("0123456789"));
+    fraction = rest.substr(0, rest.find_first_not_of(kDecimalDigits));
     rest.remove_prefix(fraction.size());
   }
   const std::optional<std::uint64_t> unit = bytes_per_unit(lower(trimmed(rest)));
   // A fraction without a unit is more likely a thousands separator than a part of a byte.
-  if (number.ec == std::errc::invalid_argument || !unit || (*unit == 1 && !fraction.empty())) {
+  if (digits.empty() || !unit || (*unit == 1 && !fraction.empty())) {
     return fail(Code::invalid, "expected a size such as 1048576, 1G or 512MiB");
   }
   std::uint64_t part = 0;
   std::for_each(fraction.rbegin(), fraction.rend(), [&](char digit) { part = (part + static_cast<unsigned>(digit - '0') * *unit) / 10; });
-  if (number.ec != std::errc() || whole > (INT64_MAX - part) / *unit) return fail(Code::invalid, "the size is too large");
-  return whole * *unit + part;
+  const std::optional<std::uint64_t> whole = parse_number<std::uint64_t>(digits);
+  if (!whole || *whole > (INT64_MAX - part) / *unit) return fail(Code::invalid, "the size is too large");
+  return *whole * *unit + part;
 }
 
 }  // namespace base

@@ -3,15 +3,15 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "core/base/text.h"
 #include "core/base/wide_xxh3.h"
 
 namespace base::inline lockstep_internal {
 
 namespace {
 std::string padded(std::uint64_t value) {
-  std::string out(16, '0');
-  for (std::size_t i = 16; i-- > 0; value >>= 4) out[i] = "0123456789abcdef"[value & 0xf];
-  return out;
+  const std::string digits = hex(value);
+  return std::string(16 - digits.size(), '0') + digits;
 }
 
 // Returns the widest vectors that the processor has, or null if the portable code is as fast.

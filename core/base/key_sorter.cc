@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/base/varint.h"
 
 namespace base::inline lockstep_internal {
@@ -33,7 +34,7 @@ std::uint64_t digits_of(std::string_view rest) {
   std::uint64_t digits = 0;
   if (rest.size() > kDigitCount) {
     std::memcpy(&digits, rest.data(), sizeof digits);
-    if constexpr (std::endian::native == std::endian::little) digits = __builtin_bswap64(digits);
+    if constexpr (std::endian::native == std::endian::little) digits = std::byteswap(digits);
     return (digits & ~std::uint64_t{0xff}) | (kDigitCount + 1);
   }
   for (std::size_t i = 0; i < kDigitCount; ++i) digits = digits << 8U | (i < rest.size() ? static_cast<std::uint8_t>(rest[i]) : 0U);

@@ -1,10 +1,10 @@
 // core/base/report_text.h: times and log entries as the reports of simulated runs and of replays show them.
 #pragma once
 
-#include <cstdio>
 #include <cstdlib>
 #include <string>
 
+#include "core/base/format.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
@@ -13,11 +13,9 @@ namespace base::inline lockstep_internal {
 // Returns a text such as `3.201 s` or `12 ms`.
 inline std::string rounded_text(Duration time) {
   const auto nanoseconds = static_cast<double>(time.count());
-  char text[40];
-  if (std::abs(time.count()) >= 1'000'000'000) std::snprintf(text, sizeof text, "%.3f s", nanoseconds / 1e9);
-  else if (std::abs(time.count()) >= 1'000'000) std::snprintf(text, sizeof text, "%.0f ms", nanoseconds / 1e6);
-  else std::snprintf(text, sizeof text, "%.0f µs", nanoseconds / 1e3);
-  return text;
+  if (std::abs(time.count()) >= 1'000'000'000) return base::format("{:.3f} s", nanoseconds / 1e9);
+  if (std::abs(time.count()) >= 1'000'000) return base::format("{:.0f} ms", nanoseconds / 1e6);
+  return base::format("{:.0f} µs", nanoseconds / 1e3);
 }
 
 inline std::string entry_id_text(EntryId id) {

@@ -1,8 +1,9 @@
 #include "core/base/url.h"
 
 #include <algorithm>
-#include <charconv>
-#include <system_error>
+#include <optional>
+
+#include "core/base/number.h"
 
 namespace base::inline lockstep_internal {
 
@@ -48,13 +49,12 @@ Result<Url> parse_url(std::string_view text) {
   if (!split_host_port(rest, host, port)) {
     return fail(Code::invalid, "URL address does not have the form \"host:port\": " + url.text);
   }
-  std::uint16_t number = 0;
-  const auto parsed = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (port.empty() || parsed.ec != std::errc() || parsed.ptr != port.data() + port.size()) {
+  const std::optional<std::uint16_t> number = parse_number<std::uint16_t>(port);
+  if (!number) {
     return fail(Code::invalid, "URL has no port between 0 and 65535: " + url.text);
   }
   url.host = host;
-  url.port = number;
+  url.port = *number;
   return url;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/url.h"
 #include "core/base/utf8.h"
 
@@ -44,8 +45,8 @@ base::Status validate_request_size(const Config& config, const Tuning& tuning) {
   const std::uint64_t request_bytes_max = message_bytes_max - std::min(message_bytes_max, kMessageOverheadBytes);
   if (config.max_request_bytes == 0) return invalid("--max-request-bytes must be >0 (set to 0)");
   if (config.max_request_bytes <= request_bytes_max) return {};
-  return invalid("--max-request-bytes " + std::to_string(config.max_request_bytes) +
-                 " exceeds the message size limit between members; set it to at most " + std::to_string(request_bytes_max));
+  return invalid(base::format("--max-request-bytes {} exceeds the message size limit between members; set it to at most {}",
+                              config.max_request_bytes, request_bytes_max));
 }
 
 // Names and URLs enter the log as protobuf strings, which no member can parse unless they are UTF-8.
@@ -65,8 +66,8 @@ base::Status validate_texts(const Config& config) {
 }
 
 const InitialMember* find_self(const Config& config) {
-  const auto found = std::find_if(config.initial_cluster.begin(), config.initial_cluster.end(),
-                                  [&config](const InitialMember& member) { return member.name == config.name; });
+  const auto found =
+      std::ranges::find_if(config.initial_cluster, [&config](const InitialMember& member) { return member.name == config.name; });
   return found == config.initial_cluster.end() ? nullptr : &*found;
 }
 

@@ -1,7 +1,9 @@
 #include "core/node/version.h"
 
-#include <charconv>
-#include <system_error>
+#include <algorithm>
+#include <optional>
+
+#include "core/base/number.h"
 
 namespace node::inline lockstep_internal {
 
@@ -11,14 +13,12 @@ constexpr Version kStorageVersionFirst{3, 6, 0};  // that says a version of its 
 
 std::optional<Version> parse_version(std::string_view text) {
   Version version;
-  const char* at = text.data();
-  const char* const end = text.data() + text.size();
   for (std::uint32_t* part : {&version.major, &version.minor, &version.patch}) {
-    const auto parsed = std::from_chars(at, end, *part);
-    if (parsed.ec != std::errc()) return std::nullopt;
-    at = parsed.ptr;
-    const bool is_last = part == &version.patch;
-    if (is_last != (at == end) || (!is_last && *at++ != '.')) return std::nullopt;
+    const std::string_view digits = text.substr(0, part == &version.patch ? std::string_view::npos : text.find('.'));
+    const std::optional<std::uint32_t> number = base::parse_number<std::uint32_t>(digits);
+    if (!number) return std::nullopt;
+    *part = *number;
+    text.remove_prefix(std::min(digits.size() + 1, text.size()));
   }
   return version;
 }

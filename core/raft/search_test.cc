@@ -17,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/format.h"
 #include "core/base/hash.h"
 #include "core/raft/test_group.h"
 
@@ -128,7 +129,7 @@ class SearchState {
 
   bool is_within_bounds() const {
     const std::vector<base::MemberId> ids = group_.members();
-    return std::all_of(ids.begin(), ids.end(), [this](base::MemberId id) { return group_.raft(id).term().value() <= left_.terms; });
+    return std::ranges::all_of(ids, [this](base::MemberId id) { return group_.raft(id).term().value() <= left_.terms; });
   }
 
   std::uint64_t fingerprint() {
@@ -240,14 +241,14 @@ bool search(const Bounds& bounds) {
       queue.push_back(queue.front());
       queue.back().push_back(move);
       if (!has_failed) continue;
-      std::printf("%s\n", next.group().failure().c_str());
-      for (const Move& one : queue.back()) std::printf("  %s\n", to_text(one).c_str());
-      std::printf("%s", next.group().to_text().c_str());
+      base::println("{}", next.group().failure());
+      for (const Move& one : queue.back()) base::println("  {}", to_text(one));
+      base::print("{}", next.group().to_text());
       return false;
     }
   }
-  std::printf("%s (terms %d, commands %d, changes %d, restarts %d): %zu states, up to %zu moves\n", bounds.name,
-              static_cast<int>(bounds.terms), bounds.commands, bounds.changes, bounds.restarts, seen.size(), depth);
+  base::println("{} (terms {}, commands {}, changes {}, restarts {}): {} states, up to {} moves", bounds.name, bounds.terms,
+                bounds.commands, bounds.changes, bounds.restarts, seen.size(), depth);
   std::fflush(stdout);
   return true;
 }
@@ -257,6 +258,6 @@ bool search(const Bounds& bounds) {
 
 int main(int argc, char** argv) {
   const bool is_deep = argc > 1 && std::string_view(argv[1]) == "--deep";
-  const auto holds = [](const auto& all) { return std::all_of(all.begin(), all.end(), raft::search); };
+  const auto holds = [](const auto& all) { return std::ranges::all_of(all, raft::search); };
   return (is_deep ? holds(raft::kDeepBounds) : holds(raft::kQuickBounds)) ? 0 : 1;
 }

@@ -1,18 +1,11 @@
 #include "core/rpc/http.h"
 
 #include <algorithm>
+#include <optional>
+
+#include "core/base/number.h"
 
 namespace rpc::inline lockstep_internal {
-namespace {
-
-std::optional<unsigned> hex_digit(char c) {
-  if (c >= '0' && c <= '9') return static_cast<unsigned>(c - '0');
-  if (c >= 'a' && c <= 'f') return static_cast<unsigned>(c - 'a' + 10);
-  if (c >= 'A' && c <= 'F') return static_cast<unsigned>(c - 'A' + 10);
-  return std::nullopt;
-}
-
-}  // namespace
 
 std::optional<std::string> decode_escapes(std::string_view text, bool plus_is_space) {
   std::string out;
@@ -24,10 +17,9 @@ std::optional<std::string> decode_escapes(std::string_view text, bool plus_is_sp
       out += text[at];
     } else {
       if (text.size() - at < 3) return std::nullopt;
-      const std::optional<unsigned> high = hex_digit(text[at + 1]);
-      const std::optional<unsigned> low = hex_digit(text[at + 2]);
-      if (!high || !low) return std::nullopt;
-      out += static_cast<char>(*high * 16 + *low);
+      const std::optional<std::uint8_t> byte = base::parse_number<std::uint8_t>(text.substr(at + 1, 2), 16);
+      if (!byte) return std::nullopt;
+      out += static_cast<char>(*byte);
       at += 2;
     }
   }

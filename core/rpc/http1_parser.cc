@@ -1,10 +1,12 @@
 #include "core/rpc/http1_parser.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
 #include "core/base/release.h"
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
@@ -199,7 +201,7 @@ void Http1Parser::on_framing() {
     stage_ = Stage::done;
     return;
   }
-  const std::optional<std::uint64_t> length = parse_number(lengths[0], 10);
+  const std::optional<std::uint64_t> length = base::parse_number<std::uint64_t>(lengths[0]);
   if (lengths.size() > 1 || !length) return refuse(400, "malformed Content-Length header");
   on_body_size(*length, *length == 0 ? Stage::done : Stage::body);
 }
@@ -217,7 +219,7 @@ void Http1Parser::on_body_size(std::uint64_t size, Stage next) {
 
 // What stands behind a semicolon means nothing to us.
 void Http1Parser::on_chunk_size() {
-  const std::optional<std::uint64_t> size = parse_number(std::string_view(line_).substr(0, line_.find(';')), 16);
+  const std::optional<std::uint64_t> size = base::parse_number<std::uint64_t>(std::string_view(line_).substr(0, line_.find(';')), 16);
   if (!size) return refuse(400, "invalid chunk size");
   on_body_size(*size, *size == 0 ? Stage::trailers : Stage::chunk_data);
 }

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
+#include "core/base/number.h"
 #include "core/base/release.h"
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
@@ -80,7 +82,7 @@ void Http2Request::on_headers_end() {
 void Http2Request::on_length() {
   for (const HttpHeader& one : request_.headers) {
     if (one.name != "content-length") continue;
-    const std::optional<std::uint64_t> length = parse_number(one.value, 10);
+    const std::optional<std::uint64_t> length = base::parse_number<std::uint64_t>(one.value);
     if (length_ || !length) return refuse(400, "malformed Content-Length header");
     length_ = length;
   }

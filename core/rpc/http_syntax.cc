@@ -1,8 +1,6 @@
 #include "core/rpc/http_syntax.h"
 
 #include <algorithm>
-#include <charconv>
-#include <system_error>
 #include <utility>
 
 #include "core/base/text.h"
@@ -39,13 +37,6 @@ bool is_token(std::string_view text) { return !text.empty() && std::all_of(text.
 bool is_control(char c) { return (static_cast<unsigned char>(c) < 0x20 && c != '\t') || c == 0x7f; }
 
 bool is_host(std::string_view value) { return std::all_of(value.begin(), value.end(), is_host_letter); }
-
-std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
-  std::uint64_t number = 0;
-  const std::from_chars_result parsed = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) return std::nullopt;
-  return number;
-}
 
 // Accepts a path, an absolute URL or `*` (RFC 9112 §3.2). The authority form of CONNECT is not supported.
 std::string_view read_target(std::string_view target, HttpRequest& request, std::string& host) {

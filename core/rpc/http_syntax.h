@@ -1,8 +1,6 @@
 // core/rpc/http_syntax.h: the request syntax that the HTTP/1 and HTTP/2 parsers share (RFC 9110).
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,9 +14,6 @@ bool is_token(std::string_view text);
 bool is_control(char c);
 // Whether `value` is valid in a Host header.
 bool is_host(std::string_view value);
-
-// Parses all of `text`, which must have no sign or spaces. Returns nullopt if that fails or the number exceeds 64 bits.
-std::optional<std::uint64_t> parse_number(std::string_view text, int base);
 
 // Sets the path and query of `request`, and sets `host` to the host and port of an absolute target. Returns an error message, or an empty
 // string if the target is valid.

@@ -2,22 +2,17 @@
 
 #include <array>
 #include <cstddef>
+#include <optional>
 #include <nghttp2/nghttp2.h>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
 
 namespace rpc::inline lockstep_internal {
 namespace {
 
 constexpr std::array<std::string_view, 17> kCodeValues = {"0", "1",  "2",  "3",  "4",  "5",  "6",  "7", "8",
                                                           "9", "10", "11", "12", "13", "14", "15", "16"};
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
 
 // A header's value must not begin or end with a space (RFC 9113 §8.2.1).
 bool is_sent_as_is(std::string_view message, std::size_t at) {
@@ -64,10 +59,8 @@ std::string percent_decode(std::string_view value) {
   message.reserve(value.size());
   for (std::size_t at = 0; at < value.size(); ++at) {
     if (value[at] == '%' && value.size() - at > 2) {
-      const int high = hex_value(value[at + 1]);
-      const int low = hex_value(value[at + 2]);
-      if (high >= 0 && low >= 0) {
-        message.push_back(static_cast<char>(high * 16 + low));
+      if (const std::optional<std::uint8_t> byte = base::parse_number<std::uint8_t>(value.substr(at + 1, 2), 16)) {
+        message.push_back(static_cast<char>(*byte));
         at += 2;
         continue;
       }

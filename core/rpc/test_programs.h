@@ -3,7 +3,6 @@
 
 #include <doctest/doctest.h>
 
-#include <charconv>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -14,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/number.h"
 #include "core/rpc/client.h"
 #include "core/rpc/http.h"
 #include "core/rpc/secure_network.h"
@@ -157,8 +157,7 @@ struct LargePage final : HttpHandler {
   void handle(HttpCall& call) override {
     ++count;
     const std::string text(call.request().parameter("size").value_or("0"));
-    std::size_t size = 0;
-    std::from_chars(text.data(), text.data() + text.size(), size);
+    const std::size_t size = base::leading_number<std::size_t>(text).value_or(0);
     HttpResponse response;
     response.body = std::string(size, 'x');
     call.respond(std::move(response));

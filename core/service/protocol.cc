@@ -1,8 +1,9 @@
 #include "core/service/protocol.h"
 
 #include <algorithm>
-#include <charconv>
+#include <optional>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace service::inline lockstep_internal {
@@ -10,25 +11,21 @@ namespace service::inline lockstep_internal {
 std::string to_text(const Position& position) { return base::hex(position.lineage) + "-" + std::to_string(position.index); }
 
 std::optional<Position> parse_position(std::string_view text) {
-  Position position;
-  const char* const end = text.data() + text.size();
-  const std::from_chars_result lineage = std::from_chars(text.data(), end, position.lineage, 16);
-  if (lineage.ec != std::errc() || lineage.ptr == end || *lineage.ptr != '-') return std::nullopt;
-  const std::from_chars_result index = std::from_chars(lineage.ptr + 1, end, position.index);
-  return index.ec == std::errc() && index.ptr == end ? std::optional(position) : std::nullopt;
+  const std::optional<std::uint64_t> lineage = base::take_number<std::uint64_t>(text, 16);
+  if (!lineage || !text.starts_with('-')) return std::nullopt;
+  const std::optional<std::uint64_t> index = base::parse_number<std::uint64_t>(text.substr(1));
+  if (!index) return std::nullopt;
+  return Position{.lineage = *lineage, .index = *index};
 }
 
 std::string session_text(std::uint64_t session) {
-  std::string text;
-  for (int shift = 60; shift >= 0; shift -= 4) text.push_back("0123456789abcdef"[(session >> shift) & 15U]);
-  return text;
+  const std::string digits = base::hex(session);
+  return std::string(16 - digits.size(), '0') + digits;
 }
 
 std::optional<std::uint64_t> parse_session(std::string_view text) {
-  std::uint64_t session = 0;
-  const char* const end = text.data() + text.size();
-  if (text.size() != 16 || std::from_chars(text.data(), end, session, 16).ptr != end || session == 0) return std::nullopt;
-  return session;
+  const std::optional<std::uint64_t> session = base::parse_number<std::uint64_t>(text, 16);
+  return text.size() == 16 && session != 0U ? session : std::nullopt;
 }
 
 std::optional<std::string_view> parse_key(std::string_view value) {

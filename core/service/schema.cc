@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/format.h"
 #include "core/base/hash.h"
 #include "core/base/utf8.h"
 
@@ -12,7 +13,7 @@ namespace service::inline lockstep_internal {
 Schema::Schema(std::unique_ptr<lockstep::Service> service)
     : service_(std::move(service)),
       definition_(lockstep::detail::definition_of(*service_)),
-      has_stale_reads_(std::any_of(definition_.methods.begin(), definition_.methods.end(), std::mem_fn(&Method::allows_stale))) {}
+      has_stale_reads_(std::ranges::any_of(definition_.methods, std::mem_fn(&Method::allows_stale))) {}
 
 const google::protobuf::ServiceDescriptor& Schema::descriptor() const {
   return *google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(definition_.name);
@@ -46,7 +47,7 @@ bool Schema::has_handler(WorkKind kind, std::string_view name) const {
     case WorkKind::timer: break;
   }
   const auto has_its_timers = [name](const lockstep::detail::TableDefinition& table) { return table.name == name && table.on_timer; };
-  return std::any_of(definition_.tables.begin(), definition_.tables.end(), has_its_timers);
+  return std::ranges::any_of(definition_.tables, has_its_timers);
 }
 
 std::string Schema::timer_key_text(std::string_view handler, std::string_view key) const {
@@ -71,9 +72,8 @@ base::Status Schema::check_data(std::string_view where, std::string_view name, s
                       std::string(where) + " belongs to " + std::string(name) + ", but this program serves " + definition_.name);
   }
   if (version <= definition_.version) return {};
-  return base::fail(base::Code::invalid, std::string(where) + " has version " + std::to_string(version) + " of " + definition_.name +
-                                             ", but this build has only version " + std::to_string(definition_.version) +
-                                             "; run a later build");
+  return base::fail(base::Code::invalid, base::format("{} has version {} of {}, but this build has only version {}; run a later build",
+                                                      where, version, definition_.name, definition_.version));
 }
 
 std::string handler_name(const lockstep::detail::Definition& definition, std::uint64_t hash) {
@@ -85,7 +85,7 @@ std::string handler_name(const lockstep::detail::Definition& definition, std::ui
   for (const auto& hook : definition.hooks) names.emplace_back(hook.name);
   for (const auto& gauge : definition.gauges) names.emplace_back(gauge.name);
 
-  const auto found = std::find_if(names.begin(), names.end(), [hash](std::string_view name) { return base::hash64(name) == hash; });
+  const auto found = std::ranges::find_if(names, [hash](std::string_view name) { return base::hash64(name) == hash; });
   return found != names.end() ? std::string(*found) : "(a handler of another build)";
 }
 

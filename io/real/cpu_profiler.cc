@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
 #include "io/real/errors.h"
 
 namespace io::real::inline lockstep_internal {
@@ -68,7 +69,7 @@ std::vector<CpuProfile::ThreadName> threads_of_process() {
   for (std::filesystem::directory_iterator it("/proc/self/task", error), end; !error && it != end; it.increment(error)) {
     std::string name;
     std::getline(std::ifstream(it->path() / "comm"), name);
-    threads.push_back({static_cast<pid_t>(std::atoi(it->path().filename().c_str())), name});
+    threads.push_back({base::parse_number<pid_t>(it->path().filename().native()).value_or(0), name});
   }
   return threads;
 }

@@ -15,6 +15,8 @@
 #include <string>
 #include <thread>
 
+#include "io/real/whole_file.h"
+
 namespace io::real {
 namespace {
 
@@ -37,10 +39,7 @@ struct MirrorFixture {
     return reinterpret_cast<char*>(block->data());
   }
 
-  std::string content() const {
-    std::ifstream file(folder + "/note");
-    return {std::istreambuf_iterator<char>(file), {}};
-  }
+  std::string content() const { return read_file(folder + "/note").value_or(""); }
 
   std::string folder = std::filesystem::temp_directory_path() / ("file-mirror-" + std::string(6, 'X'));
   Descriptor directory;

@@ -6,8 +6,6 @@
 #include <zlib.h>
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <ctime>
 #include <filesystem>
 #include <memory>
@@ -16,6 +14,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "io/real/descriptor.h"
 
 namespace io::real::inline lockstep_internal {
@@ -45,12 +44,10 @@ bool is_time(std::string_view text) {
 std::string time_text(base::WallTime time, bool uses_local_time) {
   constexpr std::int64_t kMillisecond = 1'000'000;
   const std::time_t seconds = time.nanoseconds / (1000 * kMillisecond);
-  std::tm parts{};
+  std::tm parts{};  // std::chrono's time zones need a database that a minimal image lacks
   ASSERT((uses_local_time ? ::localtime_r(&seconds, &parts) : ::gmtime_r(&seconds, &parts)) != nullptr);
-  std::array<char, 64> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H-%M-%S", &parts);
-  std::snprintf(text.data() + size, text.size() - size, ".%03d", static_cast<int>(time.nanoseconds / kMillisecond % 1000));
-  return text.data();
+  return base::format("{:04}-{:02}-{:02}T{:02}-{:02}-{:02}.{:03}", 1900 + parts.tm_year, 1 + parts.tm_mon, parts.tm_mday, parts.tm_hour,
+                      parts.tm_min, parts.tm_sec, time.nanoseconds / kMillisecond % 1000);
 }
 
 struct Backup {

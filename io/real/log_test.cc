@@ -25,16 +25,13 @@
 #include "io/real/log_writer.h"
 #include "io/real/observer.h"
 #include "io/real/test_directory.h"
+#include "io/real/whole_file.h"
 
 namespace io::real {
 
 namespace {
 
-std::string text_in(const std::string& path) {
-  std::string text;
-  std::getline(std::ifstream(path), text, '\0');
-  return text;
-}
+std::string text_in(const std::string& path) { return read_file(path).value_or(""); }
 
 std::vector<std::string> names_in(const std::string& folder) {
   std::vector<std::string> names;

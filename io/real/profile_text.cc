@@ -1,12 +1,12 @@
 #include "io/real/profile_text.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/base/varint.h"
 
 namespace io::real::inline lockstep_internal {
@@ -14,8 +14,7 @@ namespace io::real::inline lockstep_internal {
 namespace {
 
 std::string thread_name(const CpuProfile& profile, pid_t thread) {
-  const auto found = std::find_if(profile.threads.begin(), profile.threads.end(),
-                                  [thread](const CpuProfile::ThreadName& one) { return one.thread == thread; });
+  const auto found = std::ranges::find_if(profile.threads, [thread](const CpuProfile::ThreadName& one) { return one.thread == thread; });
   return found == profile.threads.end() ? "thread" : found->name;
 }
 
@@ -27,10 +26,7 @@ std::uintptr_t frame_address(const StackSample& sample, std::size_t frame) {
 
 std::string name_or_address(const Symbols& symbols, std::uintptr_t address) {
   std::string name = symbols.name_at(address);
-  if (!name.empty()) return name;
-  char text[32] = "";
-  std::snprintf(text, sizeof text, "0x%zx", static_cast<std::size_t>(address));
-  return text;
+  return name.empty() ? "0x" + base::hex(address) : name;
 }
 
 // These functions append fields in protobuf's wire format.
@@ -144,7 +140,7 @@ std::string folded_stacks(const CpuProfile& profile, const Symbols& symbols) {
       std::string& name = names[address];
       if (name.empty()) {
         name = name_or_address(symbols, address);
-        std::replace(name.begin(), name.end(), ';', ':');
+        std::ranges::replace(name, ';', ':');
       }
       stack += ";" + name;
     }

@@ -9,6 +9,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
+#include "core/base/text.h"
 
 namespace io::sim::inline lockstep_internal {
 
@@ -44,12 +45,8 @@ std::string to_line(const ModelCertificate& shown) {
 }
 
 ModelCertificate from_line(std::string_view line) {
-  std::vector<std::string> parts;
-  while (!line.empty()) {
-    const std::size_t end = std::min(line.find('\n'), line.size());
-    parts.emplace_back(line.substr(0, end));
-    line.remove_prefix(std::min(end + 1, line.size()));
-  }
+  const std::vector<std::string_view> fields = base::split(line, '\n');
+  std::vector<std::string> parts(fields.begin(), fields.end());
   parts.resize(std::max<std::size_t>(parts.size(), 3));
   return {{parts[1], {parts.begin() + 3, parts.end()}, {}, parts[2]}, parts[0]};
 }

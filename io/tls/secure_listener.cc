@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/base/text.h"
 #include "io/tls/replayed_stream.h"
 #include "io/tls/secure_stream.h"
 
@@ -18,12 +19,6 @@ constexpr base::Duration kLingerTimeout = std::chrono::seconds(1);
 
 // Matches HTTP/1 and the HTTP/2 preface. A TLS handshake begins with the byte 22.
 bool is_http(std::string_view opening) { return opening.front() >= 'A' && opening.front() <= 'Z'; }
-
-std::string joined(const std::vector<std::string>& texts) {
-  std::string all;
-  for (const std::string& text : texts) (all += all.empty() ? "" : ",") += text;
-  return all;
-}
 
 }  // namespace
 
@@ -104,8 +99,8 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
   void log_rejection(const std::string& error, Level level) const {
     const Session* const session = handshake_->session();
     const std::string server_name = session == nullptr ? "" : session->server_name();
-    const std::string addresses = session == nullptr ? "" : joined(session->peer().ip_addresses);
-    const std::string names = session == nullptr ? "" : joined(session->peer().dns_names);
+    const std::string addresses = session == nullptr ? "" : base::joined(session->peer().ip_addresses, ",");
+    const std::string names = session == nullptr ? "" : base::joined(session->peer().dns_names, ",");
     owner_.world_.observer.log(level, "rejected connection on " + owner_.side_.name + " endpoint",
                                {{"remote-addr", std::string_view(peer_)},
                                 {"server-name", std::string_view(server_name)},

@@ -1,9 +1,9 @@
 #include "storage/bbolt/cursor.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 
 namespace bbolt::inline lockstep_internal {
 
@@ -159,8 +159,7 @@ base::Result<Element> Cursor::read_element(Level& leaf) {
   if (begin < leaf.data || begin + size > leaf.end) return damaged(leaf, "has a record that is out of bounds or overlaps another");
   if (element.key_bytes > kKeyBytesMax) return damaged(leaf, "has a key of " + std::to_string(element.key_bytes) + " bytes");
   if (element.value_bytes > space_.value_bytes_max) {
-    return damaged(leaf, "has a value of " + std::to_string(element.value_bytes) + " bytes, above the limit of " +
-                             std::to_string(space_.value_bytes_max) + " bytes");
+    return damaged(leaf, base::format("has a value of {} bytes, above the limit of {} bytes", element.value_bytes, space_.value_bytes_max));
   }
   const base::Result<std::string_view> data = read(leaf, begin, static_cast<std::size_t>(size));
   if (!data) return base::fail(data.error());

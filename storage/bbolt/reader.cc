@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
+#include "core/base/format.h"
 
 namespace bbolt::inline lockstep_internal {
 
@@ -45,8 +46,8 @@ base::Status check_meta(const Meta& meta, std::uint64_t file_bytes) {
     return damaged_file("the file has an invalid page size of " + std::to_string(page_bytes) + " bytes");
   }
   if (meta.page_count > file_bytes / page_bytes) {
-    return damaged_file("the file is truncated: it has " + std::to_string(file_bytes) + " bytes and should have " +
-                        std::to_string(meta.page_count) + " pages of " + std::to_string(page_bytes));
+    return damaged_file(
+        base::format("the file is truncated: it has {} bytes and should have {} pages of {}", file_bytes, meta.page_count, page_bytes));
   }
   if (meta.root < kMetaCount || meta.root >= meta.page_count) return damaged_file("the root bucket's page is outside the file");
   return {};

@@ -3,20 +3,11 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "property_tests/property.h"
 
 namespace sqlite {
 namespace {
-
-std::string hex(std::string_view bytes) {
-  static constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  for (const char c : bytes) {
-    out += kDigits[static_cast<unsigned char>(c) >> 4U];
-    out += kDigits[static_cast<unsigned char>(c) & 15U];
-  }
-  return out;
-}
 
 SnapshotHeader header() { return {{base::Term(2), base::LogIndex(5)}, {1, 2}, {3, 4}}; }
 
@@ -56,17 +47,17 @@ constexpr std::string_view kSmall = "0/1/7/-1=value 0/3/8/0= 1/0/0/0=lease 5/1/0
 TEST_CASE("the bytes of a snapshot are those that docs/formats/snapshot.md draws") {
   std::string bytes;
   append_header(bytes, header());
-  CHECK_EQ(hex(bytes.substr(0, 56)), "4c4b535301000000050000000000000002000000000000000100000000000000020000000000000003000000000000000400000000000000");
+  CHECK_EQ(base::to_hex(bytes.substr(0, 56)), "4c4b535301000000050000000000000002000000000000000100000000000000020000000000000003000000000000000400000000000000");
   CHECK_EQ(bytes.size(), 64);
   bytes.clear();
   append_row(bytes, {Bucket::key, 258, 7, -1, "ab"});
-  CHECK_EQ(hex(bytes), "0002010000000000000700000000000000ffffffffffffffff020000006162");
+  CHECK_EQ(base::to_hex(bytes), "0002010000000000000700000000000000ffffffffffffffff020000006162");
   bytes.clear();
   append_row(bytes, {Bucket::auth, 258, 0, 0, "ab"});
-  CHECK_EQ(hex(bytes), "020201000000000000020000006162");
+  CHECK_EQ(base::to_hex(bytes), "020201000000000000020000006162");
   bytes.clear();
   append_end(bytes, 3);
-  CHECK_EQ(hex(bytes), "ff0300000000000000");
+  CHECK_EQ(base::to_hex(bytes), "ff0300000000000000");
 }
 
 TEST_CASE("wherever it is cut, the rows are the same, and the end is known") {

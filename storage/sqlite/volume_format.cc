@@ -1,8 +1,9 @@
 #include "storage/sqlite/volume_format.h"
 
-#include <charconv>
+#include <optional>
 
 #include "core/base/codec.h"
+#include "core/base/number.h"
 #include "core/base/varint.h"
 #include "storage/sqlite/snapshot_format.h"
 
@@ -52,8 +53,7 @@ std::string volume_name(std::uint64_t number) { return std::string(kVolumePrefix
 
 std::optional<std::uint64_t> volume_number(std::string_view name) {
   if (!name.starts_with(kVolumePrefix)) return std::nullopt;
-  std::uint64_t number = 0;
-  std::from_chars(name.data() + kVolumePrefix.size(), name.data() + name.size(), number);
+  const std::uint64_t number = base::parse_number<std::uint64_t>(name.substr(kVolumePrefix.size())).value_or(0);
   return number > 0 && name == volume_name(number) ? std::optional(number) : std::nullopt;
 }
 

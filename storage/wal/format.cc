@@ -1,8 +1,11 @@
 #include "storage/wal/format.h"
 
+#include <optional>
+
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/hash.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "io/disk.h"
 
@@ -26,15 +29,9 @@ constexpr std::string_view suffix_of(FileKind kind) {
 }
 
 std::optional<SegmentNumber> parse_number(std::string_view digits) {
-  if (digits.size() != kNumberDigits) return std::nullopt;
-  std::uint64_t value = 0;
-  for (const char c : digits) {
-    const bool is_decimal = c >= '0' && c <= '9';
-    const bool is_letter = c >= 'a' && c <= 'f';
-    if (!is_decimal && !is_letter) return std::nullopt;
-    value = value << 4U | static_cast<std::uint64_t>(is_decimal ? c - '0' : c - 'a' + 10);
-  }
-  return SegmentNumber(value);
+  if (digits.size() != kNumberDigits || digits != base::lower(digits)) return std::nullopt;
+  const std::optional<std::uint64_t> value = base::parse_number<std::uint64_t>(digits, 16);
+  return value ? std::optional(SegmentNumber(*value)) : std::nullopt;
 }
 
 // Everything but the checksum.

@@ -2,7 +2,6 @@
 
 #include <doctest/doctest.h>
 
-#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -12,6 +11,7 @@
 #include "core/api/auth.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/base/crc32c.h"
+#include "core/base/text.h"
 #include "core/etcd/backup/records_hash.h"
 #include "core/etcd/testing/test_machine.h"
 #include "storage/bbolt/test_walk.h"
@@ -85,20 +85,10 @@ base::Result<Backup> backup_of(MachineFixture& machine, std::size_t bytes_at_onc
   return out;
 }
 
-std::string hex_of(std::string_view bytes) {
-  std::string out;
-  for (const char byte : bytes) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    out.push_back(kDigits[static_cast<unsigned char>(byte) >> 4U]);
-    out.push_back(kDigits[static_cast<unsigned char>(byte) & 15U]);
-  }
-  return out;
-}
-
 // Returns each record as `key value` in hexadecimal.
 std::vector<std::string> lines_of(const Records& records) {
   std::vector<std::string> lines;
-  for (const auto& [key, value] : records) lines.push_back(hex_of(key) + " " + hex_of(value));
+  for (const auto& [key, value] : records) lines.push_back(base::to_hex(key) + " " + base::to_hex(value));
   return lines;
 }
 
@@ -197,10 +187,10 @@ TEST_CASE("records are those that etcd writes, byte for byte") {
   CHECK(buckets["cluster"] == Records{{"clusterVersion", "3.7.0"}});
   Records& meta = buckets["meta"];
   CHECK(meta["confState"] == R"({"voters":[1086087351471053034],"auto_leave":false})");
-  CHECK(hex_of(meta["finishedCompactRev"]) == "00000000000000055f0000000000000000");
-  CHECK(hex_of(meta["scheduledCompactRev"]) == "00000000000000055f0000000000000000");
+  CHECK(base::to_hex(meta["finishedCompactRev"]) == "00000000000000055f0000000000000000");
+  CHECK(base::to_hex(meta["scheduledCompactRev"]) == "00000000000000055f0000000000000000");
   CHECK(meta["storageVersion"] == "3.7.0");
-  CHECK(hex_of(meta["term"]) == "0000000000000003");
+  CHECK(base::to_hex(meta["term"]) == "0000000000000003");
   CHECK(meta.size() == 6);
   RecordsHash hash;
   for (const auto& [name, records] : buckets) {

@@ -1,6 +1,6 @@
 #include "core/etcd/backup/json_text.h"
 
-#include <cstdio>
+#include "core/base/text.h"
 
 namespace etcd::inline lockstep_internal {
 
@@ -31,9 +31,7 @@ std::string json_text(std::string_view text) {
     } else if (letter == '\t') {
       out += "\\t";
     } else if (code < 0x20U || letter == '<' || letter == '>' || letter == '&') {
-      char escaped[8];
-      std::snprintf(escaped, sizeof escaped, "\\u%04x", static_cast<unsigned>(code));
-      out += escaped;
+      out += "\\u00" + base::to_hex(text.substr(i, 1));
     } else if (rest == kLineSeparator || rest == kParagraphSeparator) {
       out += rest == kLineSeparator ? "\\u2028" : "\\u2029";
       i += 2;

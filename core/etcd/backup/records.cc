@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/proto_wire.h"
 #include "storage/bbolt/page.h"
 #include "storage/mvcc/row_key.h"
@@ -81,9 +82,8 @@ base::Result<bool> BackupRecords::next_small(sqlite::Rows& /*rows*/, RecordSink&
   if (next_record_ == records.size()) return false;
   const auto& [key, value] = records[next_record_++];
   if (key.size() > bbolt::kKeyBytesMax) {
-    return base::fail(base::Code::invalid, "the bucket " + std::string(kSources[source_].name) + " has a name of " +
-                                               std::to_string(key.size()) + " bytes, and etcd's files have none above " +
-                                               std::to_string(bbolt::kKeyBytesMax));
+    return base::fail(base::Code::invalid, base::format("the bucket {} has a name of {} bytes, and etcd's files have none above {}",
+                                                        kSources[source_].name, key.size(), bbolt::kKeyBytesMax));
   }
   sink.add(key, value, value.size());
   return true;

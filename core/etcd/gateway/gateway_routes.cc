@@ -55,8 +55,7 @@ constexpr node::GatewayRoute kRoutes[] = {
 std::span<const node::GatewayRoute> gateway_routes() {
   static const std::vector<node::GatewayRoute> kAll = [] {
     std::vector<node::GatewayRoute> all(std::begin(kRoutes), std::end(kRoutes));
-    for (const node::GatewayRoute& route : node::admin_routes())
-      all.push_back(route);  // insert() trips a false -Warray-bounds in GCC 12 for arm64.
+    all.append_range(node::admin_routes());
     return all;
   }();
   return kAll;

@@ -1,12 +1,12 @@
 #include "core/etcd/import/etcd_directory.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <set>
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/revision_key.h"
@@ -29,12 +29,6 @@ struct NumberedFile {
   base::LogIndex index;
 };
 
-std::optional<std::uint64_t> parse_hex(std::string_view digits) {
-  std::uint64_t number = 0;
-  const char* const end = digits.data() + digits.size();
-  return std::from_chars(digits.data(), end, number, 16).ptr == end ? std::optional(number) : std::nullopt;
-}
-
 // Lists the numbered files with this suffix, in ascending order.
 base::Result<std::vector<NumberedFile>> list_numbered(io::Disk& disk, const std::string& directory, std::string_view suffix) {
   const base::Result<std::vector<std::string>> names = disk.list(directory);
@@ -42,8 +36,8 @@ base::Result<std::vector<NumberedFile>> list_numbered(io::Disk& disk, const std:
   std::vector<NumberedFile> files;
   for (const std::string& name : names.value_or(std::vector<std::string>())) {
     if (name.size() != 2 * kNameDigits + 1 + suffix.size() || name[kNameDigits] != '-' || !name.ends_with(suffix)) continue;
-    const std::optional<std::uint64_t> first = parse_hex(name.substr(0, kNameDigits));
-    const std::optional<std::uint64_t> index = parse_hex(name.substr(kNameDigits + 1, kNameDigits));
+    const std::optional<std::uint64_t> first = base::parse_number<std::uint64_t>(name.substr(0, kNameDigits), 16);
+    const std::optional<std::uint64_t> index = base::parse_number<std::uint64_t>(name.substr(kNameDigits + 1, kNameDigits), 16);
     if (first && index) files.push_back({std::string(directory).append("/").append(name), *first, base::LogIndex(*index)});
   }
   return files;

@@ -1,7 +1,6 @@
 #include "core/etcd/import/etcd_members.h"
 
 #include <algorithm>
-#include <charconv>
 #include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -10,6 +9,7 @@
 
 #include "core/api/etcd_files.pb.h"
 #include "core/base/crc32c.h"
+#include "core/base/number.h"
 #include "core/node/parse.h"
 
 namespace etcd::inline lockstep_internal {
@@ -47,14 +47,10 @@ std::optional<node::InitialMember> member_from(const json& attributes) {
 }
 
 // Returns none unless `text` begins with a hexadecimal ID.
-base::MemberId member_id_from(const std::string& text) {
-  std::uint64_t id = 0;
-  std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  return base::MemberId(id);
-}
+base::MemberId member_id_from(const std::string& text) { return base::MemberId(base::leading_number<std::uint64_t>(text, 16).value_or(0)); }
 
 bool has_other_member_at(const EtcdMembers& members, base::MemberId id, const node::InitialMember& member) {
-  return std::any_of(members.current.begin(), members.current.end(), [&](const auto& other) {
+  return std::ranges::any_of(members.current, [&](const auto& other) {
     const auto& urls = other.second.peer_urls;
     return other.first != id &&
            std::find_first_of(urls.begin(), urls.end(), member.peer_urls.begin(), member.peer_urls.end()) != urls.end();
@@ -62,8 +58,7 @@ bool has_other_member_at(const EtcdMembers& members, base::MemberId id, const no
 }
 
 bool has_place_for_learner(const EtcdMembers& members, base::MemberId id, const LearnerRule& rule) {
-  const auto learners =
-      std::count_if(members.current.begin(), members.current.end(), [](const auto& one) { return one.second.is_learner; });
+  const auto learners = std::ranges::count_if(members.current, [](const auto& one) { return one.second.is_learner; });
   return static_cast<std::uint64_t>(learners) < rule.learners_max || rule.accepted.contains(id);
 }
 

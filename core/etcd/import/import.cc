@@ -1,11 +1,13 @@
 #include "core/etcd/import/import.h"
 
-#include <charconv>
+#include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/base/number.h"
 #include "core/etcd/import/conversion.h"
 #include "core/etcd/import/directory_switch.h"
 #include "core/etcd/peer_paths.h"
@@ -234,7 +236,7 @@ void Import::wait(const std::vector<base::MemberId>& missing) {
   logged_wait_ = members;
   if (missing.empty()) return world_.observer.log(io::Level::info, "waiting for the member with the most up-to-date etcd log to import it");
 
-  const bool has_other_data = std::any_of(missing.begin(), missing.end(), [this](base::MemberId id) { return heard_.contains(id); });
+  const bool has_other_data = std::ranges::any_of(missing, [this](base::MemberId id) { return heard_.contains(id); });
   constexpr std::string_view kOtherDataAdvice =
       "start that member on etcd's data directory; if you are restoring a backup, use the same tool on every member: stop all, delete "
       "their data directories, and run `lockstep snapshot restore` or `etcdutl snapshot restore` on each";
@@ -263,9 +265,8 @@ void Import::handle(rpc::UnaryCall& call, std::string_view request) {
 
 void Import::handle(rpc::HttpCall& call) {
   const std::string_view from = call.request().header("x-server-from").value_or("");
-  std::uint64_t id = 0;
-  std::from_chars(from.data(), from.data() + from.size(), id, 16);
-  if (const base::MemberId peer(id); directory_->members.current.contains(peer)) {
+  const base::MemberId peer(base::leading_number<std::uint64_t>(from, 16).value_or(0));
+  if (directory_->members.current.contains(peer)) {
     etcd_heard_at_[peer] = world_.clock.now();
     heard_.erase(peer);  // it has gone back to etcd
   }

@@ -1,12 +1,11 @@
 #include "core/etcd/import/import_record.h"
 
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <optional>
-#include <system_error>
 #include <vector>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "core/etcd/peer_paths.h"
 #include "core/node/parse.h"
@@ -26,9 +25,10 @@ void read_record_name(std::string_view name, lockstep::etcd_files::ImportReport&
   std::array<std::uint64_t, 4> numbers{};
   for (std::uint64_t& number : numbers) {
     if (!name.starts_with('-')) return;
-    const std::from_chars_result read = std::from_chars(name.data() + 1, name.data() + name.size(), number, 16);
-    if (read.ec != std::errc()) return;
-    name.remove_prefix(static_cast<std::size_t>(read.ptr - name.data()));
+    name.remove_prefix(1);
+    const std::optional<std::uint64_t> read = base::take_number<std::uint64_t>(name, 16);
+    if (!read) return;
+    number = *read;
   }
   report.set_cluster_id(numbers[0]);
   report.mutable_source()->set_member_id(numbers[1]);

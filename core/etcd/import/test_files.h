@@ -9,6 +9,7 @@
 #include "core/api/etcd_files.pb.h"
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
+#include "core/base/format.h"
 #include "core/base/ids.h"
 #include "core/base/proto_wire.h"
 #include "core/base/text.h"
@@ -20,10 +21,7 @@ namespace etcd::testing {
 inline base::EntryId entry_id(std::uint64_t term, std::uint64_t index) { return {base::Term(term), base::LogIndex(index)}; }
 
 // Returns a name such as `0000000000000002-000000000000001f`.
-inline std::string numbered_name(std::uint64_t first, std::uint64_t second) {
-  const auto padded = [](std::uint64_t number) { return std::string(16 - base::hex(number).size(), '0') + base::hex(number); };
-  return padded(first) + "-" + padded(second);
-}
+inline std::string numbered_name(std::uint64_t first, std::uint64_t second) { return base::format("{:016x}-{:016x}", first, second); }
 
 // The data of an entry whose InternalRaftRequest has this field.
 inline std::string etcd_request(std::uint32_t field, const google::protobuf::MessageLite& message, const std::string& user = "",

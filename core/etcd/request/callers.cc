@@ -1,10 +1,10 @@
 #include "core/etcd/request/callers.h"
 
-#include <charconv>
-#include <system_error>
+#include <optional>
 #include <utility>
 
 #include "core/base/mark.h"
+#include "core/base/number.h"
 #include "core/etcd/work.h"
 
 namespace etcd::inline lockstep_internal {
@@ -23,11 +23,8 @@ std::optional<std::string_view> token_of(const rpc::CallContext& call) {
 std::optional<base::LogIndex> index_in(std::string_view token) {
   const std::size_t dot = token.find('.');
   if (dot == std::string_view::npos) return std::nullopt;
-  const std::string_view digits = token.substr(dot + 1);
-  std::uint64_t index = 0;
-  const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), index);
-  if (parsed.ec != std::errc() || parsed.ptr != digits.data() + digits.size()) return std::nullopt;
-  return base::LogIndex(index);
+  const std::optional<std::uint64_t> index = base::parse_number<std::uint64_t>(token.substr(dot + 1));
+  return index ? std::optional(base::LogIndex(*index)) : std::nullopt;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/etcd/restore/revision_key.h"
 #include "storage/mvcc/record.h"
 
@@ -14,7 +15,7 @@ namespace {
 constexpr std::int64_t kSubMax = std::numeric_limits<std::int64_t>::max() / 2 - 1;  // a row has twice as much
 
 std::unexpected<base::Error> damaged_record(const RevisionKey& at, const std::string& what) {
-  return base::fail(base::Code::damaged, "the record of revision " + std::to_string(at.main) + "/" + std::to_string(at.sub) + " " + what);
+  return base::fail(base::Code::damaged, base::format("the record of revision {}/{} {}", at.main, at.sub, what));
 }
 
 bool matches_revision_key(const mvcc::Record& record, const RevisionKey& at) {

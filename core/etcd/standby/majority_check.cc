@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "io/address.h"
 
 namespace etcd::inline lockstep_internal {
@@ -34,7 +35,7 @@ void MajorityCheck::on_members(const etcdserverpb::MemberListResponse& list) {
   for (const io::Address& address : addresses_of_urls(urls)) {
     // The password must not go in plain text to an address that the operator has not chosen.
     const bool is_less_secure = address.security == io::Security::none && address_.security != io::Security::none;
-    if (!is_less_secure && std::find(named.begin(), named.end(), address) == named.end()) contact(address, false);
+    if (!is_less_secure && !std::ranges::contains(named, address)) contact(address, false);
   }
   if (peers_.empty()) conclude();
 }
@@ -84,7 +85,7 @@ void MajorityCheck::compare_revisions(Peer& peer, int attempts_left) {
       read(member_, [this, &peer, attempts_left, before, theirs](std::int64_t after) {
         if (theirs < before || theirs > after) {
           const std::int64_t ours = theirs < before ? before : after;
-          return count(peer, "it has revision " + std::to_string(ours) + ", but " + peer.url + " has " + std::to_string(theirs));
+          return count(peer, base::format("it has revision {}, but {} has {}", ours, peer.url, theirs));
         }
         before == after || attempts_left == 1 ? count(peer, {}) : compare_revisions(peer, attempts_left - 1);
       });
@@ -109,8 +110,7 @@ void MajorityCheck::compare_next_hash() {
     if (!is_valid || theirs.revision != hash_->revision || theirs.compacted != hash_->compacted)
       return count(peer, "its hash" + at + " cannot be compared with that of " + peer.url + ", which is normal after a compaction");
     if (theirs.value == hash_->value) return count(peer, {});
-    count(peer,
-          "its hash" + at + " is " + std::to_string(hash_->value) + ", but that of " + peer.url + " is " + std::to_string(theirs.value));
+    count(peer, base::format("its hash{} is {}, but that of {} is {}", at, hash_->value, peer.url, theirs.value));
   };
   peer.connection->call_raw(kSourceHashPath, request, on_result, kSourceHashTimeout);
   keep_alive(peer);
@@ -139,7 +139,7 @@ void MajorityCheck::give_up(Peer& peer, const std::string& reason) {
 void MajorityCheck::finish(Peer& peer) {
   ASSERT(!peer.connection->is_closed());
   peer.connection->close();
-  const bool are_all_finished = std::all_of(peers_.begin(), peers_.end(), [](const Peer& one) { return one.connection->is_closed(); });
+  const bool are_all_finished = std::ranges::all_of(peers_, [](const Peer& one) { return one.connection->is_closed(); });
   if (agreeing_count_ >= quorum() || are_all_finished) return conclude();
   if (hash_queue_.empty() || hash_queue_.front() != &peer) return;
   hash_queue_.pop_front();

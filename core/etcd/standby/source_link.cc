@@ -7,6 +7,7 @@
 #include "core/api/kv.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mark.h"
 #include "core/base/text.h"
 #include "core/etcd/errors.h"
@@ -108,7 +109,7 @@ void SourceLink::read_revision(std::function<void(std::int64_t)> then) {
   const standby::State& state = session_.state();
   const std::int64_t seen = std::max({state.last_main(), state.report().source_revision(), memory_.source_revision});
   read_header([this, seen, then = std::move(then)](std::int64_t revision) {
-    if (revision < seen) return on_other_history("its revision went back from " + std::to_string(seen) + " to " + std::to_string(revision));
+    if (revision < seen) return on_other_history(base::format("its revision went back from {} to {}", seen, revision));
     session_.report.set_source_cluster(source_.cluster());
     memory_.source_revision = std::max(memory_.source_revision, revision);
     session_.report.set_source_revision(memory_.source_revision);
@@ -215,7 +216,7 @@ void SourceLink::check_identity() {
           bugs_ = release_bugs_of(status);
           const standby::Report& known = session_.state().report();
           if (known.has_index_lead() && index - before < known.index_lead()) {
-            return on_other_history("its Raft index " + std::to_string(index) + " is too low for its revision " + std::to_string(before));
+            return on_other_history(base::format("its Raft index {} is too low for its revision {}", index, before));
           }
           read_revision([this, index, has_alarms = status.errors_size() > 0](std::int64_t after) {
             session_.report.set_index_lead(index - after);
@@ -409,8 +410,8 @@ void SourceLink::on_equal_hash(const SourceHash& hash) {
 
 // The member may be the one that is wrong.
 void SourceLink::on_different_hash(const SourceHash& wanted, std::uint32_t own) {
-  const std::string difference = "at revision " + std::to_string(wanted.revision) + " the standby's hash is " + std::to_string(own) +
-                                 ", but that of " + url_ + " is " + std::to_string(wanted.value);
+  const std::string difference =
+      base::format("at revision {} the standby's hash is {}, but that of {} is {}", wanted.revision, own, url_, wanted.value);
   const auto report = [this, difference](bool /*was_compared*/) {
     session_.context.world.observer.log(io::Level::error, "standby differs from its source", {{"error", difference}});
     session_.report.set_difference(difference);

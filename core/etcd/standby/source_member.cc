@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/text.h"
 #include "core/base/url.h"
 #include "core/node/version.h"
 
@@ -25,13 +26,11 @@ std::string client_urls_of(const etcdserverpb::MemberListResponse& list) {
 
 std::vector<io::Address> addresses_of_urls(std::string_view urls) {
   std::vector<io::Address> addresses;
-  while (!urls.empty()) {
-    const std::size_t end = std::min(urls.find(','), urls.size());
-    const base::Result<base::Url> url = base::parse_url(urls.substr(0, end));
-    urls.remove_prefix(std::min(end + 1, urls.size()));
+  for (const std::string_view text : base::split_nonempty(urls, ',')) {
+    const base::Result<base::Url> url = base::parse_url(text);
     if (!url || !url->scheme.starts_with("http")) continue;
     const io::Address address{url->host, url->port, url->scheme == "https" ? io::Security::upstream : io::Security::none};
-    if (std::find(addresses.begin(), addresses.end(), address) == addresses.end()) addresses.push_back(address);
+    if (!std::ranges::contains(addresses, address)) addresses.push_back(address);
   }
   return addresses;
 }

@@ -5,14 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
+
 namespace etcd {
 namespace {
-
-std::string joined(const std::vector<std::string>& parts) {
-  std::string all;
-  for (const std::string& part : parts) all += part;
-  return all;
-}
 
 TEST_CASE("gaps are filled from the inside, and lengths count what was filled") {
   ResponseParts parts;
@@ -29,7 +25,7 @@ TEST_CASE("gaps are filled from the inside, and lengths count what was filled") 
   CHECK_EQ(parts.size(), 13);
   const std::vector<std::string> all = parts.take();
   CHECK_EQ(all.size(), 1);
-  CHECK_EQ(joined(all), "a<9>bc<3>defg");
+  CHECK_EQ(base::joined(all, ""), "a<9>bc<3>defg");
   CHECK_EQ(parts.size(), 0);
   CHECK(parts.take().empty());
 }
@@ -56,7 +52,7 @@ TEST_CASE("very many small messages, within others or not, become few parts") {
   CHECK_EQ(parts.size(), expected.size() + 1);
   const std::vector<std::string> all = parts.take();
   CHECK_LT(all.size(), 10);
-  CHECK(joined(all) == "{" + expected);
+  CHECK(base::joined(all, "") == "{" + expected);
 }
 
 TEST_CASE("what is large stays where it was written") {
@@ -73,7 +69,7 @@ TEST_CASE("what is large stays where it was written") {
   CHECK_NE(last, nullptr);
   const std::vector<std::string> all = parts.take();
   CHECK_EQ(all.size(), 4);  // the end is small, and joins the one before
-  CHECK(joined(all) == expected);
+  CHECK(base::joined(all, "") == expected);
 }
 
 }  // namespace

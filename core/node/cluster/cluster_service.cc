@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/node/cluster/member_list.h"
 
 namespace node::inline lockstep_internal {
@@ -12,9 +13,7 @@ namespace {
 
 // Without spaces around it, and the scheme in lower case.
 std::string tidied(std::string_view url) {
-  constexpr std::string_view kSpace = " \t\n\v\f\r";
-  const std::size_t first = std::min(url.find_first_not_of(kSpace), url.size());
-  std::string out(url.substr(first, url.find_last_not_of(kSpace) + 1 - first));
+  std::string out(base::trimmed(url));
   for (std::size_t at = 0; at < out.size() && out[at] != ':'; ++at) {
     if (out[at] >= 'A' && out[at] <= 'Z') out[at] = static_cast<char>(out[at] - 'A' + 'a');
   }

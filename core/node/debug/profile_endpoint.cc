@@ -1,14 +1,12 @@
 #include "core/node/debug/profile_endpoint.h"
 
-#include <algorithm>
-#include <charconv>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <utility>
 
+#include "core/base/number.h"
 #include "core/node/state/off_loop.h"
 
 namespace node::inline lockstep_internal {
@@ -30,10 +28,8 @@ constexpr std::string_view kIndex =
 std::optional<unsigned> profile_seconds(const rpc::HttpRequest& request) {
   const std::optional<std::string> text = request.parameter("seconds");
   if (!text) return kProfileSecondsDefault;
-  unsigned seconds = 0;
-  const char* const end = text->data() + text->size();
-  const auto parsed = std::from_chars(text->data(), end, seconds);
-  if (parsed.ec != std::errc() || parsed.ptr != end || seconds == 0 || seconds > kProfileSecondsMax) return std::nullopt;
+  const std::optional<unsigned> seconds = base::parse_number<unsigned>(*text);
+  if (!seconds || *seconds == 0 || *seconds > kProfileSecondsMax) return std::nullopt;
   return seconds;
 }
 

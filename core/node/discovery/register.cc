@@ -1,11 +1,12 @@
 #include "core/node/discovery/register.h"
 
 #include <algorithm>
-#include <charconv>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "core/base/url.h"
 
@@ -16,12 +17,9 @@ namespace {
 // etcd makes paths of its keys, and so `a//b` and `x/../a/b` are one token.
 std::string register_path(std::string_view token, std::string_view rest) {
   std::vector<std::string_view> parts = {"_etcd", "registry"};
-  for (std::string_view text : {token, rest}) {
-    while (!text.empty()) {
-      const std::size_t end = std::min(text.find('/'), text.size());
-      const std::string_view part = text.substr(0, end);
-      text.remove_prefix(std::min(end + 1, text.size()));
-      if (part.empty() || part == ".") continue;
+  for (const std::string_view text : {token, rest}) {
+    for (const std::string_view part : base::split_nonempty(text, '/')) {
+      if (part == ".") continue;
       if (part != "..") {
         parts.push_back(part);
       } else if (!parts.empty()) {
@@ -40,11 +38,8 @@ std::unexpected<base::Error> invalid_url(std::string_view text) {
 
 base::Result<InitialMember> parse_registered(std::string_view text) {
   InitialMember member;
-  std::string_view rest = text;
-  while (!rest.empty()) {
-    const std::size_t end = std::min(rest.find(','), rest.size());
-    const std::string_view one = base::trimmed(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+  for (const std::string_view part : base::split(text, ',')) {
+    const std::string_view one = base::trimmed(part);
     if (one.empty()) continue;
     const std::size_t equals = one.find('=');
     if (equals == std::string_view::npos) return invalid_url(text);
@@ -67,14 +62,13 @@ std::string register_member_key(std::string_view token, base::MemberId member) {
 
 std::optional<std::size_t> parse_register_size(std::string_view value) {
   if (value.starts_with('+')) value.remove_prefix(1);
-  std::int64_t size = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), size);
-  if (error != std::errc() || end != value.data() + value.size() || size <= 0) return std::nullopt;
-  return static_cast<std::size_t>(size);
+  const std::optional<std::int64_t> size = base::parse_number<std::int64_t>(value);
+  if (!size || *size <= 0) return std::nullopt;
+  return static_cast<std::size_t>(*size);
 }
 
 std::string registered_text(const std::string& name, std::vector<std::string> peer_urls) {
-  std::sort(peer_urls.begin(), peer_urls.end());
+  std::ranges::sort(peer_urls);
   std::string text;
   for (const std::string& url : peer_urls) {
     if (!text.empty()) text += ',';
@@ -97,7 +91,7 @@ std::vector<RegisteredMember> registered_members(const etcdserverpb::RangeRespon
 }
 
 bool is_register_full(const std::vector<RegisteredMember>& members, std::size_t size, std::string_view own_key) {
-  const auto own = std::find_if(members.begin(), members.end(), [own_key](const RegisteredMember& one) { return one.key == own_key; });
+  const auto own = std::ranges::find_if(members, [own_key](const RegisteredMember& one) { return one.key == own_key; });
   return static_cast<std::size_t>(own - members.begin()) >= size;
 }
 

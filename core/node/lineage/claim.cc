@@ -1,9 +1,10 @@
 #include "core/node/lineage/claim.h"
 
 #include <array>
-#include <charconv>
+#include <optional>
 
 #include "core/base/hash.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace node::inline lockstep_internal {
@@ -51,8 +52,9 @@ std::optional<LineageClaim> decode_claim(std::string_view text) {
   for (std::uint64_t& number : numbers) {
     const std::size_t end = fields.find('-');
     if (end == std::string_view::npos) return std::nullopt;
-    const std::from_chars_result parsed = std::from_chars(fields.data(), fields.data() + end, number, 16);
-    if (parsed.ec != std::errc() || parsed.ptr != fields.data() + end) return std::nullopt;
+    const std::optional<std::uint64_t> parsed = base::parse_number<std::uint64_t>(fields.substr(0, end), 16);
+    if (!parsed) return std::nullopt;
+    number = *parsed;
     fields.remove_prefix(end + 1);
   }
   return LineageClaim{base::MemberId(numbers[0]), numbers[1], numbers[2], (numbers[3] & kClaimIsNew) != 0,

@@ -1,11 +1,11 @@
 #include "core/node/lineage/record.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace node::inline lockstep_internal {
@@ -22,9 +22,8 @@ std::string lineage_path(const std::string& name) { return std::string(kLineageD
 std::optional<std::uint64_t> number_after(std::string_view prefix, std::string_view name) {
   if (!name.starts_with(prefix)) return std::nullopt;
   name.remove_prefix(prefix.size());
-  std::uint64_t number = 0;
-  std::from_chars(name.data(), name.data() + name.size(), number, 16);
-  return base::hex(number) == name ? std::optional(number) : std::nullopt;
+  const std::optional<std::uint64_t> number = base::parse_number<std::uint64_t>(name, 16);
+  return number && base::hex(*number) == name ? number : std::nullopt;
 }
 
 bool is_lineage_file(std::string_view name) {
@@ -91,7 +90,7 @@ base::Status write_lineage(io::Disk& disk, const LineageRecord& record) {
   if (!names) return base::fail(names.error());
   bool has_removed = false;
   for (const std::string& name : *names) {
-    if (std::find(wanted.begin(), wanted.end(), name) != wanted.end()) continue;
+    if (std::ranges::contains(wanted, name)) continue;
     if (base::Status removed = disk.remove(lineage_path(name)); !removed) return removed;
     has_removed = true;
   }

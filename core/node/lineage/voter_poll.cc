@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/codec.h"
+#include "core/base/format.h"
 #include "core/node/forwarding/paths.h"
 
 namespace node::inline lockstep_internal {
@@ -48,10 +49,11 @@ void VoterPoll::on_round_over(std::vector<PeerResponse> responses) {
     if (lineage != 0 && lineage != own_lineage && configuration.is_voter(response.member)) ++foreign_count;
   }
   if (2 * foreign_count <= configuration.voter_count()) return;
-  on_outvoted_({base::Code::invalid,
-                "lineage mismatch: " + std::to_string(foreign_count) + " of " + std::to_string(configuration.voter_count()) +
-                    " voters belong to another history with the same IDs. The cluster was restored or founded again without this member. "
-                    "Remove this member from the cluster, delete its data directory and add it again"});
+  on_outvoted_(
+      {base::Code::invalid,
+       base::format("lineage mismatch: {} of {} voters belong to another history with the same IDs. The cluster was restored or founded "
+                    "again without this member. Remove this member from the cluster, delete its data directory and add it again",
+                    foreign_count, configuration.voter_count())});
 }
 
 }  // namespace node

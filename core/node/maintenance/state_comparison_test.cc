@@ -2,11 +2,13 @@
 
 #include <doctest/doctest.h>
 
-#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace node {
 namespace {
@@ -20,11 +22,8 @@ constexpr base::MemberId kE(5);
 // `10=x 20=y`: at index 10 the state was x.
 std::map<base::LogIndex, base::Hash128> marks(std::string_view text) {
   std::map<base::LogIndex, base::Hash128> all;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(' '), text.size());
-    const std::size_t equals = text.find('=');
-    all.emplace(std::stoull(std::string(text.substr(0, equals))), base::Hash128{0, static_cast<std::uint64_t>(text[equals + 1])});
-    text.remove_prefix(std::min(end + 1, text.size()));
+  for (const std::string_view mark : base::split(text, ' ')) {
+    all.emplace(base::leading_number<std::uint64_t>(mark).value(), base::Hash128{0, static_cast<std::uint64_t>(mark.back())});
   }
   return all;
 }

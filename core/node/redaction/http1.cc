@@ -1,9 +1,10 @@
 #include "core/node/redaction/http1.h"
 
-#include <charconv>
+#include <optional>
 #include <string_view>
 #include <utility>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
@@ -12,10 +13,6 @@ namespace node::redaction::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kLineKeptMax = 256;
-
-bool read_leading_number(std::string_view text, int radix, std::uint64_t& number) {
-  return std::from_chars(text.data(), text.data() + text.size(), number, radix).ec == std::errc();
-}
 
 }  // namespace
 
@@ -107,7 +104,9 @@ void Http1Redactor::on_line() {
     if (is_empty) stage_ = is_chunked_ ? Stage::chunk_size : Stage::body;
     else on_header();
   } else if (stage_ == Stage::chunk_size && !is_empty) {
-    stage_ = !read_leading_number(line_, 16, left_) ? Stage::lost : left_ == 0 ? Stage::trailers : Stage::chunk;
+    const std::optional<std::uint64_t> size = base::leading_number<std::uint64_t>(line_, 16);
+    if (size) left_ = *size;
+    stage_ = !size ? Stage::lost : left_ == 0 ? Stage::trailers : Stage::chunk;
   } else if (stage_ == Stage::trailers && is_empty) {
     stage_ = Stage::request_line;
   }
@@ -118,7 +117,7 @@ void Http1Redactor::on_line() {
 void Http1Redactor::on_header() {
   if (name_ == "transfer-encoding") is_chunked_ = true;
   if (name_ == "upgrade") wants_upgrade_ = true;
-  if (name_ == "content-length" && !read_leading_number(line_, 10, left_)) left_ = UINT64_MAX;
+  if (name_ == "content-length") left_ = base::leading_number<std::uint64_t>(line_).value_or(UINT64_MAX);
 }
 
 }  // namespace node::redaction

@@ -1,12 +1,13 @@
 #include "core/node/repair/files.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <optional>
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "io/confirmed_read.h"
 #include "storage/sqlite/schema.h"
 
@@ -18,8 +19,7 @@ constexpr std::string_view kPendingSuffix = ".pending";
 constexpr std::size_t kReasonBytesMax = 64U << 10U;
 
 std::string name_of_repair(const RepairRecord& record) {
-  return std::to_string(record.number) + "-" + std::to_string(record.seconds) + "-" + std::string(to_text(record.cause)) + "-" +
-         to_text(record.member) + "-" + to_text(base::MemberId(record.subject));
+  return base::format("{}-{}-{}-{}-{:x}", record.number, record.seconds, to_text(record.cause), to_text(record.member), record.subject);
 }
 
 std::string path_in(std::string_view directory, std::string_view name) { return std::string(directory).append("/").append(name); }
@@ -32,17 +32,9 @@ std::optional<RepairRecord> parse_repair(std::string_view name) {
   RepairRecord record;
   record.is_pending = name.ends_with(kPendingSuffix);
   if (record.is_pending) name.remove_suffix(kPendingSuffix.size());
-  std::string_view rest = name;
-  std::array<std::string_view, 5> fields;
-  for (std::string_view& field : fields) {
-    field = rest.substr(0, rest.find('-'));
-    rest.remove_prefix(std::min(field.size() + 1, rest.size()));
-  }
-  const auto number = [](std::string_view text, int base) {
-    std::uint64_t value = 0;
-    std::from_chars(text.data(), text.data() + text.size(), value, base);
-    return value;
-  };
+  const std::vector<std::string_view> fields = base::split(name, '-');
+  if (fields.size() != 5) return std::nullopt;
+  const auto number = [](std::string_view text, int radix) { return base::parse_number<std::uint64_t>(text, radix).value_or(0); };
   record.number = number(fields[0], 10);
   record.seconds = number(fields[1], 10);
   record.member = base::MemberId(number(fields[3], 16));
@@ -119,7 +111,7 @@ base::Result<std::string> open_quarantine(io::Disk& disk, const RepairRecord& re
 }
 
 std::string quarantined_path(const std::string& set, std::string path) {
-  std::replace(path.begin(), path.end(), '/', '-');
+  std::ranges::replace(path, '/', '-');
   return path_in(set, path);
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/maintenance/state_comparison.h"
 #include "core/node/parse.h"
@@ -29,7 +30,7 @@ struct Census {
 };
 
 base::MemberId find_listed_id(const DamagedMember& self, const etcdserverpb::MemberListResponse& list) {
-  const auto is_own = [&](const std::string& url) { return std::count(self.peer_urls.begin(), self.peer_urls.end(), url) > 0; };
+  const auto is_own = [&](const std::string& url) { return std::ranges::contains(self.peer_urls, url); };
   for (const etcdserverpb::Member& one : list.members()) {
     const bool matches = self.member != base::MemberId::none ? one.id() == self.member.value()
                                                              : std::any_of(one.peerurls().begin(), one.peerurls().end(), is_own);
@@ -59,7 +60,7 @@ bool lists_predecessor(const RepairReport& report, const RepairReport& other) {
 const RepairReport* find_newest_report(const std::vector<RepairReport>& reports) {
   const auto rank = [&reports](const RepairReport& report) {
     const auto outdates = [&report](const RepairReport& other) { return lists_predecessor(report, other); };
-    const bool is_outdated = std::any_of(reports.begin(), reports.end(), outdates);
+    const bool is_outdated = std::ranges::any_of(reports, outdates);
     const auto& marks = report.state().marks();
     return std::tuple(report.is_leader(), !is_outdated, marks.empty() ? 0 : marks.rbegin()->index());
   };
@@ -74,21 +75,21 @@ const RepairReport* find_newest_report(const std::vector<RepairReport>& reports)
 // A leader reports itself only once it has committed an entry. If its quorum needs the damaged member, as when a voter is being removed,
 // it may be unable to do so before it has sent its snapshot. A majority must confirm its state all the same.
 const RepairReport* find_waiting_leader(const DamagedMember& self, const std::vector<RepairReport>& reports) {
-  const auto found = std::find_if(reports.begin(), reports.end(), [&self](const RepairReport& report) {
+  const auto found = std::ranges::find_if(reports, [&self](const RepairReport& report) {
     return report.state().member_id() == self.followed.value() && report.condition() == RepairReport::SOUND && report.has_feature_level();
   });
   return found != reports.end() ? &*found : nullptr;
 }
 
 bool has_alarm(const std::vector<RepairReport>& reports, base::MemberId member) {
-  return std::any_of(reports.begin(), reports.end(), [member](const RepairReport& report) {
+  return std::ranges::any_of(reports, [member](const RepairReport& report) {
     return std::count(report.alarmed().begin(), report.alarmed().end(), member.value()) > 0;
   });
 }
 
 // A member that holds an entry back may know a later configuration than one that has applied more.
 bool is_listed_as_voter(const std::vector<RepairReport>& reports, base::MemberId member) {
-  return std::any_of(reports.begin(), reports.end(), [member](const RepairReport& report) {
+  return std::ranges::any_of(reports, [member](const RepairReport& report) {
     SurveyResult view;
     const etcdserverpb::Member* const listed = parse(view.members, report.members()) ? view.find(member) : nullptr;
     return listed != nullptr && !listed->islearner();
@@ -105,7 +106,7 @@ Health health_in(const RepairReport& report) {
 // may be older than that, and the silent ID would then never return.
 const RepairReport* find_damaged_successor(const etcdserverpb::Member& silent, const SurveyResult& result,
                                            const std::vector<RepairReport>& reports) {
-  const auto found = std::find_if(reports.begin(), reports.end(), [&](const RepairReport& report) {
+  const auto found = std::ranges::find_if(reports, [&](const RepairReport& report) {
     const auto& urls = report.peer_urls();
     const bool has_its_url = std::find_first_of(urls.begin(), urls.end(), silent.peerurls().begin(), silent.peerurls().end()) != urls.end();
     const base::MemberId sender(report.state().member_id());
@@ -153,7 +154,7 @@ std::string refusal_for(const Census& census) {
   std::size_t promotable = 0;
   std::size_t perhaps_promoted = 0;  // the member list may be older than their promotion
   const auto is_silent = [](const auto& voter) { return voter.second.condition == Condition::silent; };
-  const bool has_silent_voter = std::any_of(census.voters.begin(), census.voters.end(), is_silent);  // it may have a later list
+  const bool has_silent_voter = std::ranges::any_of(census.voters, is_silent);  // it may have a later list
   for (const auto& [member, health] : census.successors) {
     if (health.condition != Condition::damaged) ++promotable;
     const bool may_be_listed = health.is_listed_as_voter || has_silent_voter;
@@ -164,9 +165,10 @@ std::string refusal_for(const Census& census) {
   const bool can_become_sound = 2 * damaged < voters + promotable;
   const bool can_commit = 2 * outside_log < voters + perhaps_promoted;
   if (can_become_sound && can_commit) return {};
-  return std::to_string(unsound) + " of " + std::to_string(voters) +
-         " voters are damaged, so there is no sound quorum. Start a sound member with --force-new-cluster and add the others again with "
-         "empty data directories, or restore the cluster from a snapshot";
+  return base::format(
+      "{} of {} voters are damaged, so there is no sound quorum. Start a sound member with --force-new-cluster and add the others "
+      "again with empty data directories, or restore the cluster from a snapshot",
+      unsound, voters);
 }
 
 // A joint configuration also needs a majority of its outgoing voters, unless a member has the configuration that ends it.
@@ -182,10 +184,10 @@ std::string refusal_if_joint(const Census& census, const std::vector<RepairRepor
   for (const auto& [member, health] : census.voters) {
     if (health.condition == Condition::silent) return {};
     const auto& voters = joint->outgoing_voters();
-    if (std::count(voters.begin(), voters.end(), member.value()) > 0) outgoing.voters.emplace_back(member, health);
+    if (std::ranges::contains(voters, member.value())) outgoing.voters.emplace_back(member, health);
   }
   const auto is_outside_log = [](const auto& voter) { return !voter.second.acknowledges_entries; };
-  const auto outside_log = std::count_if(outgoing.voters.begin(), outgoing.voters.end(), is_outside_log);
+  const auto outside_log = std::ranges::count_if(outgoing.voters, is_outside_log);
   return 2 * outside_log < joint->outgoing_voters_size() ? "" : refusal_for(outgoing);
 }
 
@@ -215,7 +217,7 @@ std::string obstacle_for(const Census& census, const SurveyResult& result, bool 
 }
 
 bool is_disputed(base::MemberId leader, const MemberStates& states, const std::set<base::MemberId>& voters) {
-  return std::any_of(states.begin(), states.end(), [&](const auto& other) {
+  return std::ranges::any_of(states, [&](const auto& other) {
     return voters.contains(other.first) && find_difference({{leader, states.at(leader)}, other}, 2, {}).has_value();
   });
 }
@@ -224,7 +226,7 @@ bool is_disputed(base::MemberId leader, const MemberStates& states, const std::s
 
 const etcdserverpb::Member* SurveyResult::find(base::MemberId member) const {
   const auto& all = members.members();
-  const auto found = std::find_if(all.begin(), all.end(), [member](const auto& one) { return one.id() == member.value(); });
+  const auto found = std::ranges::find_if(all, [member](const auto& one) { return one.id() == member.value(); });
   return found == all.end() ? nullptr : &*found;
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/base/text.h"
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/repair/files.h"
@@ -44,7 +45,7 @@ DamagedMember damaged_member_of(const Config& config, const wal::Identity& ident
 // Whether the other voters are a majority, or will be after their promotion.
 bool can_spare(const raft::Configuration& configuration, base::MemberId self) {
   const auto votes = [](const raft::Member& one) { return !one.is_learner || succession_of(one).becomes_voter; };
-  return !configuration.is_voter(self) || std::count_if(configuration.members.begin(), configuration.members.end(), votes) >= 3;
+  return !configuration.is_voter(self) || std::ranges::count_if(configuration.members, votes) >= 3;
 }
 
 }  // namespace
@@ -87,11 +88,7 @@ bool SelfRepair::is_replacing() const { return !records().empty() && records().b
 void SelfRepair::resume() {
   ASSERT(is_replacing());
   PeerAddresses peers;
-  for (std::string_view urls = records().back().reason; !urls.empty();) {
-    const std::string_view url = urls.substr(0, urls.find('\n'));
-    add_peer(peers, {std::string(url)});
-    urls.remove_prefix(std::min(url.size() + 1, urls.size()));
-  }
+  for (const std::string_view url : base::split_nonempty(records().back().reason, '\n')) add_peer(peers, {std::string(url)});
   replacement_ = std::make_unique<Replacement>(context_, log_, records().back(), with_peers_of_flags(std::move(peers), context_.config));
 }
 

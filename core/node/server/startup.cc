@@ -3,22 +3,13 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
 #include "io/retrying_disk.h"
 #include "storage/wal/wal.h"
 
 namespace node::inline lockstep_internal {
-
-namespace {
-
-std::string listed(const PeerUrls& urls) {
-  std::string text;
-  for (const std::string& url : urls) text += (text.empty() ? "" : ",") + url;
-  return text;
-}
-
-}  // namespace
 
 void Startup::start() {
   ASSERT(queue_ == nullptr);
@@ -100,9 +91,9 @@ void Startup::on_addresses_learnt(bool is_over) {
   if (!is_same && !is_over) return;
   search_.reset();
   if (is_same) return begin_new_cluster();
-  listener_.on_startup_over(base::fail(base::Code::invalid, "--initial-cluster has other URLs for \"" + config_.name + "\" (" +
-                                                                listed(own_peer_urls(config_)) + ") than --initial-advertise-peer-urls (" +
-                                                                listed(config_.initial_advertise_peer_urls) + ")"));
+  listener_.on_startup_over(base::fail(
+      base::Code::invalid, "--initial-cluster has other URLs for \"" + config_.name + "\" (" + base::joined(own_peer_urls(config_), ",") +
+                               ") than --initial-advertise-peer-urls (" + base::joined(config_.initial_advertise_peer_urls, ",") + ")"));
 }
 
 void Startup::begin_new_cluster() {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
+
 namespace node::inline lockstep_internal {
 
 namespace {
@@ -12,9 +14,7 @@ std::string take_hex(std::string_view& text, std::size_t size) {
   const std::string_view part = text.substr(0, std::min(text.find('-'), text.size()));
   text.remove_prefix(std::min(part.size() + 1, text.size()));
   if (part.size() != size || part.find_first_not_of(kDigits) != std::string_view::npos) return {};
-  std::string bytes;
-  for (std::size_t i = 0; i < part.size(); i += 2) bytes += static_cast<char>(kDigits.find(part[i]) << 4U | kDigits.find(part[i + 1]));
-  return bytes;
+  return base::from_hex(part).value_or(std::string());
 }
 
 bool is_zero(std::string_view bytes) { return bytes.find_first_not_of('\0') == std::string_view::npos; }

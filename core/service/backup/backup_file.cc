@@ -10,6 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
+#include "core/base/format.h"
 #include "core/base/hash.h"
 #include "core/node/backup/sha256.h"
 #include "core/node/restore/checksum.h"
@@ -57,8 +58,8 @@ base::Result<BackupPrefix> read_prefix(base::Source& source, std::uint64_t file_
   reader.raw(kBackupMagic.size());
   const std::uint32_t version = reader.u32();
   if (reader.ok() && version != kBackupVersion && version != kCorruptBackupVersion) {
-    return later_backup("has format version " + std::to_string(version) + ", but this release reads only up to version " +
-                        std::to_string(kCorruptBackupVersion));
+    return later_backup(
+        base::format("has format version {}, but this release reads only up to version {}", version, kCorruptBackupVersion));
   }
   const std::uint64_t snapshot_bytes = reader.u64();
   if (!reader.ok()) return damaged_backup("is truncated after " + std::to_string(file_bytes) + " bytes");
@@ -170,7 +171,7 @@ bool looks_like_backup(base::Source& source) {
   // Undo what a conversion adds: the zeros of UTF-16, carriage returns, and a byte order mark.
   std::erase_if(head, [](char byte) { return byte == '\0'; });
   head.erase(0, head.find_first_not_of("\xEF\xBB\xBF\xFE\xFF\r\n"));
-  std::replace(head.begin(), head.end(), '\r', '\n');
+  std::ranges::replace(head, '\r', '\n');
   return !head.empty() && kBackupMagic.starts_with(std::string_view(head).substr(0, kBackupMagic.size()));
 }
 

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/hash.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace service::inline lockstep_internal {
 
@@ -20,7 +24,6 @@ std::uint64_t request_hash(std::string_view caller, std::string_view request) { 
 std::array<char, 128> path_of(const CrashRecord& record) {
   std::array<char, 128> path{};
   static_assert(kCrashesDirectory.size() + 1 + kRecordPrefix.size() + kRecordNumbers * 17 < sizeof path);
-  // Clang 14 may take begin() and end() of an inline constant from two copies of its literal, so this uses the size.
   char* end = std::copy_n(kCrashesDirectory.data(), kCrashesDirectory.size(), path.data());
   *end++ = '/';
   end = std::copy_n(kRecordPrefix.data(), kRecordPrefix.size(), end);
@@ -34,11 +37,9 @@ std::array<char, 128> path_of(const CrashRecord& record) {
 
 std::optional<CrashRecord> parse_crash_record(std::string_view name) {
   std::array<std::uint64_t, kRecordNumbers> numbers{};
-  const char* at = name.data() + std::min(name.size(), kRecordPrefix.size());
-  const char* const end = name.data() + name.size();
-  for (std::uint64_t& number : numbers) {
-    if (at != end) at = std::from_chars(at + 1, end, number, 16).ptr;
-  }
+  const std::vector<std::string_view> fields = base::split(name, '-');
+  if (fields.size() != 1 + numbers.size()) return std::nullopt;
+  for (std::size_t i = 0; i < numbers.size(); ++i) numbers[i] = base::parse_number<std::uint64_t>(fields[1 + i], 16).value_or(0);
   const CrashRecord record{base::LogIndex(numbers[0]), numbers[1], numbers[2], base::LogIndex(numbers[3]), numbers[4], numbers[5]};
   // Only the exact spelling is a record.
   return path_of(record).data() == std::string(kCrashesDirectory) + "/" + std::string(name) ? std::optional(record) : std::nullopt;

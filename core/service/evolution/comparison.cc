@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "core/base/format.h"
+
 namespace service::inline lockstep_internal {
 
 namespace {
@@ -174,7 +176,7 @@ class SchemaComparison {
     if (before.table != after.table) return add("has changed its table from \"" + before.table + "\"", replace);
     if (before.is_unique != after.is_unique) add(after.is_unique ? "has become unique" : "is no longer unique", replace);
     if (before.since != after.since && std::min(before.since, after.since) <= stored_.version) {
-      add("has changed its since() from " + std::to_string(before.since) + " to " + std::to_string(after.since), replace);
+      add(base::format("has changed its since() from {} to {}", before.since, after.since), replace);
     }
     compare_types("key", before.key, after.key);
     compare_types(before.kind == TableKind::outbox ? "request" : "value", before.value, after.value);
@@ -206,8 +208,8 @@ class SchemaComparison {
       const std::string which_value = name + " in " + which;
       const auto known = before.find(name);
       if (known != before.end() && known->second.number != number) {
-        add("has changed " + which_value + " from " + std::to_string(known->second.number) + " to " + std::to_string(number) +
-                ", but the stored values keep their numbers",
+        add(base::format("has changed {} from {} to {}, but the stored values keep their numbers", which_value, known->second.number,
+                         number),
             "give it its old number, and give new values unused ones");
       } else if (compares_names_ && known == before.end() && removed.contains(number)) {
         add("has given " + which_value + " the number " + std::to_string(number) + ", which rows may still have for " + removed.at(number),
@@ -267,8 +269,8 @@ class SchemaComparison {
       }
       const auto moved = numbers.find(before.name);
       if (moved == numbers.end() || (fields.contains(moved->second) && fields.at(moved->second).name == before.name)) continue;
-      doubts.push_back({"the field " + before.name + " of " + shown_type(build_type) + " has moved from number " + std::to_string(number) +
-                            " to " + std::to_string(moved->second) + ", but its stored values have not",
+      doubts.push_back({base::format("the field {} of {} has moved from number {} to {}, but its stored values have not", before.name,
+                                     shown_type(build_type), number, moved->second),
                         "give it its old number"});
     }
   }
@@ -354,8 +356,7 @@ BreakingChange too_old(std::uint64_t version, std::uint32_t oldest_version) {
 std::vector<BreakingChange> breaking_changes(const StoredSchema& stored, const StoredSchema& build, SchemaAge age) {
   if (stored.service != build.service) return {{"the service " + stored.service + " has become " + build.service, "keep its name"}};
   if (stored.version > build.version) {
-    return {
-        {"the version has gone back from " + std::to_string(stored.version) + " to " + std::to_string(build.version), "run a later build"}};
+    return {{base::format("the version has gone back from {} to {}", stored.version, build.version), "run a later build"}};
   }
   if (std::max(stored.version, stored.oldest_version) < build.oldest_version) return {too_old(stored.version, build.oldest_version)};
 

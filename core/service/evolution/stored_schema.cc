@@ -1,11 +1,12 @@
 #include "core/service/evolution/stored_schema.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace service::inline lockstep_internal {
@@ -80,10 +81,9 @@ class SchemaLine {
   Integer number(std::string_view prefix, Integer fallback, int radix = 10) {
     const std::string digits = text(prefix);
     if (digits.empty()) return fallback;
-    Integer value = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, radix);
-    is_valid_ = is_valid_ && error == std::errc() && end == digits.data() + digits.size();
-    return value;
+    const std::optional<Integer> value = base::parse_number<Integer>(digits, radix);
+    is_valid_ = is_valid_ && value.has_value();
+    return value.value_or(fallback);
   }
 
  private:
@@ -247,9 +247,9 @@ base::Result<StoredSchema> parse_schema(std::string_view text) {
   OpenLines open;
   bool has_begun = false;
   bool has_ended = false;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view whole = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(whole.size() + 1, text.size()));
+  std::size_t number = 0;
+  for (const std::string_view whole : base::split(text, '\n')) {
+    ++number;
     const auto refuse = [&](const std::string& why) {
       return base::fail(base::Code::invalid, "line " + std::to_string(number) + " " + why + ": " + base::escaped(whole.substr(0, 100)));
     };

@@ -1,7 +1,8 @@
 #include "core/service/leader/divergence_search.h"
 
-#include <charconv>
+#include <optional>
 
+#include "core/base/number.h"
 #include "core/peer/sealed.h"
 
 namespace service::inline lockstep_internal {
@@ -9,8 +10,7 @@ namespace service::inline lockstep_internal {
 void serve_changes(const Machine& machine, rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> digits = peer::unseal(request, kPeerChangesPath);
   if (!digits) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
-  std::uint64_t after = 0;
-  std::from_chars(digits->data(), digits->data() + digits->size(), after);
+  const std::uint64_t after = base::leading_number<std::uint64_t>(*digits).value_or(0);
   call.respond(peer::seal(machine.recent_changes(base::LogIndex(after)), kPeerChangesPath));
 }
 

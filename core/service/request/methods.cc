@@ -1,8 +1,9 @@
 #include "core/service/request/methods.h"
 
-#include <charconv>
+#include <optional>
 #include <utility>
 
+#include "core/base/number.h"
 #include "core/base/release.h"
 #include "core/base/utf8.h"
 #include "core/service/canonical_any.h"
@@ -30,8 +31,8 @@ std::optional<rpc::Status> read_session(const rpc::CallContext& call, Command& c
   const std::optional<std::uint64_t> id = parse_session(*session);
   if (!id) return invalid_session(*session);
   command.session = *id;
-  const char* const end = sequence->data() + sequence->size();
-  if (std::from_chars(sequence->data(), end, command.number).ptr == end && command.number > 0) return std::nullopt;
+  command.number = base::parse_number<std::uint64_t>(*sequence).value_or(0);
+  if (command.number > 0) return std::nullopt;
   return failure(rpc::StatusCode::invalid_argument, "lockstep-sequence must be a decimal number from 1 to 2^64 - 1");
 }
 

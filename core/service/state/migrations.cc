@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/format.h"
 #include "core/service/state/deadlines.h"
 #include "lockstep/fill.h"
 
@@ -39,8 +40,7 @@ base::Result<std::optional<MigrationProgress>> progress_of(Machine& machine, con
 }
 
 std::string to_text(const lockstep::detail::MigrationCounts& counts) {
-  return std::to_string(counts.read) + " rows read, " + std::to_string(counts.written) + " written, " + std::to_string(counts.omitted) +
-         " omitted";
+  return base::format("{} rows read, {} written, {} omitted", counts.read, counts.written, counts.omitted);
 }
 
 base::Result<std::string> why_stopped(Machine& machine, const MigrationDefinition& migration) {

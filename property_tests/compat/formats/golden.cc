@@ -6,6 +6,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "core/base/text.h"
+
 namespace formats {
 
 namespace {
@@ -17,8 +19,6 @@ std::optional<std::string> read_whole(const std::string& path) {
   if (!file) return std::nullopt;
   return std::string(std::istreambuf_iterator<char>(file), {});
 }
-
-int nibble(char c) { return c <= '9' ? c - '0' : c - 'a' + 10; }
 
 }  // namespace
 
@@ -49,25 +49,17 @@ void check_golden(const std::string& name, std::string_view bytes) {
 }
 
 void Pieces::add(const std::string& name, std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  text_ += name + ":" + (bytes.empty() ? "" : " ");
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    text_ += kDigits[byte >> 4U];
-    text_ += kDigits[byte & 15U];
-  }
-  text_ += "\n";
+  text_ += name + ":" + (bytes.empty() ? "" : " ") + base::to_hex(bytes) + "\n";
 }
 
 std::map<std::string, std::string> Pieces::read(std::string_view text) {
   std::map<std::string, std::string> out;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+  for (const std::string_view line : base::split(text, '\n')) {
     const std::size_t colon = line.find(':');
     if (line.starts_with('#') || colon == std::string_view::npos) continue;
-    std::string& bytes = out[std::string(line.substr(0, colon))];
-    for (std::size_t at = colon + 2; at + 1 < line.size(); at += 2) bytes.push_back(static_cast<char>(nibble(line[at]) * 16 + nibble(line[at + 1])));
+    const std::optional<std::string> bytes = base::from_hex(base::trimmed(line.substr(colon + 1)));
+    REQUIRE_MESSAGE(bytes.has_value(), "not hexadecimal: ", std::string(line));
+    out[std::string(line.substr(0, colon))] += *bytes;
   }
   return out;
 }
