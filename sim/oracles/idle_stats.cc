@@ -1,9 +1,11 @@
 #include "sim/oracles/idle_stats.h"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <string>
+
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -55,14 +57,11 @@ bool has(const std::string_view (&names)[N], std::string_view name) {
 
 MemberStats idle_stats(std::string_view page) {
   MemberStats out;
-  while (!page.empty()) {
-    const std::string_view line = page.substr(0, page.find('\n'));
-    page.remove_prefix(std::min(line.size() + 1, page.size()));
+  for (const std::string_view line : base::split_nonempty(page, '\n')) {
     const std::size_t space = line.rfind(' ');
-    if (line.empty() || line.front() == '#' || space == std::string_view::npos) continue;
+    if (line.front() == '#' || space == std::string_view::npos) continue;
     const std::string_view name = line.substr(0, std::min(space, line.find('{')));
-    double value = 0;
-    std::from_chars(line.data() + space + 1, line.data() + line.size(), value);
+    const double value = base::leading_number<double>(line.substr(space + 1)).value_or(0);
     if (has(kTrouble, name)) out.trouble.emplace(line.substr(0, space), value);
     if (has(kHeld, name)) out.held.emplace(line.substr(0, space), value);
     if (name == kStartedCalls || name == kHandledCalls) {

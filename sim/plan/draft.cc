@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
+#include <optional>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
 #include "sim/plan/swarm.h"
 
 namespace sim::inline lockstep_internal {
@@ -26,10 +27,8 @@ constexpr std::uint64_t kDisturbancesMax = 5;
 
 bool parse(std::string_view text, std::string_view word, Disturbance& out) {
   if (text.substr(0, word.size()) != word) return false;
-  std::int64_t count = 0;
-  const char* const end = text.data() + text.size();
-  const std::from_chars_result parsed = std::from_chars(text.data() + word.size(), end, count);
-  if (parsed.ec != std::errc() || parsed.ptr != end || count < 0 || count > kMillisecondsMax) return false;
+  const std::int64_t count = base::parse_number<std::int64_t>(text.substr(word.size())).value_or(-1);
+  if (count < 0 || count > kMillisecondsMax) return false;
   out.lasting = milliseconds(count);
   out.is_kill = word == kKill;
   return true;

@@ -5,6 +5,9 @@
 
 #include "core/base/assert.h"
 #include "core/base/codec.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -14,11 +17,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr int kFormat = 1;
 
-std::string hex16(std::uint64_t value) {
-  std::string out(16, '0');
-  for (std::size_t i = 16; i-- > 0; value >>= 4) out[i] = "0123456789abcdef"[value & 0xf];
-  return out;
-}
+std::string hex16(std::uint64_t value) { return base::format("{:016x}", value); }
 
 // Reads members of untrusted JSON; the first thing that is not as it should be is kept as the error.
 class Reader {
@@ -109,14 +108,10 @@ class Reader {
     return out;
   }
   std::uint64_t hex(std::string_view digits) {
-    std::uint64_t value = 0;
     if (digits.empty() || digits.size() > 16) fail("a hexadecimal number is too long or empty");
-    for (const char c : digits) {
-      const std::size_t digit = std::string_view("0123456789abcdef").find(c);
-      if (digit == std::string_view::npos) fail("a hexadecimal number contains an invalid character");
-      value = value << 4U | (digit & 0xfU);
-    }
-    return value;
+    const std::optional<std::uint64_t> value = base::parse_number<std::uint64_t>(digits, 16);
+    if (!value || digits != base::lower(digits)) fail("a hexadecimal number contains an invalid character");
+    return value.value_or(0);
   }
   template <typename Kind>
   Kind kind(const std::string& name, int count) {

@@ -1,6 +1,7 @@
 #include "sim/etcd/auth/auth_client.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/api/auth.pb.h"
@@ -9,10 +10,10 @@
 #include "core/api/maintenance.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
+#include "core/base/number.h"
 #include "core/node/parse.h"
 #include "sim/etcd/auth/signed_tokens.h"
 #include "sim/etcd/text/message_bytes.h"
-#include "sim/node/client/line_words.h"
 #include "sim/node/client/outcome.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -41,9 +42,9 @@ std::string range_end_in(const AuthLine& line, std::size_t place) {
 }
 
 std::int64_t number_in(const AuthLine& line, std::size_t place) {
-  std::int64_t number = 0;
-  ASSERT(parse_decimal(line.words[place], number));
-  return number;
+  const std::optional<std::int64_t> number = base::parse_number<std::int64_t>(line.words[place]);
+  ASSERT(number.has_value());
+  return *number;
 }
 
 authpb::Permission::Type type_of(const std::string& word) {
@@ -173,8 +174,7 @@ bool is_change(AuthVerb verb) { return verb >= AuthVerb::enable && verb != AuthV
 bool reads_stale(const KvOperation& operation) {
   if (operation.kind != OperationKind::txn) return operation.is_serializable || operation.kind != OperationKind::get;
   const auto is_stale = [](const KvOperation& one) { return one.kind == OperationKind::get && one.is_serializable; };
-  return std::all_of(operation.success.begin(), operation.success.end(), is_stale) &&
-         std::all_of(operation.failure.begin(), operation.failure.end(), is_stale);
+  return std::ranges::all_of(operation.success, is_stale) && std::ranges::all_of(operation.failure, is_stale);
 }
 
 // Whether a retry would get the same response if nothing changes. Only a lagging member fails to recognise root.

@@ -24,11 +24,7 @@
 
 namespace sim::etcd::inline lockstep_internal {
 
-struct ScheduledAuthLine {
-  std::uint32_t number = 0;
-  base::Duration at{};
-  AuthLine line;
-};
+using ScheduledAuthLine = Scheduled<AuthLine>;
 
 // The oracles that check the responses to these clients.
 struct AuthOracles {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "core/api/auth.pb.h"
@@ -9,6 +10,8 @@
 #include "core/api/lease.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
 #include "core/etcd/auth/passwords.h"
 #include "core/node/parse.h"
 #include "core/replica/command.h"
@@ -50,8 +53,7 @@ constexpr std::array kOfUsers = {
 };
 
 ModelNo meaning_for_users(const rpc::Status& status) {
-  const auto* const known =
-      std::find_if(kOfUsers.begin(), kOfUsers.end(), [&](ErrorId id) { return ::etcd::wire_error(id).text == status.message; });
+  const auto* const known = std::ranges::find_if(kOfUsers, [&](ErrorId id) { return ::etcd::wire_error(id).text == status.message; });
   return known == kOfUsers.end() ? ModelNo() : ModelNo(*known);
 }
 
@@ -91,8 +93,8 @@ std::string reason_text(ModelNo no) { return no ? std::string(::etcd::wire_error
 
 void AuthOracle::report_violation(const AuthQuery& question, const std::string& what) {
   findings_.safety(kName,
-                   "client " + std::to_string(question.by.client) + ", line " + std::to_string(question.by.number) + " (" + question.words +
-                       "), sent as " + (question.user.empty() ? "no user" : question.user) + ": " + what,
+                   base::format("client {}, line {} ({}), sent as {}: {}", question.by.client, question.by.number, question.words,
+                                question.user.empty() ? "no user" : question.user, what),
                    Subject{question.timeline_name, {}, {}, {}});
 }
 
@@ -257,14 +259,14 @@ bool AuthOracle::was_known(const AuthQuery& question, const Author& author) cons
   if (question.token->claims) return author.credential == question.token->claims->credential && !is_surely_void(question);
   const auto& states = log_.users().states();
   const auto since =
-      std::find_if(states.begin(), states.end(), [&](const auto& one) { return one.second.revision() == author.credential.auth_revision; });
+      std::ranges::find_if(states, [&](const auto& one) { return one.second.revision() == author.credential.auth_revision; });
   if (since == states.end()) return false;
   return log_.users().is_good(question.user, question.token->login, std::max(since->first, question.token->login));
 }
 
 bool AuthOracle::is_in_log(const AuthQuery& question, ModelNo no) const {
   const auto known = commands_.find(command_match_key(*question.request.command, question.request.bytes));
-  return known != commands_.end() && std::any_of(known->second.begin(), known->second.end(), [&](const Committed& one) {
+  return known != commands_.end() && std::ranges::any_of(known->second, [&](const Committed& one) {
            return one.index > question.committed && one.no == no && was_known(question, one.author);
          });
 }
@@ -403,9 +405,9 @@ std::optional<HeldToken> AuthOracle::on_login(const AuthQuery& question, std::st
     report_violation(question, "the login returned no token");
     return std::nullopt;
   }
-  const base::LogIndex index(std::strtoull(response.token().c_str() + dot + 1, nullptr, 10));
+  const base::LogIndex index(base::leading_number<std::uint64_t>(response.token().substr(dot + 1)).value_or(0));
   const auto& logins = commands_[request.name()];
-  const auto login = std::find_if(logins.begin(), logins.end(), [&](const Committed& one) { return one.index == index; });
+  const auto login = std::ranges::find_if(logins, [&](const Committed& one) { return one.index == index; });
   if (login == logins.end() || login->no || index <= question.committed) {
     report_violation(question,
                      "the login returned a token for log index " + std::to_string(index.value()) + ", but that entry is not this login");
@@ -424,8 +426,7 @@ bool AuthOracle::is_right_password(const std::string& password, const std::strin
 std::string AuthOracle::password_of(const std::string& user, const std::vector<std::string>& candidates) {
   const auto known = newest().users().find(user);
   if (known == newest().users().end()) return {};
-  const auto right = std::find_if(candidates.begin(), candidates.end(),
-                                  [&](const std::string& one) { return is_right_password(one, known->second.hash); });
+  const auto right = std::ranges::find_if(candidates, [&](const std::string& one) { return is_right_password(one, known->second.hash); });
   return right == candidates.end() ? std::string() : *right;
 }
 

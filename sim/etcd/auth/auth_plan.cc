@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/node/client/line_words.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -63,9 +65,9 @@ bool has_number(AuthVerb verb) {
 }
 
 bool are_right(const AuthLine& line) {
-  std::int64_t number = 0;
-  if (has_number(line.verb) && (!parse_decimal(line.words[0], number) || number <= 0)) return false;
-  if (line.verb == AuthVerb::lease_grant) return parse_decimal(line.words[1], number) && number > 0;
+  const auto is_positive = [](std::string_view word) { return base::parse_number<std::int64_t>(word).value_or(0) > 0; };
+  if (has_number(line.verb) && !is_positive(line.words[0])) return false;
+  if (line.verb == AuthVerb::lease_grant) return is_positive(line.words[1]);
   if (line.verb == AuthVerb::lease_look) return line.words.size() == 1 || line.words[1] == "keys";
   if (line.verb == AuthVerb::permit) return line.words[1] == "read" || line.words[1] == "write" || line.words[1] == "both";
   return true;
@@ -79,14 +81,14 @@ std::string to_text(const AuthLine& line) {
   if (line.known_by == KnownBy::certificate) out += kByCertificate;
   out += line.user;
   if (line.verb == AuthVerb::kv) return out + " " + to_text(line.operation);
-  const auto* const word = std::find_if(kVerbs.begin(), kVerbs.end(), [&](const VerbWord& one) { return one.verb == line.verb; });
+  const auto* const word = std::ranges::find_if(kVerbs, [&](const VerbWord& one) { return one.verb == line.verb; });
   out += " " + std::string(word->word);
   for (const std::string& one : line.words) out += " " + one;
   return out;
 }
 
 base::Result<std::optional<AuthLine>> parse_auth_line(std::string_view text) {
-  const std::vector<std::string_view> words = split_words(text);
+  const std::vector<std::string_view> words = base::split_nonempty(text, ' ');
   if (words.empty() || words[0] != kAs) return std::nullopt;
   const auto wrong = [&] { return base::fail(base::Code::invalid, "invalid `as USER ...` line: `" + std::string(text) + "`"); };
   if (words.size() < 3) return wrong();
@@ -98,7 +100,7 @@ base::Result<std::optional<AuthLine>> parse_auth_line(std::string_view text) {
     line.known_by = KnownBy::password;
     line.user = words[1];
   }
-  const auto* const verb = std::find_if(kVerbs.begin(), kVerbs.end(), [&](const VerbWord& one) { return one.word == words[2]; });
+  const auto* const verb = std::ranges::find_if(kVerbs, [&](const VerbWord& one) { return one.word == words[2]; });
   if (verb == kVerbs.end()) {
     base::Result<KvOperation> operation = parse_operation(text.substr(static_cast<std::size_t>(words[2].data() - text.data())));
     if (!operation) return base::fail(operation.error());
@@ -129,11 +131,7 @@ std::string key(std::uint64_t number) { return "p" + std::to_string(number); }
 
 // A braced list evaluates its draws from left to right. Operands and arguments have no fixed order, so compilers would draw different
 // plans.
-std::string phrase(std::initializer_list<std::string> words) {
-  std::string out;
-  for (const std::string& word : words) out += (out.empty() ? "" : " ") + word;
-  return out;
-}
+std::string phrase(std::initializer_list<std::string> words) { return base::joined(words, " "); }
 
 class UserDrawer {
  public:

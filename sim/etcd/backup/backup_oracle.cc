@@ -7,6 +7,7 @@
 #include "core/api/auth_types.pb.h"
 #include "core/api/lease_record.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/base/format.h"
 #include "core/base/text.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/etcd/restore/revision_key.h"
@@ -107,8 +108,7 @@ std::string BackupOracle::difference(std::string bytes, std::int64_t floor) {
 std::string BackupOracle::difference_in_rows(const BackupFile& file, base::LogIndex applied, std::int64_t floor) const {
   const ModelPosition position = *answers_.position(applied);
   if (position.revision < floor) {
-    return "it ends at revision " + std::to_string(position.revision) + ", but revision " + std::to_string(floor) +
-           " was visible before the backup was requested";
+    return base::format("it ends at revision {}, but revision {} was visible before the backup was requested", position.revision, floor);
   }
   const base::Result<Texts> meta = records_of(file, "meta");
   if (!meta) return meta.error().detail;
@@ -150,16 +150,14 @@ std::string BackupOracle::difference_in_hash(const BackupFile& file, base::LogIn
   if (!hash) return "hashing its keys failed: " + hash.error().detail;
   const std::uint32_t expected = hash_kv(model, position.revision, position.compacted);
   if (hash->revision != position.revision || hash->compacted != position.compacted || hash->hash != expected) {
-    return "the hash of its keys is " + std::to_string(hash->hash) + " at revision " + std::to_string(hash->revision) + ", compacted at " +
-           std::to_string(hash->compacted) + ", instead of " + std::to_string(expected) + " at " + std::to_string(position.revision) +
-           ", compacted at " + std::to_string(position.compacted);
+    return base::format("the hash of its keys is {} at revision {}, compacted at {}, instead of {} at {}, compacted at {}", hash->hash,
+                        hash->revision, hash->compacted, expected, position.revision, position.compacted);
   }
   const base::Result<::etcd::FileStatus> status = ::etcd::status_of(file);
   if (!status) return "reading its status failed: " + status.error().detail;
   const std::string all(1, '\0');
   const auto keys = static_cast<std::uint64_t>(model.range(all, all, position.revision, 0).count);
-  return status->key_count == keys ? std::string()
-                                   : "its status counts " + std::to_string(status->key_count) + " keys instead of " + std::to_string(keys);
+  return status->key_count == keys ? std::string() : base::format("its status counts {} keys instead of {}", status->key_count, keys);
 }
 
 std::string BackupOracle::difference_in_users(const BackupFile& file, base::LogIndex applied) const {

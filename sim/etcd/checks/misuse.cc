@@ -15,7 +15,6 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/exemptions.h"
 #include "sim/node/client/http_response.h"
-#include "sim/node/client/line_words.h"
 #include "sim/node/client/outcome.h"
 #include "sim/node/client/server_choice.h"
 
@@ -174,7 +173,7 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
 };
 
 base::Result<bool> MisuseClients::take(const Operation& line) {
-  const std::vector<std::string_view> words = split_words(line.what);
+  const std::vector<std::string_view> words = base::split_nonempty(line.what, ' ');
   if (words.empty() || words[0] != kMisuseWord) return false;
   const auto found = words.size() == 2 ? std::ranges::find(misuses(), words[1], &Misuse::name) : misuses().end();
   if (found == misuses().end())

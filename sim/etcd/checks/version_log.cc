@@ -1,16 +1,16 @@
 #include "sim/etcd/checks/version_log.h"
 
+#include <optional>
+
 #include "core/api/membership.pb.h"
+#include "core/base/number.h"
 #include "core/node/parse.h"
-#include "sim/node/client/line_words.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
 std::optional<int> minor_of(const std::string& version) {
-  int minor = 0;
-  const bool is_one = version.size() > 4 && version.starts_with("3.") && version.ends_with(".0") &&
-                      parse_decimal(std::string_view(version).substr(2, version.size() - 4), minor);
-  return is_one ? std::optional(minor) : std::nullopt;
+  if (version.size() <= 4 || !version.starts_with("3.") || !version.ends_with(".0")) return std::nullopt;
+  return base::parse_number<int>(std::string_view(version).substr(2, version.size() - 4));
 }
 
 std::optional<DowngradeNo> refusal_of(const VersionState& state, int target) {

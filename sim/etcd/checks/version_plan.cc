@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/node/client/client_kind.h"
-#include "sim/node/client/line_words.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -25,13 +27,14 @@ std::string to_text(const VersionLine& line) {
 }
 
 base::Result<std::optional<VersionLine>> parse_version_line(const std::string& text) {
-  const std::vector<std::string_view> words = split_words(text);
+  const std::vector<std::string_view> words = base::split_nonempty(text, ' ');
   if (words.empty() || words[0] != kVersionWord) return std::optional<VersionLine>();
   VersionLine line;
   const auto verb = std::find(kVersionVerbs.begin(), kVersionVerbs.end(), words.size() > 1 ? words[1] : std::string_view());
   if (verb != kVersionVerbs.end()) {
     line.verb = static_cast<VersionVerb>(verb - kVersionVerbs.begin());
-    const bool has_number = words.size() == 3 && parse_decimal(words[2], line.minor) && line.minor >= 0;
+    if (words.size() == 3) line.minor = base::parse_number<int>(words[2]).value_or(-1);
+    const bool has_number = words.size() == 3 && line.minor >= 0;
     if (names_a_version(line.verb) ? has_number : words.size() == 2) return std::optional(line);
   }
   return base::fail(base::Code::invalid,

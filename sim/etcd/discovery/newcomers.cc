@@ -3,16 +3,18 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/etcd/config.h"
 #include "core/node/discovery/register_client.h"
 #include "core/node/ids.h"
 #include "sim/etcd/kv.h"
 #include "sim/etcd/requests.h"
-#include "sim/node/client/line_words.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -126,10 +128,12 @@ void draw_newcomers(Draft& draft) {
 }  // namespace
 
 std::optional<JoinJob> parse_join(const std::string& text) {
-  const std::vector<std::string_view> words = split_words(text);
-  JoinJob job;
-  const bool is_one = words.size() == 3 && words[0] == kJoinWord && parse_decimal(words[1], job.token) && parse_decimal(words[2], job.size);
-  return is_one && job.size > 0 ? std::optional(job) : std::nullopt;
+  const std::vector<std::string_view> words = base::split_nonempty(text, ' ');
+  if (words.size() != 3 || words[0] != kJoinWord) return std::nullopt;
+  const auto token = base::parse_number<std::uint32_t>(words[1]);
+  const auto size = base::parse_number<std::size_t>(words[2]);
+  if (!token || !size || *size == 0) return std::nullopt;
+  return JoinJob{*token, *size};
 }
 
 std::string FoundClusters::on_found(const JoinJob& job, const std::string& name, const std::vector<node::InitialMember>& members) {
@@ -140,7 +144,7 @@ std::string FoundClusters::on_found(const JoinJob& job, const std::string& name,
   Cluster& cluster = clusters_[job.token];
   if (texts.size() != job.size) return "discovery returned a cluster of the wrong size";
   const auto is_self = [&name](const node::InitialMember& one) { return one.name == name; };
-  if (std::none_of(members.begin(), members.end(), is_self)) return "discovery returned a cluster that lacks the new member";
+  if (std::ranges::none_of(members, is_self)) return "discovery returned a cluster that lacks the new member";
   if (cluster.members.empty()) cluster.members = texts;
   if (cluster.members != texts) return "two members of one cluster discovered different member lists";
   for (const node::InitialMember& one : members) {
@@ -152,8 +156,7 @@ std::string FoundClusters::on_found(const JoinJob& job, const std::string& name,
 std::string FoundClusters::on_turned_away(const JoinJob& job, const std::string& name) {
   Cluster& cluster = clusters_[job.token];
   cluster.turned_away.insert(name);
-  const bool is_member = std::any_of(cluster.members.begin(), cluster.members.end(),
-                                     [&name](const std::string& text) { return text.starts_with(name + "="); });
+  const bool is_member = std::ranges::any_of(cluster.members, [&name](const std::string& text) { return text.starts_with(name + "="); });
   return is_member ? "discovery rejected a member that belongs to the cluster" : "";
 }
 

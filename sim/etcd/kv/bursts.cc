@@ -1,12 +1,15 @@
 #include "sim/etcd/kv/bursts.h"
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "io/random.h"
-#include "sim/node/client/line_words.h"
 #include "sim/node/client/stock_network.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -35,23 +38,24 @@ KvOperation read_only_txn(const BurstLine& line, std::uint32_t request) {
 }  // namespace
 
 std::string to_text(const BurstLine& line) {
-  return std::string(kBurstWord) + " " + std::to_string(line.requests) + " " + std::to_string(line.reads) + " " +
-         std::to_string(line.key_bytes) + (line.is_stale ? " stale" : "");
+  return base::format("{} {} {} {}{}", kBurstWord, line.requests, line.reads, line.key_bytes, line.is_stale ? " stale" : "");
 }
 
 base::Result<std::optional<BurstLine>> parse_burst_line(const Operation& line) {
-  const std::vector<std::string_view> words = split_words(line.what);
+  const std::vector<std::string_view> words = base::split_nonempty(line.what, ' ');
   if (words.empty() || words[0] != kBurstWord) return std::optional<BurstLine>();
-  BurstLine out{line.number, line.at, 0, 0, 0, words.back() == "stale"};
-  const bool is_read = words.size() == (out.is_stale ? 5 : 4) && parse_decimal(words[1], out.requests) &&
-                       parse_decimal(words[2], out.reads) && parse_decimal(words[3], out.key_bytes);
-  const bool is_fit = out.requests <= kBurstRequestsMax && out.reads <= kBurstReadsMax && out.key_bytes <= kBurstKeyBytesMax;
-  if (!is_read || !is_fit) {
+  const bool is_stale = words.back() == "stale";
+  const bool has_all_words = words.size() == (is_stale ? 5 : 4);
+  const auto number = [&](std::size_t place) { return has_all_words ? base::parse_number<std::uint32_t>(words[place]) : std::nullopt; };
+  const std::optional<std::uint32_t> requests = number(1);
+  const std::optional<std::uint32_t> reads = number(2);
+  const std::optional<std::uint32_t> key_bytes = number(3);
+  if (!requests || !reads || !key_bytes || *requests > kBurstRequestsMax || *reads > kBurstReadsMax || *key_bytes > kBurstKeyBytesMax) {
     return base::fail(
         base::Code::invalid,
         "`" + line.what + "` is invalid: expected `together REQUESTS READS BYTES [stale]`, with at most 1000, 128 and 1000 respectively");
   }
-  return std::optional<BurstLine>(out);
+  return BurstLine{line.number, line.at, *requests, *reads, *key_bytes, is_stale};
 }
 
 void draw_bursts(io::sim::Decisions& decisions, Plan& plan) {

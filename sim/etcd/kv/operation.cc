@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
+
+#include "core/base/number.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -82,9 +83,9 @@ class Words {
   std::string_view left_;
 };
 
-bool parse_number(std::string_view text, std::int64_t& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size() && out >= 0;
+bool parse_non_negative(std::string_view text, std::int64_t& out) {
+  out = base::parse_number<std::int64_t>(text).value_or(-1);
+  return out >= 0;
 }
 
 std::string end_of(std::string_view word) { return std::string(word == "*" ? kOpenEnd : word); }
@@ -101,7 +102,7 @@ bool parse(Words& words, KvCompare& compare, int /*depth*/) {
   compare.relation = static_cast<CompareRelation>(relation);
   const std::string_view operand = words.take();
   if (operand == "seen") return true;
-  return compare.target != CompareTarget::value && parse_number(operand, compare.number);
+  return compare.target != CompareTarget::value && parse_non_negative(operand, compare.number);
 }
 
 bool parse(Words& words, KvOperation& operation, int depth);
@@ -122,19 +123,19 @@ bool parse_option(std::string_view word, KvOperation& operation) {
     operation.*flag.field = true;
     return true;
   }
-  if (word.substr(0, 5) == "back=") return parse_number(word.substr(5), operation.back);
-  if (word.substr(0, 5) == "edge=") return parse_number(word.substr(5), operation.edge);
-  if (word.substr(0, 6) == "limit=") return parse_number(word.substr(6), operation.limit);
+  if (word.substr(0, 5) == "back=") return parse_non_negative(word.substr(5), operation.back);
+  if (word.substr(0, 5) == "edge=") return parse_non_negative(word.substr(5), operation.edge);
+  if (word.substr(0, 6) == "limit=") return parse_non_negative(word.substr(6), operation.limit);
   const bool is_read = operation.kind == OperationKind::get || operation.kind == OperationKind::stream;
   for (std::size_t i = 0; i < kFilters.size(); ++i) {
-    if (word.starts_with(kFilters[i])) return is_read && parse_number(word.substr(kFilters[i].size()), operation.filters[i]);
+    if (word.starts_with(kFilters[i])) return is_read && parse_non_negative(word.substr(kFilters[i].size()), operation.filters[i]);
   }
   if (word.substr(0, 3) == "by=") {
     operation.sort_target = 1 + position(kTargets, word.substr(3));
     return is_read && operation.sort_target > 0 && operation.sort_target <= kSortTargets;
   }
   if (word.substr(0, 6) == "lease=") {
-    return operation.kind == OperationKind::put && parse_number(word.substr(6), operation.lease) && operation.lease > 0;
+    return operation.kind == OperationKind::put && parse_non_negative(word.substr(6), operation.lease) && operation.lease > 0;
   }
   return false;
 }
@@ -157,17 +158,17 @@ bool parse(Words& words, KvOperation& operation, int depth) {
   }
   std::int64_t number = 0;
   if (operation.kind == OperationKind::move) {
-    if (words.at_end_of_item() || !parse_number(words.take(), number) || number > UINT32_MAX) return false;
+    if (words.at_end_of_item() || !parse_non_negative(words.take(), number) || number > UINT32_MAX) return false;
     operation.member = static_cast<std::uint32_t>(number);
     return words.at_end_of_item();
   }
   if (operation.kind != OperationKind::hash) {
     if (words.at_end_of_item()) return false;
     if (operation.kind != OperationKind::compact) operation.key = words.take();
-    else if (!parse_number(words.take(), operation.back)) return false;
+    else if (!parse_non_negative(words.take(), operation.back)) return false;
   }
   if (operation.kind == OperationKind::put) {
-    if (!parse_number(words.take(), number)) return false;
+    if (!parse_non_negative(words.take(), number)) return false;
     operation.value_bytes = static_cast<std::uint64_t>(number);
   }
   const bool may_range = operation.kind == OperationKind::get || operation.kind == OperationKind::stream || operation.kind == OperationKind::erase;

@@ -1,7 +1,6 @@
 #include "sim/etcd/lease/lease_clients.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "sim/etcd/kv/kv_clients.h"
 #include "sim/node/client/stock_network.h"
@@ -43,29 +42,15 @@ LeaseRules lease_rules(const Plan& plan, const ::etcd::ServerConfig& config) {
 }  // namespace
 
 LeaseClients::LeaseClients(const Plan& plan, const ::etcd::ServerConfig& config, KvOracle& answers, Findings& findings)
-    : plan_(plan), answers_(answers), oracle_(answers, lease_rules(plan, config), findings), lines_(plan.clients) {}
-
-base::Result<bool> LeaseClients::take(const Operation& line) {
-  base::Result<std::optional<LeaseLine>> parsed = parse_lease_line(line.what);
-  if (!parsed) return base::fail(parsed.error());
-  if (!*parsed) return false;
-  lines_.add(line.client, {line.number, line.at, std::move(**parsed)});
-  return true;
-}
+    : ParsingClientKind(plan, parse_scheduled<LeaseLine, parse_lease_line>),
+      plan_(plan),
+      answers_(answers),
+      oracle_(answers, lease_rules(plan, config), findings) {}
 
 std::unique_ptr<io::sim::Program> LeaseClients::start(io::sim::Node& node, ClientSetting setting) {
-  LesseeOptions options;
-  options.client = setting.client;
-  options.servers = std::move(setting.servers);
-  options.listener = setting.listener;
-  options.faults_until = plan_.faults_until;
-  options.patience = setting.request_timeout;
-  options.library = setting.library;
-  options.machines = setting.machines;
-  options.broken = std::move(setting.broken);
   const std::uint32_t client = setting.client;
-  return std::make_unique<StockProgram<Lessee>>(node, setting.library, std::move(options), lines_.of(client), book_, answers_, oracle_,
-                                                lines_.is_finished(client));
+  return std::make_unique<StockProgram<Lessee>>(node, setting.library, LesseeOptions{setting, plan_.faults_until}, lines_.of(client), book_,
+                                                answers_, oracle_, lines_.is_finished(client));
 }
 
 std::optional<SystemUnderTest::Waiting> LeaseClients::unanswered() const {

@@ -9,14 +9,12 @@
 
 namespace sim::etcd::inline lockstep_internal {
 
-class LeaseClients final : public ClientKind {
+class LeaseClients final : public ParsingClientKind<ScheduledLeaseLine> {
  public:
   // `config` holds the settings that all members share. All other references must outlive this object.
   LeaseClients(const Plan& plan, const ::etcd::ServerConfig& config, KvOracle& answers, Findings& findings);
 
   void use(Machines& machines) override { oracle_.use(machines); }
-  base::Result<bool> take(const Operation& line) override;
-  bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& entry, base::Duration now) override { oracle_.on_committed(entry, now); }
   void at_end(base::Duration now) override { oracle_.at_end(now); }
@@ -30,7 +28,6 @@ class LeaseClients final : public ClientKind {
   KvOracle& answers_;
   LeaseOracle oracle_;
   LeaseBook book_;
-  ClientLines<ScheduledLeaseLine> lines_;
 };
 
 }  // namespace sim::etcd

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/node/client/line_words.h"
 #include "sim/oracles/hindrances.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -31,15 +33,22 @@ std::int64_t milliseconds_of(base::Duration time) { return time / std::chrono::m
 
 bool parse_name(std::string_view word, OperationName& name) {
   const std::size_t dot = word.find('.');
-  return dot != word.npos && parse_decimal(word.substr(0, dot), name.client) && parse_decimal(word.substr(dot + 1), name.number);
+  if (dot == word.npos) return false;
+  const std::optional<std::uint32_t> client = base::parse_number<std::uint32_t>(word.substr(0, dot));
+  const std::optional<std::uint32_t> number = base::parse_number<std::uint32_t>(word.substr(dot + 1));
+  if (client && number) name = {*client, *number};
+  return client && number;
 }
 
 // Leases that outlive any run are as good as longer ones.
-bool parse_ttl(std::string_view word, std::int64_t& ttl) { return parse_decimal(word, ttl) && ttl <= kTtlAskedMax && ttl >= -kTtlAskedMax; }
+bool parse_ttl(std::string_view word, std::int64_t& ttl) {
+  const std::optional<std::int64_t> seconds = base::parse_number<std::int64_t>(word);
+  ttl = seconds.value_or(0);
+  return seconds && ttl <= kTtlAskedMax && ttl >= -kTtlAskedMax;
+}
 
 bool parse_lasting(std::string_view word, base::Duration& lasting) {
-  std::int64_t milliseconds = 0;
-  if (!parse_decimal(word, milliseconds)) return false;
+  const std::int64_t milliseconds = base::parse_number<std::int64_t>(word).value_or(-1);
   lasting = std::chrono::milliseconds(milliseconds);
   return milliseconds >= 0 && milliseconds <= kLeaseMillisecondsMax;
 }
@@ -82,10 +91,13 @@ bool parse_lease_rest(const std::vector<std::string_view>& words, LeaseLine& lin
       return count > 0 && parse_name(words[0], line.lease) &&
              std::all_of(words.begin() + 1, words.end(), [&](std::string_view word) { return parse_keep_option(word, line); });
     case LeaseLineKind::look: return count > 0 && parse_name(words[0], line.lease) && parse_flag(words, 1, kKeysWord, line.keys);
-    case LeaseLineKind::put:
-      if (count != 3 || !parse_decimal(words[1], line.value_bytes) || !parse_name(words[2], line.lease)) return false;
+    case LeaseLineKind::put: {
+      const std::optional<std::uint64_t> value_bytes = count == 3 ? base::parse_number<std::uint64_t>(words[1]) : std::nullopt;
+      if (!value_bytes || !parse_name(words[2], line.lease)) return false;
       line.key = words[0];
+      line.value_bytes = *value_bytes;
       return true;
+    }
     case LeaseLineKind::lock:
       if (count < 3 || !parse_ttl(words[1], line.ttl) || !parse_lasting(words[2], line.lasting)) return false;
       line.key = words[0];
@@ -93,7 +105,9 @@ bool parse_lease_rest(const std::vector<std::string_view>& words, LeaseLine& lin
     case LeaseLineKind::grant:
       if (count == 0 || !parse_ttl(words[0], line.ttl)) return false;
       if (count == 1) return true;
-      return count == 2 && words[1].substr(0, 3) == "id=" && parse_decimal(words[1].substr(3), line.id) && line.id != 0;
+      if (count != 2 || !words[1].starts_with("id=")) return false;
+      line.id = base::parse_number<std::int64_t>(words[1].substr(3)).value_or(0);
+      return line.id != 0;
   }
   ASSERT(false && "a kind outside the enumeration");
   return false;
@@ -502,7 +516,7 @@ std::string to_text(const LeaseLine& line) {
 }
 
 base::Result<std::optional<LeaseLine>> parse_lease_line(std::string_view text) {
-  std::vector<std::string_view> words = split_words(text);
+  std::vector<std::string_view> words = base::split_nonempty(text, ' ');
   if (words.empty() || words[0] != kLeaseWord) return std::optional<LeaseLine>();
   const auto kind = std::find(kLeaseKinds.begin(), kLeaseKinds.end(), words.size() > 1 ? words[1] : std::string_view());
   LeaseLine line;

@@ -7,10 +7,10 @@
 #include <set>
 #include <string>
 
+#include "core/base/text.h"
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
 #include "sim/etcd/scenario/single.h"
-#include "sim/node/client/line_words.h"
 #include "sim/tenant.h"
 
 namespace sim::etcd {
@@ -80,7 +80,7 @@ TEST_CASE("most seeds have clients that use leases, behind all others, in all wa
         REQUIRE_MESSAGE((line->has_value() || !has_lessee), "clients that use leases come last");
         has_lessee = line->has_value();
         if (!has_lessee) continue;
-        for (const std::string_view word : split_words(operation.what)) words.emplace(word.substr(0, word.find('=')));
+        for (const std::string_view word : base::split_nonempty(operation.what, ' ')) words.emplace(word.substr(0, word.find('=')));
       }
       if (!has_lessee) continue;
       ++used;

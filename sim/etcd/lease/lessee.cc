@@ -33,7 +33,7 @@ base::Duration usual_interval(const GrantedLease& lease) { return base::Duration
 Lessee::Lessee(const io::World& world, LesseeOptions options, const std::vector<ScheduledLeaseLine>& lines, LeaseBook& book, KvOracle& answers,
                LeaseOracle& oracle, bool& is_finished)
     : world_(world), options_(std::move(options)), book_(book), answers_(answers), oracle_(oracle), is_finished_(is_finished),
-      caller_(world, servers_of(options_, "lessee-server", "lessee-next-server"), options_.patience, {options_.machines, options_.client}),
+      caller_(world, servers_of(options_, "lessee-server", "lessee-next-server"), options_.request_timeout, options_.waits()),
       renewer_(world, options_.client, options_.library, servers_of(options_, "renewer-server", "renewer-next-server"), oracle, *this,
                options_.machines) {
   std::vector<ScheduledLeaseLine> sorted = lines;

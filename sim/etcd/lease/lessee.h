@@ -21,24 +21,14 @@
 #include "sim/etcd/lease/lock_attempt.h"
 #include "sim/etcd/lease/renewer.h"
 #include "sim/node/client/caller.h"
+#include "sim/node/client/client_kind.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
-struct ScheduledLeaseLine {
-  std::uint32_t number = 0;
-  base::Duration at{};
-  LeaseLine line;
-};
+using ScheduledLeaseLine = Scheduled<LeaseLine>;
 
-struct LesseeOptions {
-  std::uint32_t client = 0;
-  std::vector<io::Address> servers;
-  OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
+struct LesseeOptions : ClientSetting {
   base::Duration faults_until{};
-  base::Duration patience = std::chrono::seconds(8);
-  std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
-  Library library = Library::own;
-  Machines* machines = nullptr;  // may be null
 };
 
 // What each line was granted, as clients tell each other; nothing: it has not been answered yet. What failed is not there.

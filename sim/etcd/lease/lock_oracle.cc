@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/format.h"
 #include "sim/exemptions.h"
 #include "sim/report/words.h"
 
@@ -19,9 +20,8 @@ void LockOracle::on_held(const std::string& lock, const OperationName& owner, ba
   held->second = {owner, now, until};
   if (before.until <= now || (ended_.count(before.owner) > 0 && findings_.exempt(Exemption::lock_of_revoked_lease))) return;
   findings_.safety(kName,
-                   "client " + std::to_string(owner.client) + " acquired the lock " + lock + " while client " +
-                       std::to_string(before.owner.client) + " held it: since " + seconds_text(before.since) +
-                       ", with a lease that is valid until " + seconds_text(before.until),
+                   base::format("client {} acquired the lock {} while client {} held it: since {}, with a lease that is valid until {}",
+                                owner.client, lock, before.owner.client, seconds_text(before.since), seconds_text(before.until)),
                    Subject{owner, {}, {}, before.owner});
 }
 
@@ -35,10 +35,9 @@ void LockOracle::on_extended(const std::string& lock, const OperationName& owner
     last.until = std::max(last.until, until);
   } else if (asked > last.since) {
     findings_.safety(kName,
-                     "client " + std::to_string(owner.client) +
-                         " received confirmation that its lease is alive and that it holds the lock " + lock +
-                         ", but it sent that request at " + seconds_text(asked) + " and client " + std::to_string(last.owner.client) +
-                         " had acquired the lock at " + seconds_text(last.since),
+                     base::format("client {} received confirmation that its lease is alive and that it holds the lock {}, "
+                                  "but it sent that request at {} and client {} had acquired the lock at {}",
+                                  owner.client, lock, seconds_text(asked), last.owner.client, seconds_text(last.since)),
                      Subject{owner, {}, {}, last.owner});
   }
 }
@@ -49,8 +48,7 @@ void LockOracle::on_left(const std::string& lock, const OperationName& owner) {
 }
 
 void LockOracle::accuse(const OperationName& owner, const std::string& what) {
-  findings_.safety(kName, "client " + std::to_string(owner.client) + ", line " + std::to_string(owner.number) + ": " + what,
-                   Subject{owner, {}, {}, {}});
+  findings_.safety(kName, base::format("client {}, line {}: {}", owner.client, owner.number, what), Subject{owner, {}, {}, {}});
 }
 
 }  // namespace sim::etcd

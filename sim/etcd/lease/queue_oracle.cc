@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/format.h"
 #include "core/base/text.h"
 #include "sim/exemptions.h"
 
@@ -178,7 +179,7 @@ void QueueOracle::on_not_leader(const Question& question, const v3electionpb::Le
 }
 
 void QueueOracle::report_violation(const Question& question, const std::string& what) {
-  findings_.safety(kName, "client " + std::to_string(question.by.client) + ", line " + std::to_string(question.by.number) + ": " + what,
+  findings_.safety(kName, base::format("client {}, line {}: {}", question.by.client, question.by.number, what),
                    Subject{question.by, {}, {}});
 }
 

@@ -3,7 +3,7 @@
 #include <set>
 #include <vector>
 
-#include "sim/node/client/line_words.h"
+#include "core/base/text.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -50,7 +50,7 @@ std::string_view missing_family(std::string_view page) {
     at += kType.size();
     families.insert(page.substr(at, page.find(' ', at) - at));
   }
-  for (const std::string_view family : split_words(kEtcdFamilies)) {
+  for (const std::string_view family : base::split_nonempty(kEtcdFamilies, ' ')) {
     if (!families.contains(family)) return family;
   }
   return {};

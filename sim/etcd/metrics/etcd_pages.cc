@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/format.h"
 #include "core/node/version.h"
 #include "sim/etcd/metrics/etcd_families.h"
 #include "sim/node/metrics/metrics_plan.h"
@@ -103,8 +104,7 @@ std::string EtcdPages::fault_in_metrics(const MetricSamples& samples, base::LogI
   if (!made) return {};
   const std::int64_t revision = sample_of(samples, "etcd_debugging_mvcc_current_revision");
   if (revision != made->revision) {
-    return "the revision is " + std::to_string(revision) + ", but the log produces " + std::to_string(made->revision) + " at entry " +
-           base::to_text(applied);
+    return base::format("the revision is {}, but the log produces {} at entry {}", revision, made->revision, base::to_text(applied));
   }
   std::int64_t keys = 0;
   log_.model().for_each(std::string_view("\0", 1), std::string_view("\0", 1), made->revision, [&keys](const ModelKeyValue&) { ++keys; });
@@ -113,8 +113,8 @@ std::string EtcdPages::fault_in_metrics(const MetricSamples& samples, base::LogI
   }
   const std::int64_t compacted = sample_of(samples, "etcd_debugging_mvcc_compact_revision");
   if (compacted == made->compacted) return {};
-  return "the compacted revision is " + std::to_string(compacted) + ", but the log produces " + std::to_string(made->compacted) +
-         " at entry " + base::to_text(applied);
+  return base::format("the compacted revision is {}, but the log produces {} at entry {}", compacted, made->compacted,
+                      base::to_text(applied));
 }
 
 std::string_view EtcdPages::missing_family(std::string_view text) const { return etcd::missing_family(text); }

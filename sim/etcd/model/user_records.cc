@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/format.h"
+
 namespace sim::etcd::inline lockstep_internal {
 
 bool UserRecords::add(const authpb::User& user) {
@@ -15,8 +17,7 @@ void UserRecords::permit(const std::string& role, const authpb::Permission& perm
 
 std::string UserRecords::difference(const UserModel& log) const {
   if (is_enabled != log.is_enabled()) return "the auth-enabled flag differs from the log";
-  if (revision != log.revision())
-    return "the auth revision is " + std::to_string(revision) + " instead of " + std::to_string(log.revision());
+  if (revision != log.revision()) return base::format("the auth revision is {} instead of {}", revision, log.revision());
   if (users != log.users()) return "the users differ from those in the log";
   return roles == log.roles() ? std::string() : "the roles differ from those in the log";
 }

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "core/base/format.h"
+
 namespace sim::etcd::inline lockstep_internal {
 
 StoreGrowth EtcdSpace::growth_of(const base::Entry& entry) {
@@ -37,8 +39,8 @@ std::optional<SystemUnderTest::Waiting> EtcdSpace::uncompacted(const ::etcd::Aut
   if (own.mode == Mode::off) return std::nullopt;
   const std::int64_t due = own.mode == Mode::revision ? revision - own.revisions : revision;
   if (due < 1 || answers_.alarms().is_active(etcdserverpb::CORRUPT) || answers_.model().compacted() >= due) return std::nullopt;
-  return SystemUnderTest::Waiting{"auto-compaction should have reached revision " + std::to_string(due) + ", but has only reached " +
-                                  std::to_string(answers_.model().compacted())};
+  return SystemUnderTest::Waiting{
+      base::format("auto-compaction should have reached revision {}, but has only reached {}", due, answers_.model().compacted())};
 }
 
 }  // namespace sim::etcd

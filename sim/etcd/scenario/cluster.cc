@@ -5,24 +5,11 @@
 #include <string_view>
 
 #include "core/base/assert.h"
-#include "sim/etcd/auth/auth_plan.h"
-#include "sim/etcd/checks/misuse.h"
-#include "sim/etcd/kv/bursts.h"
 #include "sim/etcd/kv/workload.h"
-#include "sim/etcd/lease/lease_plan.h"
-#include "sim/etcd/metrics/etcd_pages.h"
-#include "sim/etcd/quota/quota_plan.h"
-#include "sim/etcd/scenario/focused.h"
+#include "sim/etcd/scenario/features.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/scenario/kv_workload.h"
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/etcd/spans/etcd_spans.h"
-#include "sim/etcd/watch/watch_plan.h"
-#include "sim/node/backup/backup_plan.h"
-#include "sim/node/checks/check_clients.h"
-#include "sim/node/checks/round.h"
-#include "sim/node/client/stock_library.h"
-#include "sim/node/client/unfinished.h"
 #include "sim/plan/swarm.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -64,19 +51,7 @@ class ClusterScenario final : public GroupScenario {
     plan.scenario = name();
     plan.seed = seed;
     draw_shape_(decisions, varied_kv_workload(decisions), plan);
-    draw_watchers(decisions, plan);
-    draw_lessees(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_unfinished(decisions, plan);
-    draw_users(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_backups(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_quota_clients(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_etcd_metrics(decisions, plan);
-    draw_bursts(decisions, plan);
-    draw_looks(decisions, plan);
-    draw_libraries(decisions, plan);
-    draw_round(decisions, plan);
-    draw_misuse(decisions, plan);
-    draw_etcd_spans(decisions, plan);
+    draw_features(decisions, FeatureSet::cluster, plan);
     return plan;
   }
 
@@ -144,7 +119,7 @@ class SteadyScenario final : public GroupScenario {
     constexpr std::uint32_t kNumber = 900'000;  // that no other operation has
     const base::Duration at = kSteadyUntil + kLastRequestsAfter;
     const auto is_later = [at](const Operation& one) { return one.client != 0 || one.at > at; };
-    plan.operations.insert(std::find_if(plan.operations.begin(), plan.operations.end(), is_later), {0, kNumber, at, "put k0 10"});
+    plan.operations.insert(std::ranges::find_if(plan.operations, is_later), {0, kNumber, at, "put k0 10"});
   }
 
   const std::string name_;

@@ -1,22 +1,10 @@
 #include "sim/etcd/scenario/membership.h"
 
-#include "sim/etcd/auth/auth_plan.h"
-#include "sim/etcd/checks/misuse.h"
-#include "sim/etcd/kv/bursts.h"
 #include "sim/etcd/kv/workload.h"
-#include "sim/etcd/lease/lease_plan.h"
-#include "sim/etcd/metrics/etcd_pages.h"
-#include "sim/etcd/quota/quota_plan.h"
-#include "sim/etcd/scenario/focused.h"
+#include "sim/etcd/scenario/features.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/scenario/kv_workload.h"
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/etcd/spans/etcd_spans.h"
-#include "sim/etcd/watch/watch_plan.h"
-#include "sim/node/backup/backup_plan.h"
-#include "sim/node/checks/check_clients.h"
-#include "sim/node/client/stock_library.h"
-#include "sim/node/client/unfinished.h"
 #include "sim/node/members/change.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -34,18 +22,7 @@ class MembershipScenario final : public Scenario {
     plan.seed = seed;
     draw_membership(decisions, varied_kv_workload(decisions), plan);
     add_unhindered_changes(plan);
-    draw_watchers(decisions, plan);
-    draw_lessees(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_unfinished(decisions, plan);
-    draw_users(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_backups(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_quota_clients(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_etcd_metrics(decisions, plan);
-    draw_bursts(decisions, plan);
-    draw_looks(decisions, plan);
-    draw_libraries(decisions, plan);
-    draw_misuse(decisions, plan);
-    draw_etcd_spans(decisions, plan);
+    draw_features(decisions, FeatureSet::cluster, plan);
     return plan;
   }
 

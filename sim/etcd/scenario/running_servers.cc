@@ -1,8 +1,10 @@
 #include "sim/etcd/scenario/running_servers.h"
 
-#include <charconv>
+#include <optional>
 #include <string>
 #include <string_view>
+
+#include "core/base/number.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -12,8 +14,8 @@ std::optional<Removals::State> RunningServers::removal_on(std::uint32_t machine)
   if (running == machines_.end()) return std::nullopt;
   const std::string page = running->second.server->metrics();
   const std::size_t found = page.find(kFigure);
-  double cleared = 0;  // large numbers have exponents
-  if (found != std::string::npos) std::from_chars(page.data() + found + kFigure.size(), page.data() + page.size(), cleared);
+  const std::string_view sample = found == std::string::npos ? "" : std::string_view(page).substr(found + kFigure.size());
+  const double cleared = base::leading_number<double>(sample).value_or(0);  // large numbers have exponents
   return State{running->second.life, static_cast<std::int64_t>(cleared)};
 }
 

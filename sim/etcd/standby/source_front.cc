@@ -1,12 +1,13 @@
 #include "sim/etcd/standby/source_front.h"
 
 #include <algorithm>
-#include <charconv>
+#include <optional>
 #include <utility>
 
 #include "core/api/auth.pb.h"
 #include "core/api/maintenance.pb.h"
 #include "core/api/watch.pb.h"
+#include "core/base/number.h"
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/etcd/standby/connection.h"
 #include "core/node/backup/sha256.h"
@@ -194,8 +195,7 @@ rpc::StreamReceiver* SourceFront::Route::open(rpc::StreamCall& call) {
 bool SourceFront::has_valid_token(const rpc::StreamCall& call, std::string_view path) const {
   const std::optional<std::string_view> token = call.metadata("token");
   if (!token) return true;
-  std::int64_t issued_ns = 0;
-  std::from_chars(token->data(), token->data() + token->size(), issued_ns);
+  const std::int64_t issued_ns = base::leading_number<std::int64_t>(*token).value_or(0);
   return !path.ends_with("/Authenticate") && now() - base::Duration(issued_ns) < kFrontTokenTtl;
 }
 

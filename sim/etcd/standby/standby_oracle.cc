@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/format.h"
+
 namespace sim::etcd::inline lockstep_internal {
 
 ClusterView view_of(::etcd::StateMachine& machine) {
@@ -66,12 +68,11 @@ void StandbyOracle::on_standby(const ClusterView& view) {
 void StandbyOracle::check_promotion() {
   const ::etcd::standby::State& state = promoted_->standby;
   if (state.bump() > 0) return require(promoted_->revision > source_.revision, "a forced promotion reuses revisions of the source");
-  require(std::find(source_.alarms.begin(), source_.alarms.end(), state.fence()) != source_.alarms.end(),
-          "the standby is promoted, but the source is not fenced");
+  require(std::ranges::contains(source_.alarms, state.fence()), "the standby is promoted, but the source is not fenced");
   require(!is_etcd_3_5_ || (holds_fence_ && !source_.space_alarms.empty()),
           "the standby is promoted, but its source runs etcd 3.5, where a NOSPACE alarm has replaced the fence or would do so");
-  require(promoted_->revision == source_.revision, "the standby was promoted at revision " + std::to_string(promoted_->revision) +
-                                                       ", but the source has " + std::to_string(source_.revision));
+  require(promoted_->revision == source_.revision,
+          base::format("the standby was promoted at revision {}, but the source has {}", promoted_->revision, source_.revision));
   require(promoted_->lease_ttls == source_.lease_ttls, "the standby was promoted with other leases or TTLs than those of the source");
   require(promoted_->auth_revision >= fenced_[state.fence()].auth_revision,
           "the standby was promoted without a change of users from before the fence");

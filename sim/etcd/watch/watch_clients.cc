@@ -9,31 +9,20 @@
 namespace sim::etcd::inline lockstep_internal {
 
 WatchClients::WatchClients(const Plan& plan, KvOracle& answers, Findings& findings)
-    : plan_(plan), answers_(answers), oracle_(answers.model(), plan.duration - kCaughtUpWithin, findings), lines_(plan.clients) {}
-
-base::Result<bool> WatchClients::take(const Operation& line) {
-  base::Result<std::optional<WatchLine>> parsed = parse_watch_line(line.what);
-  if (!parsed) return base::fail(parsed.error());
-  if (!*parsed) return false;
-  lines_.add(line.client, {line.number, line.at, std::move(**parsed)});
-  return true;
-}
+    : ParsingClientKind(plan, parse_scheduled<WatchLine, parse_watch_line>),
+      plan_(plan),
+      answers_(answers),
+      oracle_(answers.model(), plan.duration - kCaughtUpWithin, findings) {}
 
 std::unique_ptr<io::sim::Program> WatchClients::start(io::sim::Node& node, ClientSetting setting) {
-  WatcherOptions options;
-  options.client = setting.client;
-  options.servers = std::move(setting.servers);
-  options.listener = setting.listener;
-  options.machines = setting.machines;
+  const bool uses_json = speaks_json(plan_, setting.client);
+  if (uses_json) setting.library = Library::own;
+  WatcherOptions options{setting};
   options.faults_until = plan_.faults_until;
   options.window_bytes = watch_window_bytes(plan_);
   options.notify_interval = watch_notify_interval(plan_);
-  options.speaks_gzip = setting.speaks_gzip;
-  options.speaks_json = speaks_json(plan_, setting.client);
+  options.speaks_json = uses_json;
   options.does_group_change = plan_.spares > 0;
-  if (options.speaks_json) setting.library = Library::own;
-  options.library = setting.library;
-  options.broken = std::move(setting.broken);
   for (const Broken& broken : plan_.broken) {
     if (broken.ailment == Ailment::cut_off) options.cut_off.insert(broken.member);
   }

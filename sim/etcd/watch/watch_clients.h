@@ -8,13 +8,11 @@
 
 namespace sim::etcd::inline lockstep_internal {
 
-class WatchClients final : public ClientKind {
+class WatchClients final : public ParsingClientKind<ScheduledWatchLine> {
  public:
   // All references must outlive this object.
   WatchClients(const Plan& plan, KvOracle& answers, Findings& findings);
 
-  base::Result<bool> take(const Operation& line) override;
-  bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& /*entry*/, base::Duration now) override { oracle_.on_committed(now); }
   void at_end(base::Duration /*now*/) override { oracle_.at_end(); }
@@ -25,7 +23,6 @@ class WatchClients final : public ClientKind {
   const Plan& plan_;
   KvOracle& answers_;
   WatchOracle oracle_;
-  ClientLines<ScheduledWatchLine> lines_;
 };
 
 }  // namespace sim::etcd

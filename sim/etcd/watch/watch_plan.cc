@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/node/client/line_words.h"
 #include "sim/oracles/hindrances.h"
 
 namespace sim::etcd::inline lockstep_internal {
@@ -41,11 +43,15 @@ bool parse_watch_option(std::string_view word, WatchLine& line) {
     line.*flag.field = true;
     return true;
   }
-  if (word.substr(0, 3) == "id=") return parse_decimal(word.substr(3), line.id) && line.id > 0;
+  if (word.substr(0, 3) == "id=") {
+    line.id = base::parse_number<std::int64_t>(word.substr(3)).value_or(0);
+    return line.id > 0;
+  }
   if (word.substr(0, 5) != "from=") return false;
   word.remove_prefix(5);
   if (word.substr(0, 1) == "+") word.remove_prefix(1);
-  return parse_decimal(word, line.from.emplace());
+  line.from = base::parse_number<std::int64_t>(word);
+  return line.from.has_value();
 }
 
 // The words behind the kind.
@@ -53,10 +59,14 @@ bool parse_rest(const std::vector<std::string_view>& words, WatchLine& line) {
   switch (line.kind) {
     case WatchLineKind::progress:
     case WatchLineKind::move: return words.empty();
-    case WatchLineKind::cancel: return words.size() == 1 && parse_decimal(words[0], line.number);
+    case WatchLineKind::cancel: {
+      const std::optional<std::uint32_t> number = words.size() == 1 ? base::parse_number<std::uint32_t>(words[0]) : std::nullopt;
+      line.number = number.value_or(0);
+      return number.has_value();
+    }
     case WatchLineKind::pause: {
-      std::int64_t milliseconds = 0;
-      if (words.size() != 1 || !parse_decimal(words[0], milliseconds)) return false;
+      if (words.size() != 1) return false;
+      const std::int64_t milliseconds = base::parse_number<std::int64_t>(words[0]).value_or(-1);
       line.lasting = std::chrono::milliseconds(milliseconds);
       return milliseconds >= 0 && milliseconds <= kPauseMillisecondsMax;
     }
@@ -238,7 +248,7 @@ std::string to_text(const WatchLine& line) {
 }
 
 base::Result<std::optional<WatchLine>> parse_watch_line(std::string_view text) {
-  std::vector<std::string_view> words = split_words(text);
+  std::vector<std::string_view> words = base::split_nonempty(text, ' ');
   if (words.empty() || words[0] != kWatchWord) return std::optional<WatchLine>();
   const auto kind = std::find(kWatchKinds.begin(), kWatchKinds.end(), words.size() > 1 ? words[1] : std::string_view());
   WatchLine line;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
 #include "sim/etcd/scenario/single.h"
@@ -79,12 +80,8 @@ TEST_CASE("most seeds have clients that watch, behind all others, in all ways an
         }
         has_watcher = true;
         REQUIRE_LT(operation.at, plan.duration - kCaughtUpWithin);
-        std::string_view rest = operation.what;
-        while (!rest.empty()) {
-          const std::size_t end = std::min(rest.find(' '), rest.size());
-          const std::string_view word = rest.substr(0, end);
+        for (const std::string_view word : base::split(operation.what, ' ')) {
           words.emplace(word.substr(0, word.find('=') == word.npos ? word.size() : word.find('=') + 1));
-          rest.remove_prefix(std::min(end + 1, rest.size()));
         }
       }
       if (has_watcher) ++watched;

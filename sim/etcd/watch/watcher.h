@@ -25,29 +25,19 @@
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/etcd/watch/watch_stream.h"
 #include "sim/etcd/watch/watch_waits.h"
+#include "sim/node/client/client_kind.h"
 #include "sim/node/client/server_choice.h"
 #include "sim/node/client/stock_library.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
-struct ScheduledWatchLine {
-  std::uint32_t number = 0;
-  base::Duration at{};
-  WatchLine line;
-};
+using ScheduledWatchLine = Scheduled<WatchLine>;
 
-struct WatcherOptions {
-  std::uint32_t client = 0;
-  std::vector<io::Address> servers;
-  OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
-  Machines* machines = nullptr;           // learns what the client waits for; may be null
+struct WatcherOptions : ClientSetting {
   base::Duration notify_interval = std::chrono::minutes(10);  // of the members' progress notifications
   base::Duration faults_until{};
-  std::optional<std::uint64_t> window_bytes;  // what may come before it reads; none: as the channel has it
-  std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
-  std::set<std::uint32_t> cut_off;  // those of them that clients still reach, and other members do not
-  Library library = Library::own;
-  bool speaks_gzip = false;
+  std::optional<std::uint64_t> window_bytes{};  // what may come before it reads; none: as the channel has it
+  std::set<std::uint32_t> cut_off{};  // those of `broken` that clients still reach, and other members do not
   bool speaks_json = false;  // two streams of three go through the gateway. Requires: the library is `own`
   bool does_group_change = false;
 };

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/base/number.h"
 #include "core/node/tracing/request_steps.h"
 #include "io/sim/simulation.h"
 #include "sim/exemptions.h"
@@ -57,7 +59,7 @@ class SimulatedReplayHost final : public archive::ReplayHost {
 // Its base may have expired, or may not be finished.
 bool is_restorable(const archive::Point& point) {
   const std::vector<archive::Range> ranges = ranges_of(*point.history);
-  return std::any_of(ranges.begin(), ranges.end(), [&point](const archive::Range& range) {
+  return std::ranges::any_of(ranges, [&point](const archive::Range& range) {
     return range.base->name.index <= *point.index && *point.index <= range.extent.last;
   });
 }
@@ -130,7 +132,9 @@ void ArchiveOracle::check(const ArchiveCopy& copy) {
 
 void ArchiveOracle::upload(const std::map<std::string, std::string>& files, std::map<std::string, std::string>& bucket) {
   ++counts_["archive_uploads"];
-  const auto history_of = [](const std::string& name) { return std::stoull(name.substr(name.find('-') + 1)); };
+  const auto history_of = [](const std::string& name) {
+    return base::leading_number<std::uint64_t>(name.substr(name.find('-') + 1)).value();
+  };
   std::set<std::uint64_t> earlier;
   for (const auto& file : bucket) earlier.insert(history_of(file.first));
 

@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/node/client/client_kind.h"
-#include "sim/node/client/line_words.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -23,13 +25,13 @@ constexpr std::array<std::string_view, 9> kArchiveWords = {"archive",       "arc
 }  // namespace
 
 base::Result<std::optional<ArchiveLine>> parse_archive_line(const Operation& line) {
-  const std::vector<std::string_view> words = split_words(line.what);
+  const std::vector<std::string_view> words = base::split_nonempty(line.what, ' ');
   const auto* const word = words.empty() ? kArchiveWords.end() : std::find(kArchiveWords.begin(), kArchiveWords.end(), words[0]);
   if (word == kArchiveWords.end()) return std::optional<ArchiveLine>();
   ArchiveLine parsed{static_cast<ArchiveLine::Kind>(word - kArchiveWords.begin()), line.at};
   std::vector<base::Duration> times;
-  for (std::uint32_t milliseconds = 0; times.size() + 1 < words.size() && parse_decimal(words[times.size() + 1], milliseconds);) {
-    times.emplace_back(std::chrono::milliseconds(milliseconds));
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    if (const auto milliseconds = base::parse_number<std::uint32_t>(words[i])) times.emplace_back(std::chrono::milliseconds(*milliseconds));
   }
   const bool is_start = parsed.kind == ArchiveLine::Kind::start;
   if (words.size() != (is_start ? 5 : 2) || times.size() + 1 != words.size() || times[0] == base::Duration()) {

@@ -6,14 +6,6 @@
 
 namespace sim::inline lockstep_internal {
 
-base::Result<bool> BackupClients::take(const Operation& line) {
-  const base::Result<std::optional<SaveLine>> parsed = parse_save_line(line);
-  if (!parsed) return base::fail(parsed.error());
-  if (!*parsed) return false;
-  lines_.add(line.client, **parsed);
-  return true;
-}
-
 std::unique_ptr<io::sim::Program> BackupClients::start(io::sim::Node& node, ClientSetting setting) {
   const std::uint32_t client = setting.client;
   return std::make_unique<StockProgram<Saver>>(node, setting.library, setting, plan_.faults_until, lines_.of(client), oracle_,

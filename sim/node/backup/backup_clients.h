@@ -7,13 +7,11 @@
 
 namespace sim::inline lockstep_internal {
 
-class BackupClients final : public ClientKind {
+class BackupClients final : public ParsingClientKind<SaveLine> {
  public:
   // All references must outlive this object.
-  BackupClients(const Plan& plan, BackupChecker& oracle) : plan_(plan), oracle_(oracle), lines_(plan.clients) {}
+  BackupClients(const Plan& plan, BackupChecker& oracle) : ParsingClientKind(plan, parse_save_line), plan_(plan), oracle_(oracle) {}
 
-  base::Result<bool> take(const Operation& line) override;
-  bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& entry, base::Duration /*now*/) override {
     if (lines_.has_any()) oracle_.on_committed(entry);
@@ -25,7 +23,6 @@ class BackupClients final : public ClientKind {
  private:
   const Plan& plan_;
   BackupChecker& oracle_;
-  ClientLines<SaveLine> lines_;
 };
 
 }  // namespace sim

@@ -1,11 +1,13 @@
 #include "sim/node/backup/backup_plan.h"
 
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/node/client/client_kind.h"
-#include "sim/node/client/line_words.h"
 #include "sim/plan/swarm.h"
 
 namespace sim::inline lockstep_internal {
@@ -20,10 +22,10 @@ std::string to_text(const SaveLine& line) {
 }
 
 base::Result<std::optional<SaveLine>> parse_save_line(const Operation& line) {
-  const std::vector<std::string_view> words = split_words(line.what);
+  const std::vector<std::string_view> words = base::split_nonempty(line.what, ' ');
   if (words.empty() || words[0] != kSaveWord) return std::optional<SaveLine>();
-  std::int64_t milliseconds = 0;
-  if (words.size() != 2 || !parse_decimal(words[1], milliseconds) || milliseconds < 0 || milliseconds > kRestMillisecondsMax) {
+  const std::int64_t milliseconds = words.size() == 2 ? base::parse_number<std::int64_t>(words[1]).value_or(-1) : -1;
+  if (milliseconds < 0 || milliseconds > kRestMillisecondsMax) {
     return base::fail(base::Code::invalid,
                       "`" + line.what + "` is invalid: expected `save MILLISECONDS`, with at most 100000 milliseconds");
   }

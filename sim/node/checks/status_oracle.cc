@@ -4,6 +4,8 @@
 #include <iterator>
 #include <set>
 
+#include "core/base/format.h"
+
 namespace sim::inline lockstep_internal {
 
 namespace {
@@ -12,7 +14,7 @@ constexpr std::string_view kNoLeaderError = "etcdserver: no leader";
 constexpr std::string_view kAlarmWord = "alarm:";
 
 std::string differing(std::string_view what, std::uint64_t told, std::uint64_t right) {
-  return std::string(what) + " is " + std::to_string(told) + " instead of " + std::to_string(right);
+  return base::format("{} is {} instead of {}", what, told, right);
 }
 
 // The alarms in etcd's format (behaviour reference §8.1).
@@ -45,7 +47,7 @@ std::string StatusOracle::wrong_in(std::uint32_t machine, const etcdserverpb::St
   if (status.raftterm() != term) return differing("the term", status.raftterm(), term);
   const std::int64_t revision = revision_at_(applied);
   if (status.header().revision() != revision) {
-    return "the revision is " + std::to_string(status.header().revision()) + " instead of " + std::to_string(revision);
+    return base::format("the revision is {} instead of {}", status.header().revision(), revision);
   }
   return wrong_in_errors(status);
 }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -121,6 +122,50 @@ class ClientLines {
     bool is_finished = false;
   };
   std::vector<Part> parts_;  // by client
+};
+
+// A parsed plan line, with its number and its time.
+template <typename Line>
+struct Scheduled {
+  std::uint32_t number = 0;
+  base::Duration at{};
+  Line line;
+};
+
+// Nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
+template <typename Line>
+using ParsedLine = base::Result<std::optional<Line>>;
+
+// Adapts a parser that sees only the text of a line.
+template <typename Line, ParsedLine<Line> (*Parse)(std::string_view)>
+ParsedLine<Scheduled<Line>> parse_scheduled(const Operation& line) {
+  ParsedLine<Line> parsed = Parse(line.what);
+  if (!parsed) return base::fail(parsed.error());
+  if (!*parsed) return std::nullopt;
+  return Scheduled<Line>{line.number, line.at, std::move(**parsed)};
+}
+
+// The base of a kind that takes exactly the lines that its parser recognizes.
+template <typename Line>
+class ParsingClientKind : public ClientKind {
+ public:
+  base::Result<bool> take(const Operation& line) final {
+    ParsedLine<Line> parsed = parse_(line);
+    if (!parsed) return base::fail(parsed.error());
+    if (!*parsed) return false;
+    lines_.add(line.client, std::move(**parsed));
+    return true;
+  }
+  bool has(std::uint32_t client) const final { return lines_.has(client); }
+
+ protected:
+  using Parse = ParsedLine<Line> (*)(const Operation&);
+  ParsingClientKind(const Plan& plan, Parse parse) : lines_(plan.clients), parse_(parse) {}
+
+  ClientLines<Line> lines_;
+
+ private:
+  const Parse parse_;
 };
 
 }  // namespace sim

@@ -1,9 +1,9 @@
 #include "sim/node/client/http_response.h"
 
 #include <algorithm>
-#include <charconv>
+#include <optional>
 
-#include "sim/node/client/line_words.h"
+#include "core/base/number.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -53,9 +53,10 @@ bool HttpResponseReader::step(std::string& input) {
     }
     case Stage::chunk_size: {
       if (!take_up_to(kLineEnd, input, line)) return false;
-      const std::from_chars_result read = std::from_chars(line.data(), line.data() + line.size(), left_, 16);
-      const bool is_number = read.ec == std::errc() && read.ptr == kLineEnd;
-      stage_ = !is_number ? Stage::malformed : left_ > 0 ? Stage::chunk : Stage::last_line;
+      line.resize(line.size() - kLineEnd.size());
+      const std::optional<std::size_t> size = base::parse_number<std::size_t>(line, 16);
+      left_ = size.value_or(0);
+      stage_ = !size ? Stage::malformed : left_ > 0 ? Stage::chunk : Stage::last_line;
       return true;
     }
     case Stage::chunk_end:
@@ -72,17 +73,18 @@ bool HttpResponseReader::step(std::string& input) {
 void HttpResponseReader::on_head() {
   constexpr std::string_view kBegin = "HTTP/1.1 ";
   constexpr std::size_t kStatusDigits = 3;
-  int status = 0;
   const bool is_http = head_.starts_with(kBegin) || head_.starts_with("HTTP/1.0 ");
-  const bool has_status = is_http && parse_decimal(std::string_view(head_).substr(kBegin.size(), kStatusDigits), status);
+  const std::optional<int> status = is_http ? base::parse_number<int>(head_.substr(kBegin.size(), kStatusDigits)) : std::nullopt;
   if (status == 100) {
     received_continue_ = true;
     return;
   }
-  status_ = status;
+  status_ = status.value_or(0);
+  const std::optional<std::size_t> length = base::parse_number<std::size_t>(header("Content-Length"));
   if (status == 101) stage_ = Stage::whole;
-  else if (has_status && header("Transfer-Encoding") == "chunked") stage_ = Stage::chunk_size;
-  else stage_ = has_status && parse_decimal(header("Content-Length"), left_) ? Stage::body : Stage::malformed;
+  else if (status && header("Transfer-Encoding") == "chunked") stage_ = Stage::chunk_size;
+  else stage_ = status && length ? Stage::body : Stage::malformed;
+  if (stage_ == Stage::body) left_ = *length;
 }
 
 }  // namespace sim

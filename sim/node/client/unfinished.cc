@@ -1,13 +1,16 @@
 #include "sim/node/client/unfinished.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "io/random.h"
-#include "sim/node/client/line_words.h"
 #include "sim/plan/swarm.h"
 
 namespace sim::inline lockstep_internal {
@@ -32,27 +35,26 @@ std::string request_of(std::uint32_t bytes) {
 }  // namespace
 
 std::string to_text(const UnfinishedLine& line) {
-  return std::string(kUnfinishedWord) + " " + std::to_string(line.requests) + " " + std::to_string(line.bytes) + " " +
-         std::to_string(line.lasting / std::chrono::milliseconds(1)) + (line.is_http ? " http" : "");
+  return base::format("{} {} {} {}{}", kUnfinishedWord, line.requests, line.bytes, line.lasting / std::chrono::milliseconds(1),
+                      line.is_http ? " http" : "");
 }
 
 base::Result<std::optional<UnfinishedLine>> parse_unfinished_line(const Operation& line) {
-  const std::vector<std::string_view> words = split_words(line.what);
+  const std::vector<std::string_view> words = base::split_nonempty(line.what, ' ');
   if (words.empty() || words[0] != kUnfinishedWord) return std::optional<UnfinishedLine>();
-  UnfinishedLine out{line.number, line.at, 0, 0, {}, words.back() == "http"};
-  std::int64_t milliseconds = 0;
-  const bool is_read = words.size() == (out.is_http ? 5U : 4U) && parse_decimal(words[1], out.requests) &&
-                       parse_decimal(words[2], out.bytes) && parse_decimal(words[3], milliseconds);
-  const bool is_fit = out.requests <= kUnfinishedRequestsMax && out.bytes <= kUnfinishedBytesMax && milliseconds >= 0 &&
-                      milliseconds <= kUnfinishedMillisecondsMax;
-  if (!is_read || !is_fit) {
+  const bool is_http = words.back() == "http";
+  const bool has_all_words = words.size() == (is_http ? 5U : 4U);
+  const auto requests = has_all_words ? base::parse_number<std::uint32_t>(words[1]) : std::nullopt;
+  const auto bytes = has_all_words ? base::parse_number<std::uint32_t>(words[2]) : std::nullopt;
+  const std::int64_t milliseconds = has_all_words ? base::parse_number<std::int64_t>(words[3]).value_or(-1) : -1;
+  if (!requests || !bytes || *requests > kUnfinishedRequestsMax || *bytes > kUnfinishedBytesMax || milliseconds < 0 ||
+      milliseconds > kUnfinishedMillisecondsMax) {
     return base::fail(
         base::Code::invalid,
         "`" + line.what +
             "` is invalid: expected `unfinished REQUESTS BYTES MILLISECONDS [http]`, with up to 1000 requests of up to a megabyte");
   }
-  out.lasting = std::chrono::milliseconds(milliseconds);
-  return std::optional<UnfinishedLine>(out);
+  return UnfinishedLine{line.number, line.at, *requests, *bytes, std::chrono::milliseconds(milliseconds), is_http};
 }
 
 void draw_unfinished(io::sim::Decisions& decisions, Plan& plan) {

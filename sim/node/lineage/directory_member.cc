@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/format.h"
 #include "core/node/ids.h"
 #include "core/node/server/options.h"
 #include "core/node/server/server.h"
@@ -123,8 +124,7 @@ class DirectoryMember final : public io::sim::Program, io::Observer, io::Job, no
     if (appended == nullptr || appended->kind != base::EntryKind::command) return;
     const std::uint32_t first = site_.history_of_command.try_emplace(base::hash128(appended->bytes), history_).first->second;
     if (first == history_) return;
-    report("belongs to history " + std::to_string(history_) + ", but appended entry " + to_text(appended->id.index) + " of history " +
-           std::to_string(first));
+    report(base::format("belongs to history {}, but appended entry {} of history {}", history_, to_text(appended->id.index), first));
   }
 
   void reached(base::Mark mark) override { machine_.observer.reached(mark); }

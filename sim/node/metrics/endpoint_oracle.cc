@@ -1,11 +1,12 @@
 #include "sim/node/metrics/endpoint_oracle.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "core/base/format.h"
+#include "core/base/number.h"
 #include "core/node/errors.h"
 #include "sim/exemptions.h"
 
@@ -42,7 +43,7 @@ std::string fault_in_checks(const EndpointResponse& answer, std::size_t checks) 
     ++lines;
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
   }
-  if (lines != checks) return "it names " + std::to_string(lines) + " checks instead of " + std::to_string(checks);
+  if (lines != checks) return base::format("it names {} checks instead of {}", lines, checks);
   const bool is_ready = answer.status == kOk && rest == "ok\n";
   return is_ready == (failed == 0) ? std::string() : "its status does not follow from its checks: " + std::string(answer.body);
 }
@@ -97,13 +98,11 @@ std::string EndpointOracle::fault_in_vars(std::uint32_t machine, const Json& pag
   if (found->is_null() && findings_.exempt(Exemption::endpoint_error)) return {};
   const Json& status = *found;
   const std::string id = status.value("id", "");
-  std::uint64_t member = 0;
-  std::from_chars(id.data(), id.data() + id.size(), member, 16);
+  const std::uint64_t member = base::leading_number<std::uint64_t>(id, 16).value_or(0);
   if (!roster_.is_started_for(machine, base::MemberId(member))) return "it names the wrong member ID " + id;
   const auto commit = status.value("commit", std::uint64_t{0});
   if (commit > committed_.value()) {
-    return "it reports commit index " + std::to_string(commit) + ", but the cluster has only committed index " +
-           std::to_string(committed_.value());
+    return base::format("it reports commit index {}, but the cluster has only committed index {}", commit, committed_.value());
   }
   if (status.value("applied", std::uint64_t{0}) > commit) return "its applied index exceeds its commit index";
   const bool leads = status.value("raftState", "") == "StateLeader";

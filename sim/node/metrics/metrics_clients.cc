@@ -16,14 +16,6 @@ bool is_from_repairing_member(const EndpointResponse& answer) {
 
 }  // namespace
 
-base::Result<bool> MetricsClients::take(const Operation& line) {
-  const base::Result<std::optional<MetricsLine>> parsed = parse_metrics_line(line);
-  if (!parsed) return base::fail(parsed.error());
-  if (!*parsed) return false;
-  lines_.add(line.client, **parsed);
-  return true;
-}
-
 std::unique_ptr<io::sim::Program> MetricsClients::start(io::sim::Node& node, ClientSetting setting) {
   const std::uint32_t client = setting.client;
   EndpointChecker& judge = *this;

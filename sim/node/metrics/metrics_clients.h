@@ -9,19 +9,17 @@
 
 namespace sim::inline lockstep_internal {
 
-class MetricsClients final : public ClientKind, private EndpointChecker {
+class MetricsClients final : public ParsingClientKind<MetricsLine>, private EndpointChecker {
  public:
   // All references must outlive this object.
   MetricsClients(const Plan& plan, const AlarmLog& alarms, const ApplicationPages& own, const Roster& roster, Findings& findings)
-      : has_repairs_(self_repair_of(plan) > 0),
+      : ParsingClientKind(plan, parse_metrics_line),
+        has_repairs_(self_repair_of(plan) > 0),
         own_(own),
         findings_(findings),
         oracle_(own, findings),
-        others_(alarms, own, roster, findings),
-        lines_(plan.clients) {}
+        others_(alarms, own, roster, findings) {}
 
-  base::Result<bool> take(const Operation& line) override;
-  bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& entry, base::Duration /*now*/) override {
     oracle_.on_committed(entry.id.index);
@@ -39,7 +37,6 @@ class MetricsClients final : public ClientKind, private EndpointChecker {
   Findings& findings_;
   MetricsOracle oracle_;
   EndpointOracle others_;
-  ClientLines<MetricsLine> lines_;
 };
 
 }  // namespace sim

@@ -1,12 +1,13 @@
 #include "sim/node/metrics/metrics_oracle.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
-#include <system_error>
 #include <utility>
 
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/exemptions.h"
 
 namespace sim::inline lockstep_internal {
@@ -15,20 +16,13 @@ namespace {
 
 constexpr std::string_view kTypeMark = "# TYPE ";
 
-std::string_view take_line(std::string_view& text) {
-  const std::size_t end = std::min(text.find('\n'), text.size());
-  const std::string_view line = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return line;
+std::vector<std::string_view> lines_in(std::string_view page) {
+  std::vector<std::string_view> lines = base::split(page, '\n');
+  if (page.ends_with('\n')) lines.pop_back();
+  return lines;
 }
 
-std::optional<double> figure_in(std::string_view text) {
-  if (text == "+Inf") return HUGE_VAL;
-  double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
+std::optional<double> figure_in(std::string_view text) { return text == "+Inf" ? HUGE_VAL : base::parse_number<double>(text); }
 
 // Whether the sample has the form `name{label="value",…}`. In a value, a backslash escapes `"`, a backslash and a newline.
 bool are_labels_right(std::string_view sample) {
@@ -61,8 +55,7 @@ MetricsOracle::Page MetricsOracle::parse(std::string_view text) {
   std::string_view family;
   std::string_view kind;
   std::map<std::string_view, bool> families;
-  while (!text.empty()) {
-    const std::string_view line = take_line(text);
+  for (const std::string_view line : lines_in(text)) {
     if (line.starts_with(kTypeMark)) {
       const std::string_view rest = line.substr(kTypeMark.size());
       family = rest.substr(0, rest.find(' '));
@@ -90,8 +83,7 @@ std::string MetricsOracle::fault_in_buckets(std::string_view text) {
   std::string_view series;
   std::string_view due;  // the suffix that the next name must have
   double below = 0;
-  while (!text.empty()) {
-    const std::string_view line = take_line(text);
+  for (const std::string_view line : lines_in(text)) {
     if (line.starts_with('#')) continue;
     const std::size_t bound = std::min(line.find("{le=\""), line.find(",le=\""));
     const std::string_view name = line.substr(0, line.find_first_of("{ "));
@@ -147,11 +139,9 @@ std::string MetricsOracle::fault_in_log(const Page& page) const {
   const auto value = [&page](std::string_view key) { return sample_of(page.all, key); };
   const std::int64_t committed = value("etcd_server_proposals_committed_total");
   const std::int64_t applied = value("etcd_server_proposals_applied_total");
-  if (applied > committed)
-    return "the applied index is " + std::to_string(applied) + ", but the commit index is only " + std::to_string(committed);
+  if (applied > committed) return base::format("the applied index is {}, but the commit index is only {}", applied, committed);
   if (committed > static_cast<std::int64_t>(committed_.value())) {
-    return "the commit index is " + std::to_string(committed) + ", but the cluster has only committed index " +
-           std::to_string(committed_.value());
+    return base::format("the commit index is {}, but the cluster has only committed index {}", committed, committed_.value());
   }
   // While a snapshot replaces the store, the metrics may describe either store.
   if (value("etcd_server_snapshot_apply_in_progress_total") != 0 && findings_.exempt(Exemption::metrics_during_snapshot)) return {};

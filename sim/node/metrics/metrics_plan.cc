@@ -1,12 +1,14 @@
 #include "sim/node/metrics/metrics_plan.h"
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/node/client/client_kind.h"
-#include "sim/node/client/line_words.h"
 #include "sim/plan/swarm.h"
 
 namespace sim::inline lockstep_internal {
@@ -24,16 +26,16 @@ std::string to_text(const MetricsLine& line) {
 }
 
 base::Result<std::optional<MetricsLine>> parse_metrics_line(const Operation& line) {
-  const std::vector<std::string_view> words = split_words(line.what);
+  const std::vector<std::string_view> words = base::split_nonempty(line.what, ' ');
   const bool is_page = !words.empty() && words[0] == kPageWord;
   if (words.empty() || (words[0] != kMetricsWord && !is_page)) return std::optional<MetricsLine>();
-  std::uint32_t machine = 0;
+  const std::optional<std::uint32_t> machine = base::parse_number<std::uint32_t>(words.back());
   const bool is_one = words.size() == (is_page ? 3 : 2) && (!is_page || words[1].starts_with('/'));
-  if (!is_one || !parse_decimal(words.back(), machine) || machine > kMachineMax) {
+  if (!is_one || !machine || *machine > kMachineMax) {
     return base::fail(base::Code::invalid,
                       "`" + line.what + "` is invalid: expected `metrics MACHINE` or `page /PATH MACHINE`, where MACHINE is a number");
   }
-  return std::optional(MetricsLine{line.number, line.at, machine, std::string(is_page ? words[1] : kMetricsPath)});
+  return std::optional(MetricsLine{line.number, line.at, *machine, std::string(is_page ? words[1] : kMetricsPath)});
 }
 
 void draw_metrics(io::sim::Decisions& decisions, std::span<const std::string_view> pages, Plan& plan) {
@@ -43,7 +45,7 @@ void draw_metrics(io::sim::Decisions& decisions, std::span<const std::string_vie
   if (!plan.is_focused && (!has_more_faults(decisions) || !decisions.happens("plan-metrics", {}, kHalfOfThem))) return;
   // Every application serves this endpoint, although each has its own.
   std::vector<std::string_view> paths(pages.begin(), pages.end());
-  if (std::find(paths.begin(), paths.end(), kFiguresPath) == paths.end()) paths.push_back(kFiguresPath);
+  if (!std::ranges::contains(paths, kFiguresPath)) paths.push_back(kFiguresPath);
   std::vector<Operation> lines;
   const std::uint64_t count = kPagesMin + decisions.below("plan-metrics-count", {}, kPagesMore);
   for (std::uint64_t i = 0; i < count; ++i) {

@@ -1,6 +1,6 @@
 #include "sim/node/quota/alarm_oracle.h"
 
-#include <algorithm>
+#include "core/base/format.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -39,9 +39,9 @@ void AlarmOracle::check_reason(const ModelAlarm& alarm, std::int64_t cost_max) {
   ++counts_.raised;
   const bool can_be_full = quota_bytes_ > 0 && written_bytes_ + kEmptyStoreBytes + cost_max >= quota_bytes_;
   if (alarm.first == etcdserverpb::NOSPACE && !can_be_full) {
-    findings_.safety(kName, alarms_text({alarm}) + " was raised, but no store can have reached its quota of " +
-                                std::to_string(quota_bytes_) + " bytes: all writes together take at most " +
-                                std::to_string(written_bytes_) + " bytes");
+    findings_.safety(
+        kName, base::format("{} was raised, but no store can have reached its quota of {} bytes: all writes together take at most {} bytes",
+                            alarms_text({alarm}), quota_bytes_, written_bytes_));
   }
 }
 

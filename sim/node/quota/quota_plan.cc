@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/node/client/line_words.h"
+#include "core/base/text.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -28,15 +28,15 @@ constexpr std::uint32_t kQuotaPerMillion = 250'000;
 }  // namespace
 
 std::string to_text(QuotaVerb verb) {
-  const auto* const found = std::find_if(kQuotaVerbs.begin(), kQuotaVerbs.end(), [verb](const auto& one) { return one.second == verb; });
+  const auto* const found = std::ranges::find_if(kQuotaVerbs, [verb](const auto& one) { return one.second == verb; });
   return std::string(kRoom) + " " + std::string(found->first);
 }
 
 base::Result<std::optional<QuotaVerb>> parse_quota_line(std::string_view text) {
-  const std::vector<std::string_view> words = split_words(text);
+  const std::vector<std::string_view> words = base::split_nonempty(text, ' ');
   if (words.empty() || words[0] != kRoom) return std::nullopt;
   if (words.size() == 2) {
-    const auto* const found = std::find_if(kQuotaVerbs.begin(), kQuotaVerbs.end(), [&](const auto& one) { return one.first == words[1]; });
+    const auto* const found = std::ranges::find_if(kQuotaVerbs, [&](const auto& one) { return one.first == words[1]; });
     if (found != kQuotaVerbs.end()) return found->second;
   }
   return base::fail(base::Code::invalid, "invalid `room` line: `" + std::string(text) + "`");

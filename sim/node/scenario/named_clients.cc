@@ -1,11 +1,12 @@
 #include "sim/node/scenario/named_clients.h"
 
+#include <optional>
 #include <span>
 #include <utility>
 
+#include "core/base/number.h"
 #include "io/with_network.h"
 #include "sim/addresses.h"
-#include "sim/node/client/line_words.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -42,9 +43,9 @@ class KnowingListener final : public io::Listener, private io::ListenHandler {
   // Client machines are named `c0`, `c1` and so on.
   void on_accept(std::unique_ptr<io::Stream> stream) override {
     const std::string peer = stream->peer_text();
-    std::uint32_t client = 0;
-    const bool is_client = peer.starts_with('c') && parse_decimal(std::string_view(peer).substr(1, peer.find(':') - 1), client);
-    handler_.on_accept(std::make_unique<KnownStream>(std::move(stream), is_client ? certificate_of_(client) : std::string()));
+    const std::optional<std::uint32_t> client =
+        peer.starts_with('c') ? base::parse_number<std::uint32_t>(peer.substr(1, peer.find(':') - 1)) : std::nullopt;
+    handler_.on_accept(std::make_unique<KnownStream>(std::move(stream), client ? certificate_of_(*client) : std::string()));
   }
 
   const CertificateOf& certificate_of_;

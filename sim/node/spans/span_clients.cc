@@ -3,15 +3,17 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
 #include "sim/addresses.h"
-#include "sim/node/client/line_words.h"
 #include "sim/node/client/server_choice.h"
 
 namespace sim::inline lockstep_internal {
@@ -141,12 +143,14 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
 };
 
 base::Result<bool> SpanClients::take(const Operation& line) {
-  const std::vector<std::string_view> words = split_words(line.what);
+  const std::vector<std::string_view> words = base::split_nonempty(line.what, ' ');
   if (words.empty() || (words[0] != kCollectWord && words[0] != kTracedWord)) return false;
   if (words[0] == kCollectWord) {
-    if (collector_ || words.size() != 2 || !parse_decimal(words[1], samples_per_million_) || samples_per_million_ > kAllCalls) {
+    const std::optional<std::uint32_t> rate = words.size() == 2 ? base::parse_number<std::uint32_t>(words[1]) : std::nullopt;
+    if (collector_ || !rate || *rate > kAllCalls) {
       return base::fail(base::Code::invalid, "`" + line.what + "`: a plan may have one `collect N` line, with N at most 1000000");
     }
+    samples_per_million_ = *rate;
     collector_ = line.client;
     if (samples_per_million_ > 0) oracle_.allow_others();
     return true;

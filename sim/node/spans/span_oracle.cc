@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <utility>
 
+#include "core/base/format.h"
 #include "sim/plan/plan.h"
 
 namespace sim::inline lockstep_internal {
@@ -87,9 +87,7 @@ std::uint64_t SpanOracle::add(TracedCall call) {
 }
 
 std::string SpanOracle::trace_parent(std::uint64_t call) const {
-  std::array<char, 9> digits{};
-  std::snprintf(digits.data(), digits.size(), "%08x", static_cast<unsigned>(call));
-  const std::string trace = "-" + std::string(kOwnTraceText) + digits.data() + "-";
+  const std::string trace = base::format("-{}{:08x}-", kOwnTraceText, static_cast<std::uint32_t>(call));
   const std::string ids = trace + std::string(kOwnSpanText);
   // A later version may have more flags and fields.
   const std::array<std::string, 3> recorded = {"00" + ids + "-01", "00" + ids + "-03", "cc" + ids + "-09-later"};

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/service/protocol.h"
 #include "sim/plan/plan.h"
 
@@ -18,10 +19,7 @@ constexpr std::size_t kRelayQueueBytes = 64;                 // so that a slow c
 
 ::service::ClientMetadata relayed_metadata(const rpc::CallContext& call) {
   ::service::ClientMetadata metadata;
-  std::string_view names = call.metadata(kRelayedNames).value_or("");
-  while (!names.empty()) {
-    const std::string_view name = names.substr(0, names.find(','));
-    names.remove_prefix(std::min(name.size() + 1, names.size()));
+  for (const std::string_view name : base::split_nonempty(call.metadata(kRelayedNames).value_or(""), ',')) {
     if (const std::optional<std::string_view> value = call.metadata(name)) metadata.emplace_back(name, *value);
   }
   return metadata;

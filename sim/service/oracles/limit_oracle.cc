@@ -1,5 +1,6 @@
 #include "sim/service/oracles/limit_oracle.h"
 
+#include "core/base/format.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/service/scenario/sizes.h"
 
@@ -34,8 +35,8 @@ void LimitOracle::on_committed(base::EntryId entry, Kind kind, const Tables& tab
   constexpr std::uint64_t kTicksPerRoundMax = 16;
   if (bytes <= before || ++late_counts_[{entry.term, kind}] <= (kind == Kind::tick ? kTicksPerRoundMax : results_max_)) return;
   findings_.safety(kName,
-                   "entry " + base::to_text(entry.index) + " adds " + std::to_string(bytes - before) + " bytes, although its leader had " +
-                       std::to_string(bytes_[seen]) + ", and the reserve ends at " + std::to_string(limit_bytes_),
+                   base::format("entry {} adds {} bytes, although its leader had {}, and the reserve ends at {}",
+                                base::to_text(entry.index), bytes - before, bytes_[seen], limit_bytes_),
                    {.index = entry.index});
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/format.h"
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/sizes/limit_sizes.h"
 #include "sim/node/sizes/sizes.h"
@@ -83,7 +84,7 @@ constexpr std::array kStoreLimits = {
 };
 
 const OwnSize* find_own_size(std::string_view name) {
-  const auto* const found = std::find_if(kOwnSizes.begin(), kOwnSizes.end(), [name](const OwnSize& size) { return size.name == name; });
+  const auto* const found = std::ranges::find_if(kOwnSizes, [name](const OwnSize& size) { return size.name == name; });
   return found == kOwnSizes.end() ? nullptr : found;
 }
 
@@ -95,8 +96,7 @@ void draw_own_size(io::sim::Decisions& decisions, std::string_view name, Plan& p
 }  // namespace
 
 void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::Definition& definition, Plan& plan) {
-  const bool has_streams =
-      std::any_of(definition.methods.begin(), definition.methods.end(), std::mem_fn(&lockstep::detail::Method::is_stream));
+  const bool has_streams = std::ranges::any_of(definition.methods, std::mem_fn(&lockstep::detail::Method::is_stream));
   // Only with both does a slow client block a stream of a few small messages.
   if (has_streams && decisions.happens("plan-small-stream-buffers", {}, 500'000)) {
     draw_own_size(decisions, kStreamWindowSize, plan);
@@ -144,8 +144,7 @@ base::Result<Settings> settings_of(const Plan& plan) {
   for (const auto& [name, value] : plan.sizes) {
     const OwnSize* const size = find_own_size(name);
     if (size != nullptr && (value < size->min || value > size->max)) {
-      return base::fail(base::Code::invalid,
-                        "`" + name + "` must be in [" + std::to_string(size->min) + ", " + std::to_string(size->max) + "]");
+      return base::fail(base::Code::invalid, base::format("`{}` must be in [{}, {}]", name, size->min, size->max));
     }
     const ServiceLimit* const limit = find_limit(kServiceLimits, name);
     const StoreLimit* const store_limit = find_limit(kStoreLimits, name);

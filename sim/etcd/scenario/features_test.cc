@@ -1,4 +1,4 @@
-#include "sim/etcd/scenario/focused.h"
+#include "sim/etcd/scenario/features.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "sim/etcd/scenario/focused.h"
+#include "sim/etcd/scenario/features.h"
 
 #include <algorithm>
 #include <array>
@@ -35,7 +35,7 @@ void with_last_requests(io::sim::Decisions& decisions, Plan& plan) {
   Draw(decisions, plan.faults_until + kLastRequestsAfter, plan);
 }
 
-// The features are drawn in the same order as in the other scenarios, because a feature may depend on those before it.
+// The features are drawn in the same order as in draw_features(), because a feature may depend on those before it.
 constexpr std::array<Feature, 13> kFeatures = {{
     {5, 400, [](io::sim::Decisions&, Plan&) {}},  // keys
     {5, 200, draw_watchers},
@@ -67,6 +67,24 @@ std::size_t draw_feature(io::sim::Decisions& decisions, std::uint64_t slot, bool
 }
 
 }  // namespace
+
+void draw_features(io::sim::Decisions& decisions, FeatureSet set, Plan& plan) {
+  const base::Duration last = plan.faults_until + kLastRequestsAfter;
+  draw_watchers(decisions, plan);
+  draw_lessees(decisions, last, plan);
+  draw_unfinished(decisions, plan);
+  if (set == FeatureSet::cluster) draw_users(decisions, last, plan);
+  draw_backups(decisions, last, plan);
+  if (set == FeatureSet::cluster) draw_quota_clients(decisions, last, plan);
+  else draw_own_compactions(decisions, plan);
+  draw_etcd_metrics(decisions, plan);
+  draw_bursts(decisions, plan);
+  draw_looks(decisions, plan);
+  draw_libraries(decisions, plan);
+  if (plan.spares == 0) draw_round(decisions, plan);
+  draw_misuse(decisions, plan);
+  draw_etcd_spans(decisions, plan);
+}
 
 Plan draw_focused(std::string_view scenario, std::uint64_t seed, DrawShape shape) {
   io::sim::Decisions decisions(seed);
