@@ -1,5 +1,5 @@
 # Our server against a real etcd 3.4 (Debian's etcd-server), where there is one.
-differential_lib = static_library('lockstep_differential', 'auth_expected.cc', 'auth_generator.cc', 'auth_known.cc', 'auth_side.cc', 'coverage.cc', 'expected.cc', 'generator.cc', 'group.cc',
+differential_lib = static_library('lockstep_differential', 'auth_expected.cc', 'auth_generator.cc', 'auth_known.cc', 'auth_side.cc', 'command_line.cc', 'coverage.cc', 'epochs.cc', 'expected.cc', 'generator.cc', 'group.cc',
   'lease_expected.cc', 'lease_generator.cc', 'lease_names.cc', 'lease_observe.cc',
   'member_expected.cc', 'member_generator.cc', 'member_names.cc', 'member_observe.cc', 'member_run.cc', 'observe.cc', 'observe_range.cc', 'observe_txn.cc',
   'request.cc', 'run.cc', 'server_process.cc', 'servers.cc', 'shapes.cc', 'shrink.cc', 'watch_generator.cc', 'watch_pair.cc', 'watch_side.cc',
@@ -12,7 +12,7 @@ differential_members_exe = executable('differential_members', 'member_main.cc', 
 differential_watches_exe = executable('differential_watches', 'watch_main.cc', implicit_include_directories: false, dependencies: [differential_dep, without_lines])
 differential_auth_exe = executable('differential_auth', 'auth_main.cc', implicit_include_directories: false, dependencies: [differential_dep, without_lines])
 
-test('differential_parts', executable('differential_parts_test', 'expected_test.cc', 'lease_test.cc', 'member_test.cc', 'request_test.cc', 'shrink_test.cc',
+test('differential_parts', executable('differential_parts_test', 'epochs_test.cc', 'expected_test.cc', 'lease_test.cc', 'member_test.cc', 'request_test.cc', 'shrink_test.cc',
   implicit_include_directories: false, dependencies: [differential_dep, test_dep]))
 
 # What it lists as expected are differences from 3.4, so it has to be one.
