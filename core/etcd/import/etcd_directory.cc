@@ -75,7 +75,7 @@ base::Result<Database> read_database(io::Disk& disk, const std::string& path) {
     return {};
   });
   const auto add_member = [&](std::string_view key, std::string_view /*value*/) -> base::Status {
-    database.listed.emplace(parse_hex(key).value_or(0));
+    database.listed.emplace(base::parse_number<std::uint64_t>(key, 16).value_or(0));
     return {};
   };
   if (read) read = file->visit("members", add_member);
