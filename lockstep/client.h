@@ -15,7 +15,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -66,7 +65,7 @@ class Client {
   // An error that is not the handler's may follow an attempt with an unknown outcome, so it does not prove that a write had no effect.
   template <typename Response>
   Result<Response> call(std::string_view method, const google::protobuf::Message& request, std::optional<Timeout> timeout = std::nullopt) {
-    return call_as<Response>(method, request, timeout, false);
+    return detail::response_of<Response>([&](auto& response) { return call_into(method, request, response, timeout, false); });
   }
 
   // Makes a read that any member serves from its own state, even without a quorum, if the method allows that. The response may be old, but
@@ -74,7 +73,7 @@ class Client {
   template <typename Response>
   Result<Response> call_stale(std::string_view method, const google::protobuf::Message& request,
                               std::optional<Timeout> timeout = std::nullopt) {
-    return call_as<Response>(method, request, timeout, true);
+    return detail::response_of<Response>([&](auto& response) { return call_into(method, request, response, timeout, true); });
   }
 
   // Calls a method that has a stream of responses (stream.h). The stream has a connection of its own and does not refer to the client, so
@@ -91,14 +90,6 @@ class Client {
  private:
   class Impl;
 
-  template <typename Response>
-  Result<Response> call_as(std::string_view method, const google::protobuf::Message& request, std::optional<Timeout> timeout,
-                           bool is_stale) {
-    static_assert(std::is_base_of_v<google::protobuf::Message, Response>, "call<Response>() needs the method's response message");
-    Response response;
-    if (std::optional<Error> error = call_into(method, request, response, timeout, is_stale)) return std::move(*error);
-    return Result<Response>(std::move(response));
-  }
   std::optional<Error> call_into(std::string_view method, const google::protobuf::Message& request, google::protobuf::Message& response,
                                  std::optional<Timeout> timeout, bool is_stale);
   std::unique_ptr<detail::StreamSource> open_stream(std::string_view method, const google::protobuf::Message& request,

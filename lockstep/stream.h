@@ -28,6 +28,15 @@ class StreamSource {
   virtual bool next(google::protobuf::Message& message, std::optional<Duration> timeout, std::optional<Error>& error) = 0;
 };
 
+// Makes a blocking call of a Client or a TestClient. `call` fills in the response that it gets, or returns an error.
+template <typename Response, typename Call>
+Result<Response> response_of(const Call& call) {
+  static_assert(std::is_base_of_v<google::protobuf::Message, Response>, "call<Response>() needs the method's response message");
+  Response response;
+  if (std::optional<Error> error = call(response)) return std::move(*error);
+  return Result<Response>(std::move(response));
+}
+
 }  // namespace detail
 
 template <typename Response>

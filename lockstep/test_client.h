@@ -13,8 +13,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <type_traits>
-#include <utility>
 
 #include <google/protobuf/message.h>
 
@@ -31,13 +29,13 @@ class TestClient : public TestContext {
   // see is_unknown(). Without `timeout`, the run chooses a random timeout.
   template <typename Response>
   Result<Response> call(std::string_view method, const google::protobuf::Message& request, std::optional<Duration> timeout = std::nullopt) {
-    return call_as<Response>(method, request, timeout, false);
+    return detail::response_of<Response>([&](auto& response) { return call_into(method, request, response, timeout, false); });
   }
   // Makes a read that a member may serve from its own state, as lockstep::Client::call_stale() does.
   template <typename Response>
   Result<Response> call_stale(std::string_view method, const google::protobuf::Message& request,
                               std::optional<Duration> timeout = std::nullopt) {
-    return call_as<Response>(method, request, timeout, true);
+    return detail::response_of<Response>([&](auto& response) { return call_into(method, request, response, timeout, true); });
   }
   // Calls a method that has a stream of responses, as lockstep::Client::stream() does. The simulator keeps reading some streams after their
   // actions have ended, and checks their messages.
@@ -65,14 +63,6 @@ class TestClient : public TestContext {
  private:
   struct Leaving {};  // not a std::exception, so an action's own handlers let it pass
 
-  template <typename Response>
-  Result<Response> call_as(std::string_view method, const google::protobuf::Message& request, std::optional<Duration> timeout,
-                           bool is_stale) {
-    static_assert(std::is_base_of_v<google::protobuf::Message, Response>, "call<Response>() needs the method's response message");
-    Response response;
-    if (std::optional<Error> error = call_into(method, request, response, timeout, is_stale)) return std::move(*error);
-    return Result<Response>(std::move(response));
-  }
   virtual std::optional<Error> call_into(std::string_view method, const google::protobuf::Message& request,
                                          google::protobuf::Message& response, std::optional<Duration> timeout, bool is_stale) = 0;
   virtual std::unique_ptr<detail::StreamSource> open_stream(std::string_view method, const google::protobuf::Message& request,
