@@ -1,3 +1,4 @@
+subdir('data')
 subdir('formats')
 subdir('released')
 subdir('upgrade')

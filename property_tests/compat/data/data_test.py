@@ -18,6 +18,7 @@ from typing import Any
 from apps.examples.orders.demo import Payments
 from property_tests.support.etcdctl import etcdctl
 from property_tests.support.member import Member, ServerProcess, wait_until
+from property_tests.support.mounts import fill, mounted
 from property_tests.support.nameserver import enter_network
 
 DATA, LOCKSTEPD, LOCKSTEP, QUEUED, COUNTERD, ORDERSD = (Path(path).resolve() for path in sys.argv[1:])
@@ -29,6 +30,7 @@ COUNTER_PORT = 30579
 WITHOUT_LINEAGE = ('1778173', 'a10446b', 'bbeee1ff')
 ROOT_USER = ('--user', 'root:root')
 TIMEOUT_SECONDS = 60
+FULL_DISK_BYTES = 256 << 20
 
 
 class ReleasedData(unittest.TestCase):
@@ -41,9 +43,11 @@ class ReleasedData(unittest.TestCase):
             program, '--name', name, '--data-dir', self.folder / f'{name}.{suffix}', '--listen-client-urls', client,
             '--advertise-client-urls', client, '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, *flags]))
 
-    def start_cluster(self, program: Path, release: Path, suffix: str, ports: tuple[int, ...]) -> None:
+    def start_cluster(self, program: Path, release: Path, suffix: str, ports: tuple[int, ...], fills_disk: bool = False) -> None:
         with tarfile.open(release / 'three-members.tar.xz') as archive:
             archive.extractall(self.folder)
+        if fills_disk:
+            fill(str(self.folder / 'other data'))
         members = [self.start_member(program, name, suffix, port) for name, port in zip('abc', ports)]
         for member in members:
             member.wait_for_log()
@@ -84,6 +88,16 @@ class ReleasedData(unittest.TestCase):
 
     def test_the_first_release(self) -> None:
         self.check_etcd('1778173', 246941534)
+
+    def test_the_first_release_on_a_full_disk(self) -> None:
+        """The members start without a free byte, serve the keys, and accept a deletion."""
+        release = DATA / '1778173'
+        self.folder = Path(mounted(str(self.folder / 'disk'), FULL_DISK_BYTES))
+        self.addCleanup(subprocess.run, ['umount', self.folder], check=True)
+        self.start_cluster(LOCKSTEPD, release, 'etcd', ETCD_PORTS, fills_disk=True)
+        endpoint = f'127.0.0.1:{ETCD_PORTS[0]}'
+        self.check_keys(endpoint, release, ())
+        etcdctl(endpoint, 'del', '', '--prefix')
 
     def test_the_second_release(self) -> None:
         self.check_etcd('a10446b', 3474472009, ROOT_USER)
