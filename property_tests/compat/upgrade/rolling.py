@@ -1,13 +1,15 @@
 """A rolling upgrade of three members under load, with a rollback."""
 import signal
 import subprocess
+import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
 from property_tests.support.cluster import Cluster, Drive
-from property_tests.support.member import WAIT_SECONDS_MAX, metric, wait_until
+from property_tests.support.member import WAIT_SECONDS_MAX, Member, metric, wait_until
 
 ENTRIES_PER_STEP = 500
+LEVEL = 'lockstep_feature_level'
 
 
 def wait_for_entries(cluster: Cluster) -> None:
@@ -16,36 +18,57 @@ def wait_for_entries(cluster: Cluster) -> None:
     wait_until(lambda: all(metric(cluster.client_url(name), applied) >= wanted for name in cluster.names), 'more entries')
 
 
-def upgrade(cluster: Cluster, current: Path, released_level: int, before_last_member: Callable[[], None] = lambda: None) -> None:
-    """The caller keeps writing meanwhile. Two members go back to the release, and then all three are upgraded."""
+def newest_level(cluster: Cluster, program: Path) -> float:
+    """Returns the feature level of a new cluster of this program, with the same flags."""
+    with tempfile.TemporaryDirectory() as folder, Member(str(program), f'{folder}/data', cluster.flags) as member:
+        return float(metric(member.client_url, LEVEL))
+
+
+def upgrade(cluster: Cluster, current: Path, before_last_member: Callable[[], None] = lambda: None) -> None:
+    """The caller keeps writing meanwhile. `current` may have the feature level of the release, or a higher one.
+
+    With manual finalization all three members are upgraded, and go back to the release. Without it two members go back, and then all three
+    are upgraded for good.
+    """
     def levels() -> list[float]:
-        return [metric(cluster.client_url(name), 'lockstep_feature_level') for name in cluster.names]
+        return [metric(cluster.client_url(name), LEVEL) for name in cluster.names]
 
     def restart(name: str, program: str | Path) -> None:
-        assert levels() == [released_level] * 3, levels()
+        assert levels() == released_levels, levels()
         cluster.processes[name].stop()
         cluster.program = str(program)
         cluster.start(name)
         cluster.wait_until_ready(name)
         wait_for_entries(cluster)
 
-    released = cluster.program
+    released, flags = cluster.program, cluster.flags
+    wanted_level = newest_level(cluster, current)
     wait_for_entries(cluster)
+    released_levels = levels()
+    assert 0 < min(released_levels) == max(released_levels) <= wanted_level, (released_levels, wanted_level)
+
+    cluster.flags = [*flags, '--upgrade-finalization=manual']
+    for name in cluster.names:
+        restart(name, current)
+    cluster.flags = flags
+    for name in cluster.names:
+        restart(name, released)
+
     for name, program in (('m0', current), ('m1', current), ('m0', released), ('m1', released), ('m2', current), ('m0', current)):
         restart(name, program)
     before_last_member()
     restart('m1', current)
-    wait_until(lambda: min(levels()) > released_level, 'a higher feature level')
+    wait_until(lambda: levels() == [wanted_level] * 3, f'the feature level {wanted_level}', details=levels)
     wait_for_entries(cluster)
     print(f'{current.name} is at the levels {levels()}')
 
 
-def upgrade_while_driven(cluster: Cluster, current: Path, driver: Path, released_level: int) -> None:
+def upgrade_while_driven(cluster: Cluster, current: Path, driver: Path) -> None:
     """The command `drive` of `driver` runs 16 clients throughout, and then checks their history."""
     drive = Drive(driver, cluster.endpoints, Path(cluster.directory) / 'history.jsonl', 1000, '--rate', '500')
     with drive.process:
         try:
-            upgrade(cluster, current, released_level)
+            upgrade(cluster, current)
             drive.process.send_signal(signal.SIGINT)
             code, output, errors = drive.finish(5 * WAIT_SECONDS_MAX)
         finally:

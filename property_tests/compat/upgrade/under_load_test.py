@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""Clusters of a release are upgraded under load, with a rollback: lockstepd, the job queue, and the orders with their archiver.
+"""Clusters of the last release are upgraded under load, with a rollback: lockstepd, the job queue, and the orders with their archiver.
 
-usage: under_load_test.py SOURCE LOCKSTEPD LOCKSTEP QUEUED JOBS_SIM ORDERSD COMMIT LEVEL [TEST...]
+usage: under_load_test.py SOURCE LOCKSTEPD LOCKSTEP QUEUED JOBS_SIM ORDERSD [TEST...]
 
-COMMIT is the release, and LEVEL its newest feature level.
 The old programs are built from the history of the git repository SOURCE. Without it the tests are skipped.
 """
 import contextlib
@@ -29,8 +28,7 @@ from property_tests.support.cluster import Cluster
 
 SOURCE, LOCKSTEPD, LOCKSTEP, QUEUED, JOBS_SIM, ORDERSD = (Path(argument).resolve() for argument in sys.argv[1:7])
 
-RELEASE = sys.argv[7]
-RELEASED_LEVEL = int(sys.argv[8])
+RELEASE = '2f2f7b1f'
 SECRET = b'the secret of this test, which signs its tokens'
 AS_ADMIN = f'--auth-jwt-token={make_token(SECRET, "admin")}'
 
@@ -82,11 +80,11 @@ class UpgradeUnderLoadTest(unittest.TestCase):
         return cluster
 
     def test_lockstepd(self) -> None:
-        upgrade_while_driven(self.start('apps/lockstepd/lockstepd'), LOCKSTEPD, LOCKSTEP, RELEASED_LEVEL)
+        upgrade_while_driven(self.start('apps/lockstepd/lockstepd'), LOCKSTEPD, LOCKSTEP)
 
     def test_the_job_queue(self) -> None:
         cluster = self.start('apps/examples/queue/queued', '--enable-log-api')
-        upgrade_while_driven(cluster, QUEUED, JOBS_SIM, RELEASED_LEVEL)
+        upgrade_while_driven(cluster, QUEUED, JOBS_SIM)
         wait_for_schema(cluster)
 
     def test_the_orders_with_their_archiver(self) -> None:
@@ -110,7 +108,7 @@ class UpgradeUnderLoadTest(unittest.TestCase):
                 wait_for_entries(cluster)
 
         with placing_orders(cluster) as acknowledged:
-            upgrade(cluster, ORDERSD, RELEASED_LEVEL, upgrade_archiver)
+            upgrade(cluster, ORDERSD, upgrade_archiver)
         wait_for_schema(cluster)
         wait_until(lambda: all(order['status'] == 'PAID' for order in orders_in('--endpoints', cluster.endpoints, AS_ADMIN)),
                    'all payments')
@@ -126,4 +124,4 @@ class UpgradeUnderLoadTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[9:], verbosity=2, buffer=True)
+    unittest.main(argv=sys.argv[:1] + sys.argv[7:], verbosity=2, buffer=True)
