@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <cstring>
+#include <cwchar>
+#include <locale>
 
 namespace base::inline lockstep_internal {
 
@@ -59,6 +61,34 @@ std::string to_valid_utf8(std::string_view text) {
     text.remove_prefix(length > 0 ? length : 1);
   }
   return valid;
+}
+
+std::string_view without_byte_order_mark(std::string_view text) {
+  constexpr std::string_view kMark = "\xEF\xBB\xBF";
+  return text.substr(text.starts_with(kMark) ? kMark.size() : 0);
+}
+
+// iconv() is not used, because it loads UTF-16 from a module, which the machine of a static program may lack.
+std::optional<std::string> decoded_text(std::string_view bytes) {
+  const bool is_little_endian = bytes.starts_with("\xFF\xFE");
+  if (!is_little_endian && !bytes.starts_with("\xFE\xFF")) return std::string(without_byte_order_mark(bytes));
+  if (bytes.size() % 2 != 0) return std::nullopt;
+
+  std::u16string units;
+  for (std::size_t at = 2; at < bytes.size(); at += 2) {
+    const auto first = static_cast<std::uint8_t>(bytes[at]);
+    const auto second = static_cast<std::uint8_t>(bytes[at + 1]);
+    units.push_back(static_cast<char16_t>(is_little_endian ? second << 8U | first : first << 8U | second));
+  }
+
+  std::u8string text(3 * units.size(), u8'\0');
+  std::mbstate_t state{};
+  const char16_t* read_end = nullptr;
+  char8_t* written_end = nullptr;
+  std::use_facet<std::codecvt<char16_t, char8_t, std::mbstate_t>>(std::locale::classic())
+      .out(state, units.data(), units.data() + units.size(), read_end, text.data(), text.data() + text.size(), written_end);
+  if (read_end != units.data() + units.size()) return std::nullopt;
+  return std::string(text.data(), written_end);
 }
 
 }  // namespace base

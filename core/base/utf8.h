@@ -1,7 +1,8 @@
-// core/base/utf8.h: checks and repairs UTF-8. Overlong forms, surrogates and code points above U+10FFFF are invalid.
+// core/base/utf8.h: checks, repairs and converts to UTF-8. Overlong forms, surrogates and code points above U+10FFFF are invalid.
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,5 +17,11 @@ bool is_utf8(std::string_view text);
 
 // Replaces each invalid byte with U+FFFD, as Go's encoders do.
 std::string to_valid_utf8(std::string_view text);
+
+std::string_view without_byte_order_mark(std::string_view text);
+
+// Returns the text of a file without its byte order mark. If that is the mark of UTF-16, which Windows PowerShell writes, the text is
+// converted to UTF-8, and invalid UTF-16 gives nullopt. Other bytes are neither changed nor checked.
+std::optional<std::string> decoded_text(std::string_view bytes);
 
 }  // namespace base

@@ -8,9 +8,8 @@
 
 namespace node::inline lockstep_internal {
 
-// Turns `userName,photo.url` into the paths `user_name` and `photo.url`. As released gateways do, it ignores an empty path, reads
-// `photo(url,size)` as two paths, and reads `UserName` as `user_name`. Returns nullopt if parentheses or quotes do not match, or if a name has
-// a stray underscore, which protobuf would not print again.
+// Turns `userName,photo.url` into the paths `user_name` and `photo.url`. Returns nullopt for an empty path, parentheses or quotes, and for a
+// name that would begin or end with an underscore or have two in a row, such as `UserName`.
 std::optional<std::vector<std::string>> parse_json_mask(std::string_view text);
 
 }  // namespace node

@@ -20,11 +20,10 @@ std::optional<std::string> whole_number(std::string_view number) {
   digits += fraction;
   if (digits.find_first_not_of('0') == std::string::npos) return "0";
 
-  int shift = 0;  // how far the decimal point moves to the right
-  if (!exponent.empty() && std::from_chars(exponent.data(), exponent.data() + exponent.size(), shift).ec != std::errc())
-    return std::nullopt;
+  const std::optional<int> shift = exponent.empty() ? 0 : base::leading_number<int>(exponent);  // how far the point moves to the right
+  if (!shift) return std::nullopt;
   // Where the digits end that count, from the front.
-  const std::ptrdiff_t end = static_cast<std::ptrdiff_t>(digits.size() - fraction.size()) + shift;
+  const std::ptrdiff_t end = static_cast<std::ptrdiff_t>(digits.size() - fraction.size()) + *shift;
   const auto last = static_cast<std::ptrdiff_t>(digits.find_last_not_of('0'));
   const auto first = static_cast<std::ptrdiff_t>(digits.find_first_not_of('0'));
   if (last >= end || end - first > kDigitsMax) return std::nullopt;
@@ -56,13 +55,11 @@ bool is_decimal_number(std::string_view text) {
 std::optional<double> real_of(std::string_view text) {
   if (!is_decimal_number(text)) return std::nullopt;
   if (text.starts_with('+')) text.remove_prefix(1);
-  double number = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), number).ec == std::errc()) return number;
+  if (const std::optional<double> number = base::parse_number<double>(text)) return number;
 
   // The number is too large or too near to zero for a double, and the wider type says which.
-  long double wide = 0;
-  const bool is_read = std::from_chars(text.data(), text.data() + text.size(), wide).ec == std::errc();
-  return is_read && std::abs(wide) < 1 ? std::optional(static_cast<double>(wide)) : std::nullopt;
+  const std::optional<long double> wide = base::parse_number<long double>(text);
+  return wide && std::abs(*wide) < 1 ? std::optional(static_cast<double>(*wide)) : std::nullopt;
 }
 
 }  // namespace node

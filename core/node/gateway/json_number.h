@@ -2,12 +2,13 @@
 #pragma once
 
 #include <bit>
-#include <charconv>
 #include <cstdint>
 #include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "core/base/number.h"
 
 namespace node::inline lockstep_internal {
 
@@ -18,12 +19,10 @@ std::optional<std::string> whole_number(std::string_view number);
 // It also returns nullopt if the number does not fit into `Int`.
 template <typename Int>
 std::optional<Int> integer_of(std::string_view number) {
-  Int value{};
-  const char* const end = number.data() + number.size();
-  const std::from_chars_result read = std::from_chars(number.data(), end, value);
-  if (read.ptr == end) return read.ec == std::errc() ? std::optional(value) : std::nullopt;
+  if (number.empty()) return std::nullopt;
+  if (const std::optional<Int> value = base::parse_number<Int>(number)) return value;
   const std::optional<std::string> whole = whole_number(number);
-  return whole && *whole != number ? integer_of<Int>(*whole) : std::nullopt;
+  return whole ? base::parse_number<Int>(*whole) : std::nullopt;
 }
 
 // Whether the text is a decimal number. Unlike in JSON it may have a plus sign, leading zeros, and digits on only one side of its point.

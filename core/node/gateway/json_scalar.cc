@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cmath>
 #include <cstdint>
 #include <limits>
@@ -13,7 +12,6 @@
 
 #include "core/base/codec.h"
 #include "core/base/proto_wire.h"
-#include "core/base/text.h"
 #include "core/node/gateway/json_number.h"
 #include "core/rpc/base64.h"
 
@@ -37,12 +35,7 @@ std::optional<double> named_or_finite_real(std::string_view text) {
   if (text == "NaN") return std::numeric_limits<double>::quiet_NaN();
   if (text == "Infinity") return std::numeric_limits<double>::infinity();
   if (text == "-Infinity") return -std::numeric_limits<double>::infinity();
-  if (!text.starts_with("0x")) return real_of(base::trimmed(text, " "));
-  // Released gateways accept hexadecimal numbers in quotes.
-  double number = 0;
-  const std::from_chars_result read = std::from_chars(text.data() + 2, text.data() + text.size(), number, std::chars_format::hex);
-  const bool is_read = read.ec == std::errc() && read.ptr == text.data() + text.size() && text[2] != '-' && std::isfinite(number);
-  return is_read ? std::optional(number) : std::nullopt;
+  return real_of(text);
 }
 
 ScalarBits real_bits(std::string_view text, bool is_float) {
@@ -57,11 +50,9 @@ ScalarBits real_bits(std::string_view text, bool is_float) {
                          R"(, "NaN", "Infinity" or "-Infinity")");
 }
 
-// Released gateways accept all of these words in quotes.
 ScalarBits boolean_bits(std::string_view text) {
-  const std::string word = base::lower(text);
-  if (word == "true" || word == "t" || word == "yes" || word == "y" || word == "1") return 1;
-  if (word == "false" || word == "f" || word == "no" || word == "n" || word == "0") return 0;
+  if (text == "true") return 1;
+  if (text == "false") return 0;
   return std::unexpected<std::string>("true or false");
 }
 

@@ -1,9 +1,10 @@
 #include "core/node/gateway/json_string.h"
 
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+
+#include "core/base/number.h"
 
 namespace node::inline lockstep_internal {
 namespace {
@@ -13,10 +14,8 @@ constexpr std::size_t kUnicodeEscapeSize = std::string_view("\\u0000").size();
 // Removes `\u` and four digits from the front of `rest`.
 std::optional<std::uint32_t> take_utf16_unit(std::string_view& rest) {
   if (rest.size() < kUnicodeEscapeSize || !rest.starts_with("\\u")) return std::nullopt;
-  std::uint32_t unit = 0;
-  const char* const end = rest.data() + kUnicodeEscapeSize;
-  if (std::from_chars(rest.data() + 2, end, unit, 16).ptr != end) return std::nullopt;
-  rest.remove_prefix(kUnicodeEscapeSize);
+  const std::optional<std::uint32_t> unit = base::parse_number<std::uint32_t>(rest.substr(2, kUnicodeEscapeSize - 2), 16);
+  if (unit) rest.remove_prefix(kUnicodeEscapeSize);
   return unit;
 }
 
@@ -39,8 +38,8 @@ void append_code_point(std::string& text, std::uint32_t code) {
 }  // namespace
 
 base::Result<std::string> unescaped_json(std::string_view contents) {
-  constexpr std::string_view kNames = "bfnrt\\/\"'";
-  constexpr std::string_view kMeanings = "\b\f\n\r\t\\/\"'";
+  constexpr std::string_view kNames = "bfnrt\\/\"";
+  constexpr std::string_view kMeanings = "\b\f\n\r\t\\/\"";
   std::string text;
   for (std::size_t at = contents.find('\\'); at != std::string_view::npos; at = contents.find('\\')) {
     text.append(contents.substr(0, at));

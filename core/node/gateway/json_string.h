@@ -8,7 +8,7 @@
 
 namespace node::inline lockstep_internal {
 
-// `contents` is the text between the quotes, in which a single quote may be escaped too. `invalid` names the first wrong escape.
+// `contents` is the text between the quotes. `invalid` names the first wrong escape.
 base::Result<std::string> unescaped_json(std::string_view contents);
 
 }  // namespace node

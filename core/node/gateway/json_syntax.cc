@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "core/base/text.h"
+
 namespace node::inline lockstep_internal {
 namespace {
 
@@ -17,10 +19,9 @@ bool is_hex(char c) { return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' 
 std::string quoted_byte(char c) {
   constexpr std::string_view kNamed = "\a\b\f\n\r\t\v\\'";
   constexpr std::string_view kNames = "abfnrtv\\'";
-  constexpr std::string_view kDigits = "0123456789abcdef";
   const auto byte = static_cast<unsigned char>(c);
   if (const std::size_t at = kNamed.find(c); at != std::string_view::npos) return std::string("'\\") + kNames[at] + "'";
-  const std::string hex{kDigits[byte >> 4U], kDigits[byte & 15U]};
+  const std::string hex = base::to_hex({&c, 1});
   if (byte < 0x20 || byte == 0x7F) return "'\\x" + hex + "'";
   if (byte < 0x80) return std::string("'") + c + "'";
   if (byte <= 0xA0 || byte == 0xAD) return "'\\u00" + hex + "'";

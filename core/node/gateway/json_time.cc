@@ -1,11 +1,11 @@
 #include "core/node/gateway/json_time.h"
 
-#include <charconv>
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <string>
 
-#include "core/base/text.h"
+#include "core/base/number.h"
 #include "core/node/gateway/json_tree.h"
 
 namespace node::inline lockstep_internal {
@@ -34,10 +34,9 @@ class TimeScanner {
 
   std::int64_t number(std::size_t digits_min, std::size_t digits_max, std::int64_t highest) {
     const std::string_view digits = take_digits();
-    std::int64_t value = 0;
-    const bool is_read = std::from_chars(digits.data(), digits.data() + digits.size(), value).ec == std::errc();
-    is_valid_ = is_valid_ && is_read && digits.size() >= digits_min && digits.size() <= digits_max && value <= highest;
-    return is_valid_ ? value : 0;
+    const std::optional<std::int64_t> value = base::parse_number<std::int64_t>(digits);
+    is_valid_ = is_valid_ && value && digits.size() >= digits_min && digits.size() <= digits_max && *value <= highest;
+    return is_valid_ ? value.value_or(0) : 0;
   }
 
   // Reads the fraction of a second, if there is one.
@@ -129,10 +128,8 @@ base::Result<JsonTime> parse_json_date(std::string_view text) { return parse_dat
 base::Result<JsonTime> parse_truncated_json_date(std::string_view text) { return parse_date_text(text, true); }
 
 base::Result<JsonTime> parse_json_duration(std::string_view text) {
-  // Implementations disagree about a blank before a minus sign, so only a positive number may have blanks around it.
   const bool is_negative = text.starts_with('-');
-  const std::string_view number = text.substr(0, text.size() - 1);
-  TimeScanner in(is_negative ? number : base::trimmed(number, " "));
+  TimeScanner in(text.substr(0, text.size() - 1));
   in.take(is_negative ? "-" : "+");
   const std::int64_t seconds = in.number(1, SIZE_MAX, INT64_MAX);
   const std::int32_t nanos = in.nanos();

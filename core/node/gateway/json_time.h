@@ -20,9 +20,10 @@ struct JsonTime {
 bool is_json_date(JsonTime time);
 bool is_json_duration(JsonTime time);
 
-// Reads RFC 3339, also with a space for the `T` or an offset without a colon. A date without a time zone is refused. Each error is `invalid`, and says what to write.
+// Reads RFC 3339, also with a space for the `T` or an offset without a colon. A date without a time zone is refused. Each error is
+// `invalid`, and says what to write.
 base::Result<JsonTime> parse_json_date(std::string_view text);
-// The same, but it ignores the digits after the nanoseconds, as released gateways do.
+// The same, but it ignores the digits after the nanoseconds.
 base::Result<JsonTime> parse_truncated_json_date(std::string_view text);
 // Reads seconds, such as `-1.5s`.
 base::Result<JsonTime> parse_json_duration(std::string_view text);

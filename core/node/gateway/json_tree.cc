@@ -19,6 +19,15 @@ base::Result<std::string> json_string_contents(std::string_view quoted) {
   return unescaped_json(contents);
 }
 
+// For the usual causes of a syntax error at the beginning of `rest`.
+std::string_view json_remedy(std::string_view rest) {
+  if (rest.starts_with('\'') || rest.starts_with("\u201C") || rest.starts_with("\u2018")) return "; use straight double quotes";
+  if (rest.starts_with('/') || rest.starts_with('#')) return "; JSON has no comments";
+  if (rest.starts_with("\u00A0")) return "; replace the no-break space with a space";
+  if (rest.starts_with('\0')) return "; the text has a zero byte, so it may be UTF-16: send UTF-8";
+  return {};
+}
+
 }  // namespace
 
 // Each function that returns a bool has either consumed what it names, or set the fault.
@@ -66,39 +75,39 @@ class JsonTree::Parser {
     if (depth == kJsonTreeDepthMax) return fail("it nests more than " + std::to_string(kJsonTreeDepthMax) + " objects and lists");
     const bool is_object = text_[at_++] == '{';
     const char closing = is_object ? '}' : ']';
-    while (!take(closing)) {
+    if (take(closing)) return true;
+    do {
+      skip_blanks();
+      if (peek() == closing) return fail("a comma precedes this bracket; remove the comma");
       Node node;
       if ((is_object && !take_name(node)) || !take_value(node, depth + 1)) return false;
-      if (!take(',') && peek() != closing) return expected(is_object ? "`,` or `}`" : "`,` or `]`");
-    }
-    return true;
+    } while (take(','));
+    return take(closing) || expected(is_object ? "`,` or `}`" : "`,` or `]`");
   }
 
   bool take_name(Node& node) {
     node.name_begin = position();
-    if (peek() == '"' || peek() == '\'') {
-      if (!take_string()) return false;
-    } else {
-      const std::string_view word = next_word();
-      if (word.empty() || starts_number(word) || word.find_first_of("+-.") != std::string_view::npos) return expected("a name in quotes");
-      at_ += word.size();
-    }
+    if (peek() != '"') return expected("a name in double quotes");
+    if (!take_string()) return false;
     node.name_end = position();
     return take(':') || expected("`:`");
   }
 
   bool take_scalar() {
-    if (peek() == '"' || peek() == '\'') return take_string();
+    if (peek() == '"') return take_string();
     const std::string_view word = next_word();
     if (word == "NaN" || word.ends_with("Infinity")) return expected("quotes around NaN and Infinity");
-    if (word != "true" && word != "false" && word != "null" && !is_number(word)) return expected("a value");
+    if (word != "true" && word != "false" && word != "null" && !is_number(word))
+      return expected(R"(a value like "text", 10, -0.5, true or null)");
     at_ += word.size();
     return true;
   }
 
   bool take_string() {
     for (std::size_t end = at_ + 1; end < text_.size(); end += text_[end] == '\\' ? 2 : 1) {
-      if (text_[end] != text_[at_]) continue;
+      if (static_cast<unsigned char>(text_[end]) < 0x20)
+        return fail(R"(this string has a line break or a control character; close its quote, or use an escape such as \n)");
+      if (text_[end] != '"') continue;
       at_ = end + 1;
       return true;
     }
@@ -114,19 +123,15 @@ class JsonTree::Parser {
     return {rest.begin(), std::ranges::find_if_not(rest, is_in_word)};
   }
 
-  static bool starts_number(std::string_view word) { return word.substr(0, 1).find_first_of("-0123456789") == 0; }
-
-  // An integer with a leading zero may be meant as octal.
   static bool is_number(std::string_view word) {
-    if (!starts_number(word) || word.find_first_not_of("0123456789+-.eE") != std::string_view::npos) return false;
-    if (word.starts_with('-')) word.remove_prefix(1);
-    return word.size() < 2 || word.front() != '0' || word.find_first_of(".eE") != std::string_view::npos;
+    const base::Result<std::string_view> value = well_formed_json(word);
+    return value && value->size() == word.size();
   }
 
   bool expected(std::string_view what) {
     const std::string_view rest = text_.substr(at_);
     const std::string found = rest.empty() ? "the text ends" : "found " + json_excerpt(rest.substr(0, rest.find_first_of("\r\n")));
-    return fail("expected " + std::string(what) + ", but " + found);
+    return fail("expected " + std::string(what) + ", but " + found + std::string(json_remedy(rest)));
   }
 
   bool fail(const std::string& why) {
@@ -156,8 +161,7 @@ base::Result<std::string> JsonValue::string() const {
 }
 
 base::Result<std::string> JsonValue::name() const {
-  const std::string_view written = tree_->text_.substr(node().name_begin, node().name_end - node().name_begin);
-  return written.starts_with('"') || written.starts_with('\'') ? json_string_contents(written) : std::string(written);
+  return json_string_contents(tree_->text_.substr(node().name_begin, node().name_end - node().name_begin));
 }
 
 std::size_t JsonValue::size() const {

@@ -1,8 +1,8 @@
 // core/node/gateway/json_tree.h: splits a JSON text into its values, without interpreting or copying them.
 //
 // A number keeps its digits, and an object keeps the order and the repetitions of its names, so a reader can refuse what it would otherwise
-// have to round or drop. Released gateways accept single quotes, names without quotes, a comma before a closing bracket, and line ends
-// inside a string. So this does too. The JSON libraries do neither.
+// have to round or drop. The syntax is that of RFC 8259, but a string's escapes and encoding are only checked when it is read, so that the
+// error can name its field.
 #pragma once
 
 #include <cstddef>
@@ -51,10 +51,9 @@ class JsonValue {
 
   bool is_object() const { return text().front() == '{'; }
   bool is_list() const { return text().front() == '['; }
-  bool is_string() const { return text().front() == '"' || text().front() == '\''; }
+  bool is_string() const { return text().front() == '"'; }
   bool is_null() const { return text() == "null"; }
   bool is_boolean() const { return text() == "true" || text() == "false"; }
-  // Only its characters have been checked; json_number.h checks the rest.
   bool is_number() const { return text().front() == '-' || (text().front() >= '0' && text().front() <= '9'); }
 
   // Fails unless the value is a string of valid UTF-8.

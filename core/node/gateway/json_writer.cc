@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/proto_wire.h"
+#include "core/base/text.h"
 #include "core/base/utf8.h"
 #include "core/rpc/base64.h"
 
@@ -46,14 +47,13 @@ void append_scalar(std::string& out, const FieldDescriptor& field, std::uint64_t
 }
 
 void append_json_characters(std::string& out, std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t";
   constexpr std::string_view kNames = "\"\\bfnrt";
   for (const char c : base::to_valid_utf8(text)) {
     if (const std::size_t at = kEscaped.find(c); at != std::string_view::npos) {
       out.append({'\\', kNames[at]});
-    } else if (const auto byte = static_cast<unsigned char>(c); byte < 0x20) {
-      out.append("\\u00").append({kDigits[byte >> 4U], kDigits[byte & 15U]});
+    } else if (static_cast<unsigned char>(c) < 0x20) {
+      out.append("\\u00").append(base::to_hex({&c, 1}));
     } else {
       out.push_back(c);
     }

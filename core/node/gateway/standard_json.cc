@@ -151,8 +151,7 @@ base::Result<std::string> from_standard_json(const google::protobuf::Descriptor&
   const auto refuse = [&type](const std::string& why) {
     return json_refusal("the body is not a " + std::string(type.full_name()) + " in JSON: " + why);
   };
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (body.starts_with(kByteOrderMark)) body.remove_prefix(kByteOrderMark.size());
+  body = base::without_byte_order_mark(body);
   if (body.starts_with("\xFF\xFE") || body.starts_with("\xFE\xFF")) return refuse("it is UTF-16; send UTF-8");
   if (without_blanks_before(body).empty()) return std::string();
 

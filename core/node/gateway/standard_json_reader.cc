@@ -73,14 +73,13 @@ class StandardReader {
     if (known == Descriptor::WELLKNOWNTYPE_ANY) return read_any(out, json);
     if (known == Descriptor::WELLKNOWNTYPE_VALUE) return read_dynamic_value(out, type, json);
     if (known == Descriptor::WELLKNOWNTYPE_STRUCT) return read_map(out, *type.field(0), json);
-    if (json.is_object()) return read_fields(out, type, json, std::nullopt);
-    if (known == Descriptor::WELLKNOWNTYPE_LISTVALUE)
-      return json.is_list() ? read_field(out, *type.field(0), json) : expected("a list", json);
+    if (known == Descriptor::WELLKNOWNTYPE_LISTVALUE) return read_field(out, *type.field(0), json);
     if (known == Descriptor::WELLKNOWNTYPE_TIMESTAMP)
       return read_time(out, json, source_ == JsonSource::request ? parse_truncated_json_date : parse_json_date);
     if (known == Descriptor::WELLKNOWNTYPE_DURATION) return read_time(out, json, parse_json_duration);
     if (known == Descriptor::WELLKNOWNTYPE_FIELDMASK) return read_mask(out, json);
-    return is_wrapper_type(type) ? read_single(out, *type.field(0), json) : expected("an object", json);
+    if (!is_wrapper_type(type)) return json.is_object() ? read_fields(out, type, json, std::nullopt) : expected("an object", json);
+    return json.is_object() ? expected("the value itself, without an object around it", json) : read_single(out, *type.field(0), json);
   }
 
   // `type_member` is the "@type" of an Any, which is no field.
@@ -105,7 +104,6 @@ class StandardReader {
     const bool is_unset = member.is_null() && (field.is_repeated() || !has_null_value(field));
     const bool may_replace = source_ == JsonSource::request && !is_unset && !field.is_repeated() && field.message_type() == nullptr;
     for (auto& [other, earlier] : seen) {
-      if (other == &field && earlier.text() == member.text()) return true;
       if (other == &field && !may_replace)
         return fail("the field appears twice, first as \"" + earlier.name().value_or("") + "\"; keep one");
       if (!is_unset && field.containing_oneof() != nullptr && field.containing_oneof() == other->containing_oneof())
@@ -123,7 +121,8 @@ class StandardReader {
 
   bool read_field(std::string& out, const FieldDescriptor& field, const JsonValue& json) {
     if (field.is_map()) return read_map(out, field, json);
-    if (!field.is_repeated() || !json.is_list()) return read_single(out, field, json);
+    if (!field.is_repeated()) return read_single(out, field, json);
+    if (!json.is_list()) return expected("a list in square brackets", json);
     std::size_t index = 0;
     for (const JsonValue element : json) {
       if (!read_single(out, field, element)) return within("[" + std::to_string(index) + "]");
@@ -201,9 +200,9 @@ class StandardReader {
   }
 
   bool read_mask(std::string& out, const JsonValue& json) {
-    const base::Result<std::string> text = json.string();
+    const base::Result<std::string> text = json.unquoted();
     if (!text) return fail(text.error().detail);
-    const std::optional<std::vector<std::string>> paths = parse_json_mask(*text);
+    const std::optional<std::vector<std::string>> paths = json.is_string() ? parse_json_mask(*text) : std::nullopt;
     if (!paths) return expected(R"(whole paths like "user.displayName,photo")", json);
     for (const std::string& path : *paths) base::wire::append_message(out, 1, path);
     return true;

@@ -66,19 +66,50 @@ TEST_CASE("JSON stores each kind of field in its ordinary spellings") {
   });
 }
 
-TEST_CASE("JSON keeps the unambiguous forms that released gateways accept") {
+TEST_CASE("JSON accepts the spellings that scripts and templates produce") {
   check_stored<json_test::Fields>({
-      {"{userName: 'it\\'s \"a\"\n', numbers: [1, 2,],}", R"(user_name: 'it\'s "a"\n' numbers: [1, 2])"},
-      {R"({"tagNames":"a","wallet":{"month":1},"isActive":"Yes"})", "tag_names: 'a' wallet {month: 1} is_active: true"},
-      {R"({"count":"+01","weights":[1.,-.5],"user_name":"b","userName":"a","count":"+01"})", "count: 1 weights: [1, -0.5] user_name: 'a'"},
-      {R"({"created":{"seconds":5},"note":{"value":"a"},"mask":"user_name"})",
-       "created {seconds: 5} note {value: 'a'} mask {paths: 'user_name'}"},
+      {R"({"isActive":"true","count":"+01","mask":"user_name"})", "is_active: true count: 1 mask {paths: 'user_name'}"},
       {R"({"count":1,"count":2,"user_name":"a","userName":"b","user_name":"a"})", "count: 2 user_name: 'a'"},
-      {R"({"created":"1970-01-01T00:00:00.1234567899Z"})", "created {nanos: 123456789}"},
-      {R"({"mask":",a,,b,"})", "mask {paths: ['a', 'b']}"},
-      {R"({"mask":"a(b(c,d),eF),g"})", "mask {paths: ['a.b.c', 'a.b.d', 'a.e_f', 'g']}"},
-      {R"({"mask":"UserName,Part.URLPath,UserID"})", "mask {paths: ['user_name', 'part.url_path', 'user_id']}"},
-      {R"({"mask":"labels[\"a,B\"].cD"})", R"(mask {paths: 'labels["a,B"].c_d'})"},
+      {R"({"created":"1970-01-01T00:00:00.1234567899Z","mask":""})", "created {nanos: 123456789} mask {}"},
+  });
+}
+
+TEST_CASE("text that is not JSON is refused with the remedy") {
+  check_refused<json_test::Fields>({
+      {R"({userName:"a"})", "line 1, column 2: expected a name in double quotes, but found userName"},
+      {R"({'userName':"a"})", "use straight double quotes"},
+      {R"({"userName":'a'})", "use straight double quotes"},
+      {"{\"userName\":\u201Ca\u201D}", "use straight double quotes"},
+      {R"({"userName":"it\'s"})", R"(userName: the escape \' stands for no character)"},
+      {"{\"userName\":\"a\nb\"}", "column 13: this string has a line break"},
+      {R"({"numbers":[1, 2, ]})", "column 19: a comma precedes this bracket; remove the comma"},
+      {R"({"count":1,})", "remove the comma"},
+      {R"({"weight":1.})", "expected a value like"},
+      {R"({"weight":-.5})", "expected a value like"},
+      {R"({"isActive":True})", "expected a value like"},
+      {"{} // none", "JSON has no comments"},
+      {std::string_view("{\0}\0", 4), "it may be UTF-16"},
+  });
+}
+
+TEST_CASE("JSON outside protobuf's mapping is refused with the form that the field has") {
+  check_refused<json_test::Fields>({
+      {R"({"tagNames":"a"})", R"(tagNames: expected a list in square brackets, but found "a")"},
+      {R"({"wallet":{"month":1}})", "wallet: expected a list in square brackets"},
+      {R"({"list":{"values":[1]}})", "list: expected a list in square brackets"},
+      {R"({"isActive":"Yes"})", "isActive: expected true or false"},
+      {R"({"weight":"0x10"})", "weight: expected a number"},
+      {R"({"created":{"seconds":5}})", R"(is not a date like "2030-01-31T12:00:00Z")"},
+      {R"({"ttl":{"seconds":5}})", R"(is not a duration in seconds, like "1.5s")"},
+      {R"({"ttl":"3 s"})", "is not a duration"},
+      {R"({"note":{"value":"a"}})", "note: expected the value itself, without an object around it"},
+      {R"({"part":{},"part":{}})", "part: the field appears twice"},
+      {R"({"mask":{"paths":["a"]}})", R"(mask: expected whole paths like "user.displayName,photo")"},
+      {R"x({"mask":"a(b,c)"})x", "mask: expected whole paths"},
+      {R"({"mask":"a,,b"})", "mask: expected whole paths"},
+      {R"({"mask":"UserName"})", "mask: expected whole paths"},
+      {R"({"mask":"part.URLPath"})", "mask: expected whole paths"},
+      {R"({"mask":"labels[\"aB\"]"})", "mask: expected whole paths"},
   });
 }
 
@@ -124,17 +155,11 @@ TEST_CASE("JSON that cannot be stored as it is written is refused, with the fiel
   });
 }
 
-TEST_CASE("parentheses cannot make a field mask many times as large as its text") {
-  std::string mask = std::string(1000, 'a') + "(b";
-  for (int i = 0; i < 1000; ++i) mask += ",b";
-  CHECK_FALSE(from_standard_json(*json_test::Fields::descriptor(), R"({"mask":")" + mask + ")\"}").has_value());
-}
-
 TEST_CASE("a time that JSON could not print again, or that has several meanings, is refused") {
   check_refused<json_test::Fields>({
       {R"({"created":"9999-12-31T23:59:59-05:00"})", R"(created: "9999-12-31T23:59:59-05:00" is outside the years 1 to 9999)"},
       {R"({"created":"0001-01-01T00:00:00+01:00"})", "is outside the years"},
-      {R"({"created":{"seconds":1800000000000}})", "its field created has 1800000000000 seconds"},
+      {R"({"created":{"seconds":1800000000000}})", "is not a date"},
       {R"({"created":"27-03-01T12:00:00Z"})", "is not a date"},
       {R"({"created":"2027-02-29T12:00:00Z"})", "is not a date"},
       {R"({"created":1803902400})", "is not a date"},
@@ -160,7 +185,7 @@ TEST_CASE("whatever depth JSON accepts, it can print") {
   CHECK_LE(accepted, 100);
 }
 
-TEST_CASE("the value of an Any has the bytes that released gateways give it") {
+TEST_CASE("the value of an Any keeps the bytes on which stored fingerprints depend") {
   check_stored<json_test::Fields>({
       {R"({"detail":{"@type":"/json_test.Card","digits":[1,2],"month":0,"holder":""}})",
        R"(detail {type_url: '/json_test.Card' value: '\x20\1\x20\2\x10\0\n\0'})"},

@@ -3,7 +3,7 @@
 usage: comparison.py JSON_PIPE DESCRIPTOR_SET [COUNT [SEED]]
 
 A body must be refused, or be stored exactly as Python reads it and then be printed as JSON of the same message. An ordinary one must not
-be refused. If only the gateway accepts a body, or it has one of RELEASED_MASKS, Python reads its standard spelling.
+be refused. If only the gateway accepts a body, Python reads its standard spelling.
 """
 import base64
 import collections
@@ -21,13 +21,11 @@ from google.protobuf import descriptor_pb2, descriptor_pool, json_format, messag
 # These register the types that the messages import.
 from google.protobuf import any_pb2, duration_pb2, empty_pb2, field_mask_pb2, struct_pb2, timestamp_pb2, wrappers_pb2  # noqa: F401
 
-from property_tests.external.json.bodies import RELEASED_MASKS, WELL_KNOWN, Bodies, Descriptor
+from property_tests.external.json.bodies import WELL_KNOWN, Bodies, Descriptor
 from property_tests.external.json.lenient import standard_json, standard_message
 
 TYPES = ['json_test.Fields'] * 14 + ['json_test.Old'] * 2 + [WELL_KNOWN + name for name in ('Any', 'Value', 'Timestamp', 'Duration')]
 POOL = descriptor_pool.Default()
-# Python makes paths of these that name no field, such as `a(b` and `c)`.
-RELEASED_MASK = re.compile(b'|'.join(re.escape(mask.encode()) for mask in RELEASED_MASKS))
 
 
 def inner_messages(message: Any) -> Iterator[Any]:
@@ -73,8 +71,9 @@ def judge(type_: Descriptor, body: bytes, is_ordinary: bool, result: str) -> str
     if not body.strip():
         return 'accepted as the empty message' if first == b'' else 'DIFFERENT: a blank body has fields'
     stored = read(type_, lambda message: message.FromString(first))
-    is_standard = expected is not None and not RELEASED_MASK.search(body)
-    standard = expected if is_standard else read(type_, lambda message: json_format.ParseDict(standard_json(body, type_), message))
+    standard = expected
+    if standard is None:
+        standard = read(type_, lambda message: json_format.ParseDict(standard_json(body, type_), message))
     if stored is None or stored != standard:
         return f'DIFFERENT: it is stored as {stored!r}, and not as {standard!r}'
     # Protobuf prints the negative zero as an integer.
@@ -83,7 +82,7 @@ def judge(type_: Descriptor, body: bytes, is_ordinary: bool, result: str) -> str
         return f'DIFFERENT: it is read back as {rest[0]!r}'
     if expected is None:
         return 'accepted only by us, and equal to its standard spelling'
-    return 'accepted and equal' if stored == expected else 'accepted by both, with a field mask as released gateways read it'
+    return 'accepted and equal'
 
 
 def generate(descriptors: str, count: int, seed: int) -> list[tuple[Descriptor, bytes, bool]]:
