@@ -1,13 +1,12 @@
 #include "apps/lockstepd/compaction_options.h"
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <system_error>
 
 #include "apps/lib/settings/values.h"
+#include "core/base/number.h"
 
 namespace lockstepd {
 namespace {
@@ -19,11 +18,7 @@ std::unexpected<Refusal> cannot_compact(std::string text) { return refuse(ExitCo
 // Like Go's strconv.Atoi, without negative numbers. Unlike other numeric flags, it accepts decimal digits only.
 std::optional<std::int64_t> parse_atoi(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  std::int64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, number);
-  if (text.empty() || text.front() == '-' || rest != end || error != std::errc()) return std::nullopt;
-  return number;
+  return text.starts_with('-') ? std::nullopt : base::parse_number<std::int64_t>(text);
 }
 
 }  // namespace

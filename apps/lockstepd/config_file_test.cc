@@ -6,6 +6,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "apps/lockstepd/options.h"
@@ -113,8 +114,6 @@ TEST_CASE("other spellings and encodings of a file mean the same") {
       clean.substr(0, clean.size() - 1),
       as_utf16(clean, true, true),
       as_utf16(clean, false, true),
-      as_utf16(clean, true, false),
-      as_utf16(clean, false, false),
       R"({"name": "first", "data-dir": "/var/lib/first", "heartbeat-interval": 200, "election-timeout": 2000, "strict-reconfig-check": false,
           "grpc-keepalive-min-time": 7000000000, "listen-client-urls": "http:\/\/127.0.0.1:2379,http://127.0.0.1:4001",
           "peer-transport-security": {"allowed-hostname": ["a.example", "b.example"], "client-cert-auth": true,},})",
@@ -232,13 +231,28 @@ TEST_CASE("what follows the first document is ignored with a warning, as etcd ig
   CHECK_EQ(warnings_of("name: a\n---\n# nothing\n---\n"), "");
 }
 
-TEST_CASE("typographic characters are replaced only where they stand for syntax, and with a warning") {
+TEST_CASE("a file in another encoding is refused") {
+  for (const bool is_little : {true, false})
+    CHECK_EQ(said_by(as_utf16(kClean, is_little, false)), "!f.yml:1: the text is not valid UTF-8; save the file as UTF-8");
+  CHECK(said_by(as_utf16(kClean, true, true) + "\n").starts_with("!f.yml:1: the file begins as UTF-16, but is truncated"));
+}
+
+TEST_CASE("typographic characters are refused only where they stand for syntax") {
   const std::string clean(kClean);
-  for (const std::string& variant : {changed(clean, ": ", ":\u00A0"), changed(clean, ": first", ": \u201Cfirst\u201D"),
-                                     changed(clean, "  ", "\u00A0\u00A0"), changed(clean, "first\n", "first\u200B\n")}) {
-    CAPTURE(variant);
-    CHECK_EQ(said_by(variant), said_by(kClean));
-    CHECK_EQ(warnings_of(variant), "f.yml has typographic quotes or special spaces; all of them are read as ASCII, also within values\n");
+  const std::pair<std::string, std::string_view> cases[] = {
+      {changed(clean, ": ", ":\u00A0"), "!f.yml:8:"},
+      {changed(clean, "dir: ", "dir:\u00A0"), "!f.yml:2:"},
+      {changed(clean, ": first", ": \u201Cfirst\u201D"), "!f.yml:1:"},
+      {changed(clean, "  ", "\u00A0\u00A0"), "!f.yml:9:"},
+      {changed(clean, "first\n", "first\u200B\n"), "!f.yml:1:"},
+      {changed(clean, "/first\n", "/first\u00A0# a word\n"), "!f.yml:2:"},
+      {"{\u201Cname\u201D: \"first\"}", "!f.yml:1:"},
+  };
+  for (const auto& [text, place] : cases) {
+    const std::string said = said_by(text);
+    CAPTURE(said);
+    CHECK(said.starts_with(place));
+    CHECK(said.contains("typographic quote"));
   }
   CHECK_EQ(said_by("name: O\u2019Brien\u00A0Ltd\n"), "--name=O\u2019Brien\u00A0Ltd ");
   CHECK_EQ(said_by("name: \"\u201Ca\u201D\"\n"), "--name=\u201Ca\u201D ");

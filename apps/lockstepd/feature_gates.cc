@@ -56,10 +56,8 @@ bool is_known(std::string_view name) {
 
 // Returns the fault.
 std::string read_gates(std::string_view text, Named& named) {
-  while (!text.empty()) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    const std::string_view one = base::trimmed(text.substr(0, comma), " ");
-    text.remove_prefix(std::min(comma + 1, text.size()));
+  for (const std::string_view part : base::split(text, ',')) {
+    const std::string_view one = base::trimmed(part, " ");
     if (one.empty()) continue;
     const std::size_t equals = one.find('=');
     if (equals == std::string_view::npos) return "missing bool value for " + std::string(one);

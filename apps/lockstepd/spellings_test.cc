@@ -9,6 +9,7 @@
 
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/program.h"
+#include "core/base/text.h"
 
 namespace lockstepd {
 
@@ -20,23 +21,18 @@ struct Spelling {
   std::string_view meaning;  // as meaning_of() returns it; for a rejected value, `!` and part of the error
 };
 
-std::string joined(const std::vector<std::string>& texts) {
-  std::string all;
-  for (const std::string& text : texts) all += (all.empty() ? "" : " ") + text;
-  return all;
-}
-
 std::string addresses(const std::vector<io::Address>& listen) {
   std::vector<std::string> texts;
   texts.reserve(listen.size());
   for (const io::Address& address : listen) texts.push_back(io::to_text(address));
-  return joined(texts);
+  return base::joined(texts, " ");
 }
 
 std::string members(const etcd::ServerConfig& config) {
   std::vector<std::string> texts;
-  for (const node::InitialMember& member : config.initial_cluster) texts.push_back("<" + member.name + "> " + joined(member.peer_urls));
-  return joined(texts);
+  for (const node::InitialMember& member : config.initial_cluster)
+    texts.push_back("<" + member.name + "> " + base::joined(member.peer_urls, " "));
+  return base::joined(texts, " ");
 }
 
 std::string milliseconds(base::Duration duration) {
@@ -51,8 +47,8 @@ std::string meaning_of(const Options& options, std::string_view flag) {
   if (flag == "initial-cluster") return members(config);
   if (flag == "listen-client-urls") return addresses(config.listen_client);
   if (flag == "listen-peer-urls") return addresses(config.listen_peer);
-  if (flag == "advertise-client-urls") return joined(config.advertise_client_urls);
-  if (flag == "initial-advertise-peer-urls") return joined(config.initial_advertise_peer_urls);
+  if (flag == "advertise-client-urls") return base::joined(config.advertise_client_urls, " ");
+  if (flag == "initial-advertise-peer-urls") return base::joined(config.initial_advertise_peer_urls, " ");
   if (flag == "heartbeat-interval") return milliseconds(config.heartbeat_interval);
   if (flag == "max-request-bytes") return std::to_string(config.max_request_bytes);
   if (flag == "max-learners") return std::to_string(config.max_learners);
@@ -268,8 +264,8 @@ TEST_CASE("an empty list of URLs keeps the default, or the flag's earlier value"
   REQUIRE(empty.has_value());
   CHECK_EQ(addresses(empty->config.listen_client), "127.0.0.1:2379");
   CHECK_EQ(addresses(empty->config.listen_peer), "127.0.0.1:2380");
-  CHECK_EQ(joined(empty->config.advertise_client_urls), "http://localhost:2379");
-  CHECK_EQ(joined(empty->config.initial_advertise_peer_urls), "http://localhost:2380");
+  CHECK_EQ(base::joined(empty->config.advertise_client_urls, " "), "http://localhost:2379");
+  CHECK_EQ(base::joined(empty->config.initial_advertise_peer_urls, " "), "http://localhost:2380");
   const Parsed<Options> again = read({"--listen-peer-urls=http://127.0.0.1:7", "--listen-peer-urls="}, {});
   REQUIRE(again.has_value());
   CHECK_EQ(addresses(again->config.listen_peer), "127.0.0.1:7");

@@ -129,12 +129,8 @@ std::string_view Settings::get(std::string_view flag) const {
 
 std::vector<std::string> Settings::list(std::string_view flag) const {
   if (const auto found = lists.find(flag); found != lists.end()) return found->second;
-  const std::string_view text = get(flag);
-  std::vector<std::string> items;
-  for (std::size_t begin = 0; !text.empty() && begin <= text.size(); begin += items.back().size() + 1) {
-    items.emplace_back(text.substr(begin, text.find(',', begin) - begin));
-  }
-  return items;
+  const std::vector<std::string_view> items = base::split(get(flag), ',');
+  return {items.begin(), items.end()};
 }
 
 Parsed<Settings> parse_arguments(const Program& program, std::span<const std::string> arguments) {

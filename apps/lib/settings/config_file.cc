@@ -18,6 +18,7 @@
 #include "apps/lib/settings/small_file.h"
 #include "apps/lib/settings/values.h"
 #include "apps/lib/settings/yaml_document.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace hosting::inline lockstep_internal {
@@ -35,12 +36,10 @@ std::optional<std::string> whole_number_of(std::string text) {
   std::erase(text, '_');
   if (const std::optional<std::int64_t> number = parse_number(text)) return std::to_string(*number);
   if (const std::optional<std::uint64_t> count = parse_count(text)) return std::to_string(*count);
-  const char* const end = text.data() + text.size();
-  double number = 0;
-  const auto [rest, error] = std::from_chars(text.data() + (text.starts_with('+') ? 1 : 0), end, number);
-  if (error != std::errc() || rest != end) return std::nullopt;
+  const std::optional<double> number = base::parse_number<double>(std::string_view(text).substr(text.starts_with('+') ? 1 : 0));
+  if (!number) return std::nullopt;
   std::array<char, 24> digits{};
-  const auto written = std::to_chars(digits.data(), digits.data() + digits.size(), number, std::chars_format::fixed);
+  const auto written = std::to_chars(digits.data(), digits.data() + digits.size(), *number, std::chars_format::fixed);
   if (written.ec != std::errc()) return std::nullopt;
   std::string whole(digits.data(), written.ptr);
   return parse_number(whole) || parse_count(whole) ? std::optional(std::move(whole)) : std::nullopt;
@@ -77,10 +76,6 @@ class Reader {
   }
 
   Parsed<Settings> read() {
-    if (document_.has_replaced_text) {
-      settings_.warnings.push_back(settings_.file +
-                                   " has typographic quotes or special spaces; all of them are read as ASCII, also within values");
-    }
     std::optional<Refusal> refused = read_map(document_.root, "");
     if (!refused) refused = ignore_rest();
     if (refused) return std::unexpected(std::move(*refused));
@@ -182,14 +177,12 @@ class Reader {
       return refusal(setting, setting.key + " takes a single value after the colon");
     }
     std::vector<std::string> items;
-    std::string joined;
     for (const Setting& part : setting.parts) {
       if (part.kind == Setting::Kind::list || part.kind == Setting::Kind::map)
         return refusal(part, setting.key + " must be a list of strings");
-      joined += (items.empty() ? "" : ",") + part.text;
       items.push_back(part.text);
     }
-    std::optional<Refusal> refused = store(setting, flag, joined);
+    std::optional<Refusal> refused = store(setting, flag, base::joined(items, ","));
     settings_.lists[std::string(flag.name)] = std::move(items);
     return refused;
   }
@@ -294,11 +287,12 @@ Parsed<Settings> with_config_file(Settings given) {
   if (path.empty()) return given;
   Parsed<Settings> settings = read_config_file(*given.program, path);
   if (!settings) return settings;
-  std::string others;
+  std::vector<std::string> others;
   for (const auto& [name, value] : given.values) {
-    if (name != "config-file" && name != "check") others += (others.empty() ? "--" : ", --") + name;
+    if (name != "config-file" && name != "check") others.push_back("--" + name);
   }
-  if (!others.empty()) settings->warnings.push_back("all settings come from " + path + ", so these flags are ignored: " + others);
+  if (!others.empty())
+    settings->warnings.push_back("all settings come from " + path + ", so these flags are ignored: " + base::joined(others));
   return settings;
 }
 

@@ -8,8 +8,8 @@
 
 namespace hosting::inline lockstep_internal {
 
-// Returns UTF-8 without a byte-order mark and with `\n` line endings. Recognizes UTF-16 by its byte-order mark or by the zero bytes between
-// its letters. For any other encoding it fails with `invalid` and the line number.
+// Returns UTF-8 without a byte order mark and with `\n` line endings. The file is UTF-8, or UTF-16 with a byte order mark. Otherwise it
+// fails with `invalid`, and the error starts with a line number.
 base::Result<std::string> clean_text(std::string_view bytes);
 
 }  // namespace hosting

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/address.h"
 
 namespace hosting::inline lockstep_internal {
@@ -35,14 +36,14 @@ bool founds_cluster_without_users(const Settings& settings, const Member& member
 
 // The client URLs that other machines can reach, either those that require a certificate or those that do not.
 std::string network_urls(const Member& member, bool with_certificate) {
-  std::string urls;
+  std::vector<std::string> urls;
   for (const std::vector<io::Address>* const listeners : {&member.config.listen_client, &member.config.listen_http}) {
     for (const io::Address& address : *listeners) {
       if (is_local_listener(address) || requires_certificate(address, member.options.tls) != with_certificate) continue;
-      urls += (urls.empty() ? "" : ", ") + io::to_url(address);
+      urls.push_back(io::to_url(address));
     }
   }
-  return urls;
+  return base::joined(urls);
 }
 
 std::string open_to(const std::string& clients, const std::string& urls) {

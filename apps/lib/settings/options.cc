@@ -9,6 +9,7 @@
 #include "apps/lib/settings/urls.h"
 #include "apps/lib/settings/values.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/text.h"
 
 namespace hosting::inline lockstep_internal {
@@ -67,11 +68,7 @@ Parsed<std::vector<io::Address>> addresses_of(const Settings& settings, std::str
 // `name=url,name2=url2`; a name that is repeated adds a URL, and nothing between two commas is nothing (behaviour reference §7.2).
 Parsed<std::vector<node::InitialMember>> parse_initial_cluster(std::string_view text) {
   std::vector<node::InitialMember> members;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    const std::string_view one = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (one.empty()) continue;
+  for (const std::string_view one : base::split_nonempty(text, ',')) {
     const std::size_t equals = one.find('=');
     if (equals == std::string_view::npos) return failed("--initial-cluster: \"" + std::string(one) + "\" does not have the form name=url");
     const std::string_view name = one.substr(0, equals);
@@ -381,8 +378,8 @@ void use_memory_of(std::uint64_t machine_bytes, ProcessOptions& options, node::C
   if (limit == 0) {
     limit = machine_bytes - machine_bytes / 4;
   } else if (machine_bytes > 0 && limit > machine_bytes) {
-    options.warnings.push_back("--memory-limit of " + std::to_string(limit) + " bytes is more than the " + std::to_string(machine_bytes) +
-                               " bytes that this machine or its container has");
+    options.warnings.push_back(
+        base::format("--memory-limit of {} bytes is more than the {} bytes that this machine or its container has", limit, machine_bytes));
   }
 }
 

@@ -1,22 +1,15 @@
 #include "apps/lib/settings/values.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <string>
 
 #include "core/base/byte_size.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
-
-std::optional<std::uint64_t> parse_decimal(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
@@ -139,7 +132,7 @@ std::optional<base::Duration> parse_duration(std::string_view text) {
     const Wide unit = take_unit(text);
     if (unit == 0) return std::nullopt;
 
-    const std::optional<Wide> count = whole.empty() ? Wide{0} : parse_decimal(whole);
+    const std::optional<Wide> count = whole.empty() ? Wide{0} : base::parse_number<std::uint64_t>(whole);
     if (!count || *count > kMax / unit) return std::nullopt;
     Wide part = *count * unit;
     Wide place = unit;

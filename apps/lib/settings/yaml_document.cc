@@ -10,6 +10,7 @@
 
 #include "apps/lib/settings/yaml_repairs.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/utf8.h"
 #include "core/rpc/base64.h"
 
@@ -22,6 +23,23 @@ constexpr std::size_t kNodeBytes = 256;
 constexpr std::size_t kDepthMax = 100;
 constexpr std::size_t kTagDirectivesMax = 100;  // libyaml compares each with all others
 constexpr std::string_view kTooMuch = "the configuration is too large or too deeply nested";
+
+// Text that is copied from a web page has these in place of ASCII. YAML would silently make them part of a key or a value.
+constexpr std::string_view kTypographicQuotes[] = {"\u2018", "\u2019", "\u201A", "\u201C", "\u201D", "\u201E"};
+constexpr std::string_view kSpecialSpaces[] = {"\u00A0", "\u2007", "\u202F", "\u200B", "\uFEFF"};
+constexpr std::string_view kRetype =
+    "this line has a typographic quote, a no-break space or an invisible character; retype it with ASCII quotes and spaces";
+
+bool has_typographic(std::string_view text) {
+  const auto is_in_text = [text](std::string_view character) { return text.contains(character); };
+  return std::ranges::any_of(kTypographicQuotes, is_in_text) || std::ranges::any_of(kSpecialSpaces, is_in_text);
+}
+
+// Whether such a character in an unquoted value was meant as syntax: as an opening quote, or as white space around the value.
+bool has_typographic_syntax(std::string_view value) {
+  const auto ends_value = [value](std::string_view space) { return value.ends_with(space) || value.contains(std::string(space) + "#"); };
+  return has_typographic(value.substr(0, base::utf8_length(value))) || std::ranges::any_of(kSpecialSpaces, ends_value);
+}
 
 std::string_view view_of(const yaml_char_t* text) { return text == nullptr ? "" : reinterpret_cast<const char*>(text); }
 
@@ -54,7 +72,6 @@ class YamlParser {
     return std::move(document_);
   }
 
-  bool needs_ascii() const { return needs_ascii_; }
   std::size_t error_line() const { return error_line_; }
   const std::string& error() const { return error_; }
 
@@ -132,7 +149,7 @@ class YamlParser {
     const auto& scalar = event_.data.scalar;
     std::string text(reinterpret_cast<const char*>(scalar.value), scalar.length);
     const bool is_plain = scalar.style == YAML_PLAIN_SCALAR_STYLE;
-    if (is_plain && has_typographic_syntax(text)) needs_ascii_ = true;
+    if (is_plain && has_typographic_syntax(text)) return fail(line(), kRetype);
     const bool spells_null = text.empty() || text == "~" || text == "null" || text == "Null" || text == "NULL";
     if (tag == YAML_NULL_TAG) return spells_null || fail(line(), "a value with the tag !!null must be empty");
     if (tag.empty() && is_plain && spells_null) return true;
@@ -167,7 +184,7 @@ class YamlParser {
       Setting value;
       if (!read_node(key, depth + 1)) return false;
       if (key.kind != Setting::Kind::text) return fail(key.line, "a key must be a plain string");
-      if (with_ascii_punctuation(key.text) != key.text) needs_ascii_ = true;
+      if (has_typographic(key.text)) return fail(key.line, kRetype);
       if (!next() || !read_node(value, depth + 1)) return false;
       value.key = std::move(key.text);
       value.line = key.line;
@@ -209,7 +226,6 @@ class YamlParser {
   Document document_;
   std::map<std::string, std::optional<Setting>> anchors_;  // nullopt: its node has not ended yet
   std::size_t expanded_bytes_ = 0;
-  bool needs_ascii_ = false;  // typographic characters are used as quotes or white space
   std::size_t error_line_ = 0;
   std::string error_;
 };
@@ -223,6 +239,7 @@ std::string_view line_in(std::string_view text, std::size_t number) {
 std::string hint_for(std::string_view line) {
   const std::string_view word = line.substr(std::min(line.find_first_not_of(" \t"), line.size()));
   const std::size_t end = word.find_first_of(":= \t");
+  if (has_typographic(line.substr(0, line.find(" #")))) return "retype typographic quotes and no-break spaces in ASCII";
   if (line.find('\t') < line.find_first_not_of(" \t")) return "indent with spaces, not tabs";
   if (word.starts_with("```")) return "remove the Markdown code fence";
   if (word.starts_with("//") || word.starts_with("/*")) return "begin a comment with #";
@@ -233,11 +250,14 @@ std::string hint_for(std::string_view line) {
 }
 
 std::unexpected<base::Error> fail_at(const std::string& text, std::size_t line, const std::string& what) {
+  const std::string error = base::format("line {}: {}", line, what);
+  if (what == kRetype) return base::fail(base::Code::invalid, error);
+
   // The parser may notice an error one line late.
   std::string hint = hint_for(line_in(text, line));
   if (hint.empty() && line > 1) hint = hint_for(line_in(text, line - 1));
   if (hint.empty() && text.starts_with("//")) hint = hint_for(line_in(text, 1));
-  return base::fail(base::Code::invalid, "line " + std::to_string(line) + ": " + what + (hint.empty() ? "" : "; " + hint));
+  return base::fail(base::Code::invalid, hint.empty() ? error : error + "; " + hint);
 }
 
 }  // namespace
@@ -249,23 +269,15 @@ base::Result<Document> parse_yaml(const std::string& text) {
     std::string_view error;  // a part of it
     std::string (*apply)(std::string_view);
   };
-  std::vector<Repair> repairs = {{"escape", &with_yaml_escapes},
-                                 {"unexpected ':'", &with_spaces_after_colons},
-                                 {"", &with_spaces_for_tabs},
-                                 {"", &with_ascii_punctuation}};
+  std::vector<Repair> repairs = {
+      {"escape", &with_yaml_escapes}, {"unexpected ':'", &with_spaces_after_colons}, {"", &with_spaces_for_tabs}};
   std::string repaired = text;
-  bool has_replaced_text = false;
-  std::optional<Document> document;
   std::size_t error_line = 0;  // the line of the error in the attempt that got furthest
   std::string error;
   for (bool has_changed = true; has_changed;) {
     YamlParser parser(repaired);
-    if (std::optional<Document> parsed = parser.parse()) {
-      document = std::move(parsed);
-      document->has_replaced_text = has_replaced_text;
-      if (!parser.needs_ascii()) break;
-      std::erase_if(repairs, [](const Repair& one) { return one.apply != &with_ascii_punctuation; });
-    } else if (parser.error_line() >= error_line) {
+    if (std::optional<Document> document = parser.parse()) return std::move(*document);
+    if (parser.error_line() >= error_line) {
       error_line = parser.error_line();
       error = parser.error();
     }
@@ -275,13 +287,11 @@ base::Result<Document> parse_yaml(const std::string& text) {
       const std::string before = std::exchange(repaired, repair->apply(repaired));
       has_changed = before != repaired;
       if (!has_changed) continue;
-      has_replaced_text = has_replaced_text || repair->apply == &with_ascii_punctuation;
       repairs.erase(repair);
       break;
     }
   }
-  if (!document) return fail_at(text, error_line, error);
-  return std::move(*document);
+  return fail_at(text, error_line, error);
 }
 
 }  // namespace hosting

@@ -24,11 +24,10 @@ struct Setting {
 };
 
 struct Document {
-  Setting root;                    // a map; aliases and merge keys are expanded
-  std::set<std::string> aliases;   // the anchors that are used
-  std::string rest;                // further documents and stray text, which etcd ignores
-  std::size_t rest_line = 0;       // 0: there is no rest
-  bool has_replaced_text = false;  // with_ascii_punctuation() was applied (yaml_repairs.h)
+  Setting root;                   // a map; aliases and merge keys are expanded
+  std::set<std::string> aliases;  // the anchors that are used
+  std::string rest;               // further documents and stray text, which etcd ignores
+  std::size_t rest_line = 0;      // 0: there is no rest
 };
 
 // Takes limited time and memory for any input. Requires: `text` comes from clean_text() (file_text.h). An error starts with the line

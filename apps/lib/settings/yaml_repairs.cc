@@ -1,31 +1,20 @@
 #include "apps/lib/settings/yaml_repairs.h"
 
-#include <algorithm>
-#include <charconv>
+#include <cstddef>
 #include <cstdint>
-#include <iterator>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
-
-struct Typographic {
-  std::string_view character;
-  std::string_view ascii;
-};
-constexpr Typographic kTypographic[] = {{"\u00A0", " "},  {"\u2007", " "}, {"\u202F", " "},  {"\u2018", "'"},
-                                        {"\u2019", "'"},  {"\u201A", "'"}, {"\u201C", "\""}, {"\u201D", "\""},
-                                        {"\u201E", "\""}, {"\u200B", ""},  {"\uFEFF", ""}};
 
 constexpr std::size_t kEscapeBytes = 6;
 
 // The value of the \uXXXX that begins `text`; 0 if there is none.
 std::uint32_t escaped_unit(std::string_view text) {
   if (!text.starts_with("\\u") || text.size() < kEscapeBytes) return 0;
-  std::uint32_t unit = 0;
-  const char* const end = text.data() + kEscapeBytes;
-  return std::from_chars(text.data() + 2, end, unit, 16).ptr == end ? unit : 0;
+  return base::parse_number<std::uint32_t>(text.substr(2, kEscapeBytes - 2), 16).value_or(0);
 }
 
 }  // namespace
@@ -68,28 +57,6 @@ std::string with_spaces_after_colons(std::string_view text) {
     out.push_back(c);
   }
   return out;
-}
-
-std::string with_ascii_punctuation(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    const auto begins_text = [text](const Typographic& one) { return text.starts_with(one.character); };
-    const bool is_ascii = static_cast<unsigned char>(text.front()) < 0x80;
-    const auto* const found =
-        is_ascii ? std::end(kTypographic) : std::find_if(std::begin(kTypographic), std::end(kTypographic), begins_text);
-    const bool is_kept = found == std::end(kTypographic);
-    out.append(is_kept ? text.substr(0, 1) : found->ascii);
-    text.remove_prefix(is_kept ? 1 : found->character.size());
-  }
-  return out;
-}
-
-bool has_typographic_syntax(std::string_view value) {
-  return std::any_of(std::begin(kTypographic), std::end(kTypographic), [value](const Typographic& one) {
-    if (value.starts_with(one.character)) return true;
-    if (!one.ascii.empty() && one.ascii != " ") return false;
-    return value.ends_with(one.character) || value.find(std::string(one.character) + "#") != std::string_view::npos;
-  });
 }
 
 }  // namespace hosting

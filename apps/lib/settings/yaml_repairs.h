@@ -17,9 +17,4 @@ std::string with_yaml_escapes(std::string_view text);
 // libyaml, unlike etcd, refuses {key:, other:}.
 std::string with_spaces_after_colons(std::string_view text);
 
-// Typographic quotes and no-break spaces, which come with text copied from a web page, become ASCII. Zero-width characters are removed.
-std::string with_ascii_punctuation(std::string_view text);
-// Whether such a character in an unquoted value was meant as syntax: as an opening quote, or as white space around the value.
-bool has_typographic_syntax(std::string_view value);
-
 }  // namespace hosting

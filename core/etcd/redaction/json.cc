@@ -1,9 +1,11 @@
 #include "core/etcd/redaction/json.h"
 
 #include <cctype>
-#include <charconv>
+#include <optional>
 #include <string_view>
 #include <utility>
+
+#include "core/base/number.h"
 
 namespace etcd::redaction::inline lockstep_internal {
 
@@ -18,10 +20,9 @@ void resolve_last_escape(std::string& name) {
   constexpr std::size_t kEscapeBytes = 6;
   if (name.size() < kEscapeBytes) return;
   const std::size_t at = name.size() - kEscapeBytes;
-  const char* const end = name.data() + name.size();
-  unsigned char code = 0;
-  if (name.compare(at, 4, "\\u00") != 0 || std::from_chars(end - 2, end, code, 16).ptr != end) return;
-  name.replace(at, kEscapeBytes, 1, static_cast<char>(std::tolower(code)));
+  if (name.compare(at, 4, "\\u00") != 0) return;
+  if (const std::optional<unsigned char> code = base::parse_number<unsigned char>(std::string_view(name).substr(at + 4), 16))
+    name.replace(at, kEscapeBytes, 1, static_cast<char>(std::tolower(*code)));
 }
 
 }  // namespace

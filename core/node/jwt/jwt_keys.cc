@@ -31,14 +31,15 @@ int refuse_passphrase(char* /*into*/, int /*size*/, int /*is_writing*/, void* wa
 }
 
 base::Result<JwtKey> read_private_key(const JwtKeyFile& file) {
-  const std::string lines = base::pem_lines(file.bytes);
-  const PemSource in(BIO_new_mem_buf(lines.data(), static_cast<int>(lines.size())));
+  const base::Result<std::string> lines = base::pem_lines(file.bytes);
+  if (!lines) return base::fail(bad_key_file(file, lines.error().detail));
+  const PemSource in(BIO_new_mem_buf(lines->data(), static_cast<int>(lines->size())));
   bool is_locked = false;
   JwtKey key(PEM_read_bio_PrivateKey(in.get(), nullptr, &refuse_passphrase, &is_locked));
   ERR_clear_error();
   if (key != nullptr) return key;
   if (is_locked) return base::fail(bad_key_file(file, "the key is protected by a passphrase; remove the passphrase with `openssl pkey`"));
-  return base::fail(bad_key_file(file, base::pem_lacks(lines, "private key that can be read")));
+  return base::fail(bad_key_file(file, base::pem_lacks(*lines, "private key that can be read")));
 }
 
 // Returns null unless a PEM block of this kind contains a public key.
@@ -53,8 +54,9 @@ JwtKey public_key_in(std::string_view kind, const unsigned char* bytes, long siz
 }
 
 base::Result<JwtKey> read_public_key(const JwtKeyFile& file) {
-  const std::string lines = base::pem_lines(file.bytes);
-  const PemSource in(BIO_new_mem_buf(lines.data(), static_cast<int>(lines.size())));
+  const base::Result<std::string> lines = base::pem_lines(file.bytes);
+  if (!lines) return base::fail(bad_key_file(file, lines.error().detail));
+  const PemSource in(BIO_new_mem_buf(lines->data(), static_cast<int>(lines->size())));
   JwtKey key;
   char* kind = nullptr;
   char* header = nullptr;
@@ -68,7 +70,7 @@ base::Result<JwtKey> read_public_key(const JwtKeyFile& file) {
   }
   ERR_clear_error();
   if (key != nullptr) return key;
-  return base::fail(bad_key_file(file, base::pem_lacks(lines, "public key or certificate that can be read")));
+  return base::fail(bad_key_file(file, base::pem_lacks(*lines, "public key or certificate that can be read")));
 }
 
 // Returns an empty string if the key fits the method.

@@ -2,29 +2,23 @@
 
 #include <openssl/err.h>
 
-#include <array>
 #include <ctime>
+
+#include "core/base/format.h"
 
 namespace io::real::tls::inline lockstep_internal {
 
 namespace {
 
-std::string time_text(const std::tm& time) {
-  std::array<char, 32> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &time);
-  return {text.data(), size};
-}
-
 std::string time_text(const ASN1_TIME* time) {
   std::tm parts{};
-  return ASN1_TIME_to_tm(time, &parts) == 1 ? time_text(parts) : "?";
+  if (ASN1_TIME_to_tm(time, &parts) != 1) return "?";
+  return base::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}Z", 1900 + parts.tm_year, 1 + parts.tm_mon, parts.tm_mday, parts.tm_hour,
+                      parts.tm_min, parts.tm_sec);
 }
 
-std::string now_text() {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  return ::gmtime_r(&now, &parts) == nullptr ? "?" : time_text(parts);
-}
+// OpenSSL reads a null time as the present.
+std::string now_text() { return time_text(nullptr); }
 
 }  // namespace
 

@@ -11,6 +11,7 @@
 #include <cerrno>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "io/real/data_directory.h"
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"
@@ -36,12 +37,12 @@ void add_extension(X509& certificate, X509& issuer, int id, const std::string& v
 }
 
 std::string alternative_names(const std::vector<std::string>& hosts) {
-  std::string text;
+  std::vector<std::string> names;
   for (const std::string& host : hosts) {
     const bool is_address = SocketAddress::from_literal({host, 0}).has_value();
-    text += (text.empty() ? "" : ",") + std::string(is_address ? "IP:" : "DNS:") + host;
+    names.push_back((is_address ? "IP:" : "DNS:") + host);
   }
-  return text;
+  return base::joined(names, ",");
 }
 
 void set_serial(X509& certificate) {

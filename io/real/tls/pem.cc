@@ -10,6 +10,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/pem_text.h"
+#include "core/base/text.h"
+#include "core/base/utf8.h"
 #include "io/real/tls/certificate_fields.h"
 #include "io/real/tls/file_bytes.h"
 #include "io/real/tls/machine_names.h"
@@ -24,7 +26,7 @@ base::Result<std::string> read_text(const std::string& file) {
   base::Result<std::string> bytes = read_bytes(file);
   if (!bytes) return bytes;
   if (bytes->empty()) return base::fail(bad_file(file, "is empty"));
-  return base::pem_lines(*bytes);
+  return base::pem_lines(*bytes).transform_error([&file](const base::Error& error) { return bad_file(file, error.detail); });
 }
 
 // The last one counts if the subject has several.
@@ -56,7 +58,7 @@ std::optional<std::string> from_base64(std::string text) {
 std::string_view take_line(std::string_view& lines) {
   std::string_view line = lines.substr(0, lines.find('\n'));
   lines.remove_prefix(std::min(line.size() + 1, lines.size()));
-  if (line.starts_with("\xEF\xBB\xBF")) line.remove_prefix(3);
+  line = base::without_byte_order_mark(line);
   while (!line.empty() && (line.back() <= ' ' || line.back() > '~')) line.remove_suffix(1);
   return line;
 }
@@ -147,8 +149,7 @@ std::string serial_text(const ASN1_INTEGER& serial) {
   OPENSSL_free(digits);
   const bool is_negative = text.starts_with('-');
   text.erase(0, std::min(text.find_first_not_of("-0"), text.size()));
-  for (char& c : text) c = c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
-  return (is_negative ? "-" : "") + (text.empty() ? "0" : text);
+  return (is_negative ? "-" : "") + (text.empty() ? "0" : base::lower(text));
 }
 
 Certificate parse(const X509& certificate) {

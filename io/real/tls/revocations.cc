@@ -46,9 +46,10 @@ base::Result<std::set<std::string>> read_revoked(const std::string& file) {
   for (; take_crl(rest, serials); ++count) rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
   const bool is_der_cut_off = count > 0 && rest.starts_with('\x30');
 
-  const std::string lines = base::pem_lines(rest);
+  const base::Result<std::string> lines = base::pem_lines(rest);
+  if (!lines) return base::fail(base::Code::invalid, file + ": " + lines.error().detail);
   std::size_t markers = 0;
-  for (const PemBlock& block : pem_blocks(lines)) {
+  for (const PemBlock& block : pem_blocks(*lines)) {
     if (!block.der) return damaged();
     if (block.label != "X509 CRL") continue;
     std::string_view der = *block.der;
@@ -58,8 +59,8 @@ base::Result<std::set<std::string>> read_revoked(const std::string& file) {
   }
   // A CRL that is skipped would admit revoked clients. So the remaining text must have no trace of one: no other BEGIN or END line, and no
   // OID tag, which is in every CRL in DER and in no text.
-  std::string narrow = lines;
-  std::erase(narrow, '\0');  // UTF-16 behind UTF-8
+  std::string narrow(rest);
+  std::erase(narrow, '\0');  // The file may mix UTF-16 and UTF-8.
   for (std::size_t at = 0; (at = narrow.find(" CRL-----", at)) != std::string::npos; ++at) --markers;
   if (count == 0 || is_der_cut_off || markers != 0 || rest.find('\x06') != std::string_view::npos) return damaged();
   return serials;

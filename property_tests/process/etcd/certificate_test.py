@@ -217,7 +217,8 @@ class CertificateTest(ServerTest):
             ('second DER cut off', first + second[:2], False, False), ('second PEM cut off', one + two[:-40], False, True),
             ('cut off in a BEGIN line', one + two[:14], False, True), ('no newline between', one[:-1] + two, False, True),
             ('BEGIN line damaged', one + two[1:], False, True), ('PEM and DER', one + second, False, True),
-            ('UTF-8 and UTF-16', one + two.decode().encode('utf-16'), False, True)]
+            ('UTF-8 and UTF-16', one + two.decode().encode('utf-16'), False, True),
+            ('UTF-16 and UTF-8', one.decode().encode('utf-16') + two + b'\n' * (len(two) % 2), False, True)]
         for program in PROGRAMS:
             path = self.write('crl', first)
             with self.server(program, f'--client-crl-file={path}', f'--peer-crl-file={path}') as cluster:

@@ -87,7 +87,9 @@ TEST_CASE("unusable keys are rejected at startup") {
   CHECK_EQ(refusal_of("RS256", certificate), "server.crt: has no private key that can be read (found a PEM block of type `CERTIFICATE`)");
   CHECK_EQ(refusal_of("RS256", {}, rsa),
            "rsa.pem: has no public key or certificate that can be read (found a PEM block of type `RSA PRIVATE KEY`)");
-  CHECK_EQ(refusal_of("RS256", {"x", "secret"}), "x: has no PEM block: convert it from DER with `openssl`, or use another file");
+  CHECK_EQ(refusal_of("RS256", {"x", "secret"}),
+           "x: has no PEM block: convert it from DER with `openssl`, save it as UTF-8, or use another file");
+  CHECK(refusal_of("RS256", {"x", in_utf16(rsa.bytes) + "\n"}).starts_with("x: begins as UTF-16, but is truncated"));
   CHECK_EQ(refusal_of("RS256", {"x", rsa.bytes.substr(0, 500)}),
            "x: has no private key that can be read (found a PEM block of type `RSA PRIVATE KEY`)");
   // A key of another pair.

@@ -1,12 +1,12 @@
 #include "sim/etcd/history/history_load.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
 #include "core/base/hash.h"
+#include "core/base/number.h"
 #include "core/node/parse.h"
 #include "sim/etcd/kv/operation.h"
 
@@ -19,10 +19,7 @@ constexpr std::string_view kMarkers = "marker/";
 std::string key_of(std::uint64_t number) { return "k" + std::to_string(number); }
 
 std::optional<std::uint64_t> number_of(std::string_view key) {
-  std::uint64_t number = 0;
-  if (key.size() < 2 || key[0] != 'k') return std::nullopt;
-  const auto [end, error] = std::from_chars(key.data() + 1, key.data() + key.size(), number);
-  return error == std::errc() && end == key.data() + key.size() ? std::optional(number) : std::nullopt;
+  return key.starts_with('k') ? base::parse_number<std::uint64_t>(key.substr(1)) : std::nullopt;
 }
 
 // Draws one request; each draw has a name.
