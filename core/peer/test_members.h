@@ -80,7 +80,7 @@ struct Group : io::sim::ObserverListener {
     for (std::uint64_t i = 1; i <= count; ++i) machines.push_back(std::make_unique<Machine>(*sim.nodes()[i - 1], i, count));
   }
   // Files with requests in flight are only left behind by a crash.
-  ~Group() {
+  virtual ~Group() {
     for (const auto& machine : machines) {
       if (machine != nullptr) static_cast<void>(machine->node.crash(io::sim::CrashKind::process_kill));
     }
