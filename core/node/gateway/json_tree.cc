@@ -23,6 +23,7 @@ base::Result<std::string> json_string_contents(std::string_view quoted) {
 std::string_view json_remedy(std::string_view rest) {
   if (rest.starts_with('\'') || rest.starts_with("\u201C") || rest.starts_with("\u2018")) return "; use straight double quotes";
   if (rest.starts_with('/') || rest.starts_with('#')) return "; JSON has no comments";
+  if (rest.starts_with("```")) return "; remove the Markdown code fence";
   if (rest.starts_with("\u00A0")) return "; replace the no-break space with a space";
   if (rest.starts_with('\0')) return "; the text has a zero byte, so it may be UTF-16: send UTF-8";
   return {};

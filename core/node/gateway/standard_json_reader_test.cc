@@ -87,6 +87,7 @@ TEST_CASE("text that is not JSON is refused with the remedy") {
       {R"({"weight":1.})", "expected a value like"},
       {R"({"weight":-.5})", "expected a value like"},
       {R"({"isActive":True})", "expected a value like"},
+      {"```json\n{}\n```", "remove the Markdown code fence"},
       {"{} // none", "JSON has no comments"},
       {std::string_view("{\0}\0", 4), "it may be UTF-16"},
   });
