@@ -177,8 +177,8 @@ SYSTEM_ROOMS = ['io/real', 'apps', 'apps/lib/archive', 'apps/lib/client', 'apps/
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']
 
 
-# Headers that others include from where they stood: each says where it stands now.
-FORWARDING = {
+# Headers at the paths that the manual shows, and the folders that implement them.
+PUBLIC_HEADERS = {
     'apps/runs/program.h': 'apps/lib/runs',
     'sim/etcd/application.h': 'sim/etcd/application',
     'sim/etcd/kv.h': 'sim/etcd/application',
@@ -188,8 +188,8 @@ FORWARDING = {
 
 def room_of(path):
     """The longest folder of the table that `path` stands in, or None."""
-    if path in FORWARDING:
-        return FORWARDING[path]
+    if path in PUBLIC_HEADERS:
+        return PUBLIC_HEADERS[path]
     best = None
     for room in TABLE:
         if path.startswith(room + '/') and (best is None or len(room) > len(best)):
