@@ -93,7 +93,7 @@ class ReleasedData(unittest.TestCase):
         """The members start without a free byte, serve the keys, and accept a deletion."""
         release = DATA / '1778173'
         self.folder = Path(mounted(str(self.folder / 'disk'), FULL_DISK_BYTES))
-        self.addCleanup(subprocess.run, ['umount', self.folder], check=True)
+        self.addCleanup(lambda: subprocess.run(['umount', self.folder], check=True))
         self.start_cluster(LOCKSTEPD, release, 'etcd', ETCD_PORTS, fills_disk=True)
         endpoint = f'127.0.0.1:{ETCD_PORTS[0]}'
         self.check_keys(endpoint, release, ())
