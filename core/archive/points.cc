@@ -97,7 +97,7 @@ base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const
   std::optional<base::Error> failure;
   for (const Range& range : ranges) {
     if (range.extent.last < below) {
-      failure = unreachable(range.extent).value();
+      failure = unreachable(range.extent).error();
       continue;
     }
     base::Result<std::unique_ptr<Replay>> replay = open_base(host, history, std::max(below, range.base->name.index), warnings);
@@ -161,7 +161,7 @@ std::vector<std::string> faults_of(const History& history) {
   const std::vector<Range> ranges = ranges_of(history);
   if (ranges.empty()) add("history " + history.name + " has no sound base, so none of its points can be restored");
   for (const Range& range : ranges) {
-    if (range.extent.end == Extent::End::fault) add(unreachable(range.extent).value().detail);
+    if (range.extent.end == Extent::End::fault) add(unreachable(range.extent).error().detail);
   }
   return faults;
 }
