@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <stdexcept>
 
+#include "core/base/format.h"
 #include "lockstep/migration.h"
 
 namespace lockstep::detail {
@@ -23,8 +24,8 @@ Rows& running_rows(const Definition& definition, const char* kind, const std::st
     throw std::logic_error("only handlers may use the " + std::string(kind) + " \"" + name + "\", and this function is not one");
   }
   if (definition.rows != nullptr) return *definition.rows;
-  std::fprintf(stderr, "%s uses its %s \"%s\" outside a handler, such as in its constructor; only handlers and gauges may use %ss\n",
-               definition.name.c_str(), kind, name.c_str(), kind);
+  base::println(stderr, "{} uses its {} \"{}\" outside a handler, such as in its constructor; only handlers and gauges may use {}s",
+                definition.name, kind, name, kind);
   std::_Exit(2);
 }
 

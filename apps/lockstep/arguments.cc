@@ -1,12 +1,13 @@
 #include "apps/lockstep/arguments.h"
 
-#include <charconv>
 #include <cmath>
 #include <string_view>
 
 #include "apps/lockstep/bench/options.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/commands.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -15,27 +16,20 @@ namespace {
 using runs::bad_value;
 using runs::usage_error;
 
-bool parse_positive(std::string_view text, double& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size() && std::isfinite(out) && out > 0 && out < 1e9;
-}
-
 // host:port,host:port
 bool parse_endpoints(std::string_view text, bool wants_tls, std::vector<io::Address>& out) {
-  for (;;) {
-    const std::size_t comma = text.find(',');
-    const std::optional<io::Address> address = parse_address(text.substr(0, comma), wants_tls);
+  for (const std::string_view endpoint : base::split(text, ',')) {
+    const std::optional<io::Address> address = parse_address(endpoint, wants_tls);
     if (!address) return false;
     out.push_back(*address);
-    if (comma == std::string_view::npos) return true;
-    text.remove_prefix(comma + 1);
   }
+  return !text.empty();
 }
 
 template <typename Number>
 base::Status take_count(const runs::Flags::Value& value, std::uint64_t most, Number& out) {
-  std::uint64_t number = 0;
-  if (!runs::parse_number(value.text, number) || number == 0 || number > most) {
+  const std::uint64_t number = base::parse_number<std::uint64_t>(value.text).value_or(0);
+  if (number == 0 || number > most) {
     return bad_value(value, most == UINT64_MAX ? "a positive whole number" : "a number from 1 to " + std::to_string(most));
   }
   out = static_cast<Number>(number);
@@ -48,8 +42,8 @@ base::Status take_drive_option(const runs::Flags::Value& value, bool wants_tls, 
   if (key == "keys") return take_count(value, 10000, out.load.keys);
   if (key == "endpoints" && !parse_endpoints(value.text, wants_tls, out.endpoints)) return bad_value(value, "HOST:PORT,HOST:PORT,...");
   if (key == "seconds" || key == "rate" || key == "timeout" || key == "settle") {
-    double amount = 0;
-    if (!parse_positive(value.text, amount)) return bad_value(value, "a positive number");
+    const double amount = base::parse_number<double>(value.text).value_or(0);
+    if (!std::isfinite(amount) || amount <= 0 || amount >= 1e9) return bad_value(value, "a positive number");
     if (key == "seconds") out.seconds = amount;
     else if (key == "rate") out.rate = amount;
     else (key == "timeout" ? out.request_timeout : out.settle_timeout) = std::chrono::duration_cast<base::Duration>(std::chrono::duration<double>(amount));
@@ -81,7 +75,9 @@ base::Result<Arguments> read_arguments(const runs::Flags& flags) {
   out.until_oracle = flags.has("until-oracle");
   out.only_traces = flags.has("only-traces");
   out.json = flags.has("json");
-  out.files = runs::listed_files(flags);
+  for (const std::string& word : flags.words()) {
+    for (const std::string_view name : base::split_nonempty(word, ',')) out.files.emplace_back(name);
+  }
   return out;
 }
 
@@ -150,8 +146,7 @@ runs::Command bugs_command() {
            {"until-oracle", "", "use only the simulator, and search until the oracle that the patch names fails"},
            {"guided", "", "use only the sweep"},
            {"only-traces", "", "only check the regression traces"},
-           runs::kJsonFlag,
-           runs::kFilesFlag},
+           runs::kJsonFlag},
           "bugs --work /tmp/bugs --jobs 4",
           "0 every search found its bug (with --without-fault: none did); 1 otherwise; 2 invalid command line, or the copy cannot be prepared.",
           run_in_work_directory<run_bugs>};
@@ -167,8 +162,7 @@ runs::Command mutate_command() {
            {"seed", "N", "seed that selects the mutants and the simulations", "1"},
            {"cpu-limit", "SECONDS", "CPU time limit of the search for one mutant", "60"},
            {"jobs", "N", "number of mutants to test in parallel", "1"},
-           runs::kJsonFlag,
-           runs::kFilesFlag},
+           runs::kJsonFlag},
           "mutate core/raft --work /tmp/mutants --count 20",
           "0 every mutant was detected; 1 a mutant survived; 2 invalid command line, or the copy does not build.",
           run_in_work_directory<run_mutate>};
@@ -178,7 +172,7 @@ runs::Command faults_command() {
   return {"faults", "[SUMMARY...]", "check or regenerate the table of faults",
           "Checks the table in docs/internals/data/faults.md against the simulator's fault kinds and the planted bugs. Given files with the "
           "output of `lockstep sim --json`, it first rewrites the table from them.",
-          {kSourceFlag, runs::kIgnoredJsonFlag, runs::kFilesFlag},
+          {kSourceFlag},
           "faults --source .",
           "0 the table is correct; 1 the table is outdated; 2 invalid command line or file.",
           with_arguments<run_faults>};
@@ -190,8 +184,7 @@ runs::Command check_command() {
           {{"generate", "OPERATIONS", "check a synthetic history of this length instead of a file, to measure the checker"},
            {"seed", "N", "seed of the synthetic history", "1"},
            {"output", "FILE", "write the synthetic history to this file", "", 'o'},
-           runs::kJsonFlag,
-           runs::kFilesFlag},
+           runs::kJsonFlag},
           "check history.jsonl",
           "0 the history is strictly serializable; 1 it is not; 2 invalid command line or file.",
           check_with};

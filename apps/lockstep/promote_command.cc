@@ -13,6 +13,7 @@
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/commands.h"
+#include "core/base/format.h"
 #include "core/etcd/standby/promotion.h"
 #include "core/etcd/state/apply_standby.h"
 
@@ -40,13 +41,13 @@ class PromoteRun final : private etcd::PromotionListener {
         status == 0 ? promotion_.on_switched() : promotion_.abort("the command of --exec failed");
       }
     }
-    if (child_ != 0) std::fprintf(stderr, "lockstep: warning: the command of --exec is still running, as process %d\n", child_);
+    if (child_ != 0) base::println(stderr, "lockstep: warning: the command of --exec is still running, as process {}", child_);
     return *result_;
   }
 
  private:
   void on_progress(const std::string& sentence) override {
-    std::puts(sentence.c_str());
+    base::println("{}", sentence);
     std::fflush(stdout);
   }
   void on_end(const base::Result<standby::State>& result) override { result_ = result; }
@@ -104,15 +105,15 @@ base::Result<int> run_promote(const runs::Flags& flags) {
   if (!client) return base::fail(client.error());
   const base::Result<etcd::PromotionOptions> options = promotion_options(flags, *client);
   if (!options) return base::fail(options.error());
-  for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
+  for (const std::string& warning : client->warnings) base::println(stderr, "lockstep: warning: {}", warning);
   BenchWorld world;
   if (const base::Status secured = world.secure(client->tls); !secured) return runs::usage_error(secured.error().detail);
   const base::Result<standby::State> state = PromoteRun(world, *options, flags.text("exec")).perform();
   if (state) {
-    std::puts(promotion_text(*state).c_str());
+    base::println("{}", promotion_text(*state));
     return 0;
   }
-  std::fprintf(stderr, "lockstep: %s\n", state.error().detail.c_str());
+  base::println(stderr, "lockstep: {}", state.error().detail);
   return state.error().code == base::Code::outcome_unknown ? 3 : 1;
 }
 

@@ -8,3 +8,5 @@ subdir('campaign')
 subdir('browser')
 subdir('etcd')
 subdir('power_cuts')
+
+test('full_output', find_program('python3'), suite: 'process', timeout: 120, args: [files('full_output_test.py'), lockstep_exe, lockstepd_exe])

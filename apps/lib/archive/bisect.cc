@@ -3,7 +3,6 @@
 // An invariant may read every row, and a replay cannot go back. So the first pass checks the invariants rarely. Each further pass begins
 // at a base again, and checks them more often between the last good point and the first bad one.
 #include <algorithm>
-#include <cstdio>
 #include <string>
 #include <utility>
 
@@ -11,6 +10,7 @@
 #include "apps/lib/archive/service_archive.h"
 #include "apps/lib/archive/session.h"
 #include "apps/lib/runs/progress_line.h"
+#include "core/base/format.h"
 #include "core/service/state/machine.h"
 
 namespace archive::inline lockstep_internal {
@@ -33,8 +33,7 @@ class Bisection {
       if (broken_ != nullptr) return kInvariantBroken;
       if (range.extent.end == Extent::End::fault) return base::fail(base::Code::damaged, range.extent.reason);
     }
-    std::printf("All %zu invariants hold wherever they were checked, which is every %s entries.\n", invariants_.size(),
-                std::to_string(step).c_str());
+    base::println("All {} invariants hold wherever they were checked, which is every {} entries.", invariants_.size(), step);
     return 0;
   }
 
@@ -49,7 +48,7 @@ class Bisection {
       if (broken_ == nullptr) return base::fail(base::Code::io, "an invariant has different results for the same state");
     }
     const std::string what = bad_ == good_ ? "is already broken in the base at index " + to_text(bad_) : "is broken by " + culprit_;
-    std::printf("The invariant \"%s\" %s\n", broken_->name.c_str(), what.c_str());
+    base::println("The invariant \"{}\" {}", broken_->name, what);
     return {};
   }
 

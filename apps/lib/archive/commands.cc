@@ -7,13 +7,14 @@
 #include "apps/lib/archive/restore.h"
 #include "apps/lib/archive/session.h"
 #include "apps/lib/runs/progress_line.h"
+#include "core/base/format.h"
 #include "core/node/tracing/request_steps.h"
 
 namespace archive::inline lockstep_internal {
 
 namespace {
 
-void print(const std::string& line) { std::puts(line.c_str()); }
+void print(const std::string& line) { base::println("{}", line); }
 
 void print_range(const History& history, const Range& range) {
   // An open file without entries shows for how long the last state has lasted.
@@ -29,8 +30,8 @@ void print_range(const History& history, const Range& range) {
 
 // Returns whether it has printed a fault.
 bool print_history(const History& history) {
-  print("History " + history.name + ": " + source_text(history.source) + "; bases: " + std::to_string(history.bases.size()) +
-        ", log files: " + std::to_string(history.logs.size()));
+  print(base::format("History {}: {}; bases: {}, log files: {}", history.name, source_text(history.source), history.bases.size(),
+                     history.logs.size()));
   for (const Range& range : ranges_of(history)) print_range(history, range);
   for (const auto& [entry, agreed] : history.divergences) {
     print("  Entry " + to_text(entry) + " reports that a member's state may differ, so no base or hash before it is trusted from index " +

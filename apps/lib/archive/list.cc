@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/lib/archive/session.h"
+#include "core/base/format.h"
 #include "core/base/log_entry.h"
 #include "core/base/log_text.h"
 #include "core/base/text.h"
@@ -42,7 +43,7 @@ std::optional<replica::DecodedCommand> command_of(const LogEntry& entry) {
 }
 
 bool may_change(const Request& request, const std::string& prefix) {
-  return std::any_of(request.key_ranges.begin(), request.key_ranges.end(), [&prefix](const auto& range) {
+  return std::ranges::any_of(request.key_ranges, [&prefix](const auto& range) {
     const auto& [first, end] = range;
     return first.starts_with(prefix) || (first < prefix && (end.empty() || prefix < end));
   });
@@ -94,7 +95,7 @@ class Listing {
       if (end.end != Extent::End::archive) session_.warn("the list lacks entries after " + to_text(last) + ", because " + end.reason);
       has_fault_ = has_fault_ || end.end == Extent::End::fault;
     }
-    return has_fault_ || std::fflush(stdout) != 0 ? 1 : 0;
+    return has_fault_ ? 1 : 0;
   }
 
  private:
@@ -144,7 +145,7 @@ class Listing {
       line = to_text(index) + "  " + begin + node::wall_time_text(latest) + "  " + (caller.empty() ? "-" : base::escaped_utf8(caller)) +
              "  " + base::escaped_utf8(request->method) + (request->text.empty() ? "" : " ") + request->text;
     }
-    std::puts(line.c_str());
+    base::println("{}", line);
   }
 
   const Application& application_;

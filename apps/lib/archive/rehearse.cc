@@ -12,6 +12,7 @@
 #include "apps/lib/runs/progress_line.h"
 #include "apps/lib/runs/shell_word.h"
 #include "core/base/codec.h"
+#include "core/base/format.h"
 #include "core/base/log_text.h"
 #include "core/service/inspect/catalog.h"
 #include "core/service/inspect/row_json.h"
@@ -180,11 +181,10 @@ class Rehearsal {
 
   void print_result() const {
     const std::string count = std::to_string(equal_count_);
-    if (changed_.empty()) std::printf("Both builds make the same changes in all %s entries.\n", count.c_str());
-    else std::printf("After %s entries with the same changes, the builds differ in %s\n", count.c_str(), changed_.c_str());
+    if (changed_.empty()) base::println("Both builds make the same changes in all {} entries.", count);
+    else base::println("After {} entries with the same changes, the builds differ in {}", count, changed_);
     if (response_count_ == 0) return;
-    std::printf("Only the response differs in %s of them. The first is %s\n", std::to_string(response_count_).c_str(),
-                first_response_.c_str());
+    base::println("Only the response differs in {} of them. The first is {}", response_count_, first_response_);
   }
 
   const Application& application_;

@@ -8,6 +8,7 @@
 #include "apps/lib/archive/session.h"
 #include "apps/lib/client/part_file.h"
 #include "apps/lib/runs/shell_word.h"
+#include "core/base/format.h"
 #include "core/node/tracing/request_steps.h"
 
 namespace archive::inline lockstep_internal {
@@ -58,8 +59,8 @@ std::string point_notes(const Session& session, const Target& target, const Poin
 base::Result<std::string> confirm_output(const Application& application, Session& session, Replay& replay, const std::string& output) {
   const base::LogIndex point = replay.index();
   if (session.compares_hashes() && (replay.verified() < point || replay.doubt()) && !application.has_keys) {
-    std::fprintf(stderr, "%s: running later entries, up to a member's next hash; if one of them crashes, %s is complete but unconfirmed\n",
-                 application.program.c_str(), output.c_str());
+    base::println(stderr, "{}: running later entries, up to a member's next hash; if one of them crashes, {} is complete but unconfirmed",
+                  application.program, output);
   }
   base::Result<bool> is_verified = session.compares_hashes() ? verify_point(replay) : false;
   ASSERT(is_verified || replay.has_diverged());
@@ -119,8 +120,7 @@ base::Result<int> restore(const Application& application, const RestoreOptions& 
   const base::Result<std::string> confirmation = confirm_output(application, session, replay, options.output);
   if (!confirmation) return base::fail(confirmation.error());
   const std::string notes = point_notes(session, target, *found) + *confirmation;
-  std::printf("Wrote %s with the state at %s.\n%s%s\n", options.output.c_str(), point.c_str(), notes.c_str(),
-              next_step(application, options.output).c_str());
+  base::println("Wrote {} with the state at {}.\n{}{}", options.output, point, notes, next_step(application, options.output));
   return 0;
 }
 

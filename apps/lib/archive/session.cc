@@ -12,6 +12,8 @@
 
 #include "apps/lib/client/temporary_directory.h"
 #include "apps/lib/settings/values.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "io/real/errors.h"
 
@@ -42,10 +44,7 @@ std::optional<base::WallTime> parse_time(std::string text) {
 base::Result<std::optional<std::uint64_t>> number_flag(const runs::Flags& flags, std::string_view name) {
   if (!flags.is_given(name) && flags.text(name).empty()) return std::optional<std::uint64_t>();
   const std::string text = flags.text(name);
-  // A file's name has leading zeros, which must not mean octal.
-  const std::optional<std::uint64_t> number = text.find_first_not_of("0123456789") == std::string::npos
-                                                  ? hosting::parse_count(text.substr(std::min(text.find_first_not_of('0'), text.size())))
-                                                  : std::nullopt;
+  const std::optional<std::uint64_t> number = base::parse_number<std::uint64_t>(text);
   if (!number || *number > std::uint64_t{1} << 62U) return runs::bad_value({std::string(name), text}, "a positive number");
   return number;
 }
@@ -92,7 +91,7 @@ base::Result<int> Session::run_without_history(const Application& application, c
   base::Result<int> code = opened ? work(session) : base::fail(opened.error());
   if (code) return code;
   std::fflush(stdout);
-  std::fprintf(stderr, "%s: %s: %s\n", application.program.c_str(), flags.words().front().c_str(), code.error().detail.c_str());
+  base::println(stderr, "{}: {}: {}", application.program, flags.words().front(), code.error().detail);
   return 1;
 }
 
@@ -118,10 +117,9 @@ base::Status Session::choose(const History& history) {
   ASSERT(chosen_ == nullptr);
   ASSERT(!named_ || history.number == *named_ || history.name == std::to_string(*named_));
   chosen_ = &history;
-  if (histories_.size() > 1) std::fprintf(stderr, "%s: using history %s\n", application_.program.c_str(), history_text(history).c_str());
+  if (histories_.size() > 1) base::println(stderr, "{}: using history {}", application_.program, history_text(history));
   for (const History& other : histories_) {
-    if (&other != chosen_)
-      std::fprintf(stderr, "%s: the directory also has --history %s\n", application_.program.c_str(), history_text(other).c_str());
+    if (&other != chosen_) base::println(stderr, "{}: the directory also has --history {}", application_.program, history_text(other));
   }
   if (history.foreign_until != base::WallTime()) warn("the directory has foreign files, which are ignored; `archive status` lists them");
 
@@ -156,7 +154,7 @@ base::Result<std::vector<Range>> Session::ranges() const {
 
 void Session::warn(const std::string& text) const {
   std::fflush(stdout);
-  std::fprintf(stderr, "%s: warning: %s\n", application_.program.c_str(), text.c_str());
+  base::println(stderr, "{}: warning: {}", application_.program, text);
 }
 
 void Session::run_turn(bool waits) { scratch_world_->run_turn(waits ? std::chrono::milliseconds(100) : base::Duration()); }

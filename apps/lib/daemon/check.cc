@@ -6,23 +6,18 @@
 #include "apps/lib/directory/data_directory_check.h"
 #include "apps/lib/directory/log_directory.h"
 #include "apps/lib/directory/paths.h"
+#include "core/base/text.h"
 #include "io/address.h"
 #include "io/real/tls/credentials.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
 
-std::string joined(const std::vector<std::string>& texts) {
-  std::string all;
-  for (const std::string& text : texts) all += (all.empty() ? "" : ",") + text;
-  return all;
-}
-
 std::string joined_urls(const std::vector<io::Address>& addresses) {
   std::vector<std::string> urls;
   urls.reserve(addresses.size());
   for (const io::Address& address : addresses) urls.push_back(io::to_url(address));
-  return joined(urls);
+  return base::joined(urls, ",");
 }
 
 std::string cluster_text(const node::Config& config) {
@@ -30,7 +25,7 @@ std::string cluster_text(const node::Config& config) {
   for (const node::InitialMember& member : config.initial_cluster) {
     for (const std::string& url : member.peer_urls) members.push_back(member.name + "=" + url);
   }
-  return joined(members);
+  return base::joined(members, ",");
 }
 
 base::Status check_certificates(const TlsOptions& tls) {
@@ -80,10 +75,12 @@ Parsed<std::string> check(const Settings& settings, const Member& member, const 
   if (!data_text) return refuse(ExitCode::failed, data_text.error().detail);
   text += import_text + *data_text;
   if (!options.log_directory.empty()) text += "WAL directory: " + place->directory + "\n";
-  text += "client URLs: listens on " + joined_urls(config.listen_client) + ", advertises " + joined(config.advertise_client_urls) + "\n";
+  text += "client URLs: listens on " + joined_urls(config.listen_client) + ", advertises " +
+          base::joined(config.advertise_client_urls, ",") + "\n";
   if (!config.listen_http.empty()) text += "client HTTP URLs: " + joined_urls(config.listen_http) + "\n";
   if (!config.listen_metrics.empty()) text += "metrics URLs: " + joined_urls(config.listen_metrics) + "\n";
-  text += "peer URLs: listens on " + joined_urls(config.listen_peer) + ", advertises " + joined(config.initial_advertise_peer_urls) + "\n";
+  text += "peer URLs: listens on " + joined_urls(config.listen_peer) + ", advertises " +
+          base::joined(config.initial_advertise_peer_urls, ",") + "\n";
   if (const std::string discovery = to_text(options.discovery); !has_log && !discovery.empty()) text += discovery + "\n";
   else if (!has_log) text += (config.is_joining ? "joins the existing cluster: " : "starts a new cluster: ") + cluster_text(config) + "\n";
   for (const auto& [name, value] : settings.values) {

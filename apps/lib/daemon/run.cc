@@ -17,6 +17,7 @@
 #include "apps/lib/daemon/process_owner.h"
 #include "apps/lib/daemon/start_sequence.h"
 #include "apps/lib/directory/importer.h"
+#include "apps/lib/runs/command_table.h"
 #include "apps/lib/settings/command_line.h"
 #include "apps/lib/settings/config_file.h"
 #include "apps/lib/settings/foreign_variables.h"
@@ -25,6 +26,7 @@
 #include "apps/lib/settings/options.h"
 #include "apps/lib/settings/usage.h"
 #include "apps/lib/settings/values.h"
+#include "core/base/format.h"
 #include "io/real/log_fatal.h"
 #include "io/real/log_target.h"
 
@@ -72,12 +74,12 @@ int run_until_stopped(const Program& program, const std::vector<std::string>& ar
   Parsed<Settings> settings = parse_arguments(program, arguments);
   if (!settings) return report_refusal(program, settings.error());
   if (settings->is_set("help")) {
-    std::fputs(help_text(program).c_str(), stdout);
-    return static_cast<int>(ExitCode::success);
+    base::print("{}", help_text(program));
+    return runs::finish_output(static_cast<int>(ExitCode::success));
   }
   if (parse_boolean(settings->get("version")) == true) {
-    std::fputs(program.version_text().c_str(), stdout);
-    return static_cast<int>(ExitCode::success);
+    base::print("{}", program.version_text());
+    return runs::finish_output(static_cast<int>(ExitCode::success));
   }
   Parsed<Settings> extended = add_environment(*settings, environment());
   if (!extended) return refused_settings(extended.error(), *settings, parse_boolean(settings->get("check")) == true);
@@ -99,11 +101,11 @@ int run_until_stopped(const Program& program, const std::vector<std::string>& ar
     if (!import_text) return report_refusal(program, {ExitCode::failed, import_text.error().detail});
     const Parsed<std::string> text = check(*settings, *member, *import_text);
     if (!text) return report_refusal(program, text.error());
-    std::fputs(text->c_str(), stdout);
+    base::print("{}", *text);
     if (settings->has_unknown_keys)
       return report_refusal(program,
                             {ExitCode::failed, settings->file + " has unknown keys, which " + program.name() + " would ignore at startup"});
-    return static_cast<int>(ExitCode::success);
+    return runs::finish_output(static_cast<int>(ExitCode::success));
   }
   base::Result<std::shared_ptr<io::real::LogWriter>> log = open_log(options.log);
   if (!log) return report_failure(program, log.error());

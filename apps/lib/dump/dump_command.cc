@@ -19,6 +19,7 @@
 #include "apps/lib/dump/row_sorter.h"
 #include "apps/lib/dump/sources.h"
 #include "apps/lib/runs/progress_line.h"
+#include "core/base/format.h"
 #include "core/base/text.h"
 #include "core/node/gateway/json_tree.h"
 #include "core/service/evolution/comparison.h"
@@ -136,8 +137,9 @@ class Dump final : private node::RowConsumer {
                                       base::to_text(origin.applied)};
     lines.insert(lines.end(), origin.notes.begin(), origin.notes.end());
     if (header_.version > definition.version) {
-      lines.push_back("the data has version " + std::to_string(header_.version) + ", but this build has only version " +
-                      std::to_string(definition.version) + ", and omits the fields that it does not know");
+      lines.push_back(
+          base::format("the data has version {}, but this build has only version {}, and omits the fields that it does not know",
+                       header_.version, definition.version));
     }
     const base::Result<service::StoredSchema> stored = service::parse_schema(stored_schema_);
     if (stored && header_.version <= definition.version) {
@@ -191,7 +193,7 @@ base::Result<int> run_dump(const std::string& program, const service::Schema& sc
   const base::Result<std::vector<std::string>> lines = dump.run();
   if (dump.is_pipe_closed()) return kPipeClosed;
   for (const std::string& line : lines ? *lines : std::vector{lines.error().detail}) {
-    std::fprintf(stderr, "%s: %s\n", program.c_str(), line.c_str());
+    base::println(stderr, "{}: {}", program, line);
   }
   return lines ? 0 : kDumpFailed;
 }

@@ -1,4 +1,5 @@
 // Defines json_output() (output.h).
+#include <stdio_ext.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -16,6 +17,9 @@ namespace {
 
 std::unexpected<base::Error> stdout_failure() {
   const int error_number = errno;
+  // `dump` reports this failure itself, or ends silently if the pipe is closed. So the dispatcher must not find it again.
+  ::__fpurge(stdout);
+  std::clearerr(stdout);
   return base::fail(error_number == EPIPE ? base::Code::unavailable : base::Code::io,
                     "the output is incomplete: " + io::real::reason_text(error_number));
 }

@@ -21,11 +21,9 @@ namespace {
 std::vector<std::string> items_of(const runs::Flags& flags, std::string_view name) {
   std::vector<std::string> items;
   for (const runs::Flags::Value& value : flags.values()) {
-    for (std::size_t begin = 0; value.name == name && begin <= value.text.size();) {
-      const std::size_t end = std::min(value.text.find(',', begin), value.text.size());
-      items.emplace_back(base::trimmed(std::string_view(value.text).substr(begin, end - begin)));
-      begin = end + 1;
-    }
+    if (value.name != name) continue;
+    if (value.text.empty()) items.emplace_back();  // an invalid item, whereas no item would select the default
+    for (const std::string_view item : base::split(value.text, ',')) items.emplace_back(base::trimmed(item));
   }
   return items;
 }

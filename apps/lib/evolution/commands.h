@@ -9,6 +9,7 @@
 
 #include "apps/lib/archive/service_archive.h"
 #include "apps/lib/runs/command_table.h"
+#include "core/base/format.h"
 #include "core/service/schema.h"
 
 namespace hosting::evolution::inline lockstep_internal {
@@ -21,7 +22,7 @@ runs::Command upgrade_check_command(const archive::Application& application, con
 // Prints the error, and returns the exit code 1.
 inline int report_error(const std::string& program, const std::string& text) {
   std::fflush(stdout);
-  std::fprintf(stderr, "%s: %s\n", program.c_str(), text.c_str());
+  base::println(stderr, "{}: {}", program, text);
   return 1;
 }
 

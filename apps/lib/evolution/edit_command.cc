@@ -12,6 +12,7 @@
 #include "apps/lib/evolution/commands.h"
 #include "apps/lib/evolution/edit_file.h"
 #include "apps/lib/evolution/text_file.h"
+#include "core/base/format.h"
 #include "core/base/hash.h"
 #include "core/base/text.h"
 #include "core/rpc/base64.h"
@@ -44,7 +45,7 @@ class EditClient final : private rpc::ClientCall {
     if (status_->code == rpc::StatusCode::permission_denied || status_->code == rpc::StatusCode::unauthenticated) {
       status_->message = dump::admin_refusal_text(*status_, "edit");
     }
-    if (status_->code == rpc::StatusCode::unimplemented) status_->message = "it runs no service, or a release of Lockstep without edits";
+    if (status_->code == rpc::StatusCode::unimplemented) status_->message = "it runs no service";
     if (status_->code == rpc::StatusCode::ok && !response.ParseFromString(message_))
       return {rpc::StatusCode::unknown, "malformed response"};
     return *status_;
@@ -155,10 +156,10 @@ class Edit {
     const std::string id = base::hex(base::hash64(request_.SerializeAsString()));
     const std::string count = std::to_string(request_.rows_size()) + (request_.rows_size() == 1 ? " row" : " rows");
     const std::string how = "run the command again with --apply --preview " + id;
-    std::fputs(request_.rows().empty() ? "all rows are already as the file has them\n" : preview_.c_str(), stdout);
+    base::print("{}", request_.rows().empty() ? "all rows are already as the file has them\n" : preview_);
     if (request_.rows().empty()) return {};
     if (!flags.has("apply")) {
-      std::printf("this would change %s; to do so, %s\n", count.c_str(), how.c_str());
+      base::println("this would change {}; to do so, {}", count, how);
       return {};
     }
     if (flags.is_given("preview") ? flags.text("preview") != id : needs_preview_) {
@@ -175,7 +176,7 @@ class Edit {
       const std::string outcome = is_unknown ? "the edit may have been applied, which a new preview shows: " : "nothing was changed: ";
       return base::fail(base::Code::io, outcome + status.message);
     }
-    std::printf("changed %s\n", count.c_str());
+    base::println("changed {}", count);
     return {};
   }
 
@@ -187,9 +188,10 @@ class Edit {
       if (request_.rows_size() + request_.kept_rows_size() <= service::kEditRowsMax && request_.ByteSizeLong() <= service::kEditBytesMax)
         continue;
       request_.mutable_kept_rows()->RemoveLast();
-      preview_ += "warning: from line " + std::to_string(number) +
-                  " on, the expectations of unchanged rows hold now, but are not checked " +
-                  "atomically with the edit, which covers at most " + std::to_string(service::kEditRowsMax) + " rows and 1 MiB\n";
+      preview_ += base::format(
+          "warning: from line {} on, the expectations of unchanged rows hold now, but are not checked atomically with the edit, which "
+          "covers at most {} rows and 1 MiB\n",
+          number, service::kEditRowsMax);
       return;
     }
   }

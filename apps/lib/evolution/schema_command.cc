@@ -8,6 +8,7 @@
 #include "apps/lib/client/part_file.h"
 #include "apps/lib/evolution/commands.h"
 #include "apps/lib/evolution/text_file.h"
+#include "core/base/format.h"
 #include "core/service/evolution/comparison.h"
 
 namespace hosting::evolution::inline lockstep_internal {
@@ -32,8 +33,8 @@ base::Result<int> run_schema(const std::string& program, const service::Schema& 
   if (!flags.words().empty() || (updates && flags.is_given("check")))
     return runs::usage_error("name a file with either --check or --update");
   if (!updates && !flags.is_given("check")) {
-    const bool is_written = std::fputs(to_text(build).c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
-    return is_written ? 0 : report_error(program, "the output is incomplete");
+    base::print("{}", to_text(build));
+    return 0;
   }
 
   const std::string path = flags.text(updates ? "update" : "check");
@@ -44,7 +45,7 @@ base::Result<int> run_schema(const std::string& program, const service::Schema& 
                       path + ": " + released.error().detail + "; `" + program + " schema` of the last release prints such a file");
   }
   const std::vector<service::BreakingChange> changes = breaking_changes(*released, build);
-  for (const service::BreakingChange& one : changes) std::printf("%s\n  remedy: %s\n", one.change.c_str(), one.remedy.c_str());
+  for (const service::BreakingChange& one : changes) base::println("{}\n  remedy: {}", one.change, one.remedy);
   if (!changes.empty()) {
     return report_error(program, "this build does not fit " + path + "; if no data with that schema must be kept, replace the file with " +
                                      "the output of `" + program +
@@ -52,7 +53,7 @@ base::Result<int> run_schema(const std::string& program, const service::Schema& 
   }
 
   const std::vector<service::BreakingChange> doubts = doubtful_changes(*released, build);
-  for (const service::BreakingChange& one : doubts) std::printf("%s\n  remedy: %s\n", one.change.c_str(), one.remedy.c_str());
+  for (const service::BreakingChange& one : doubts) base::println("{}\n  remedy: {}", one.change, one.remedy);
   if (!doubts.empty() && !updates) return report_error(program, "members would accept these changes; if you mean them, run --update");
 
   service::StoredSchema merged = merge_schemas(*released, build, build.version);
@@ -62,7 +63,7 @@ base::Result<int> run_schema(const std::string& program, const service::Schema& 
   const base::Status written = updates && !is_current ? replace_schema_file(path, to_text(merged)) : base::Status();
   if (!written) return base::fail(base::Code::io, written.error().detail);
   const char* const changed = updates ? ", which now has its changes" : "; when you release it, add its changes with --update";
-  std::printf("this build fits %s%s\n", path.c_str(), is_current ? "" : changed);
+  base::println("this build fits {}{}", path, is_current ? "" : changed);
   return 0;
 }
 

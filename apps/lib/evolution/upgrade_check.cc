@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "apps/lib/runs/progress_line.h"
+#include "core/base/format.h"
 #include "core/service/evolution/comparison.h"
 #include "core/service/inspect/datum.h"
 #include "core/service/inspect/row_json.h"
@@ -27,7 +28,7 @@ namespace {
 constexpr std::uint64_t kShownProblemsMax = 20;
 
 void print_line(const std::string& line) {
-  std::puts(line.c_str());
+  base::println("{}", line);
   std::fflush(stdout);
 }
 
@@ -41,7 +42,7 @@ class CheckProgress {
     const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - began_;
     if (line_.is_shown() || elapsed < printed_at_ + std::chrono::seconds(5)) return;
     printed_at_ = elapsed;
-    std::fprintf(stderr, "%s\n", runs::progress_text(what_, done, all, unit_, elapsed.count()).c_str());
+    base::println(stderr, "{}", runs::progress_text(what_, done, all, unit_, elapsed.count()));
   }
   void clear() { line_.clear(); }
 
@@ -62,8 +63,7 @@ class UpgradeCheck final : private service::WorkObserver {
     progress_.emplace("copying", "rows");
     base::Status done = scratch_.open(backup, [this](std::uint64_t rows, std::uint64_t all) { progress_->show(rows, all); });
     if (!done) return base::fail(done.error());
-    print_note("upgrading " + definition_.name + " from version " + std::to_string(machine_.header().version) + " to " +
-               std::to_string(definition_.version));
+    print_note(base::format("upgrading {} from version {} to {}", definition_.name, machine_.header().version, definition_.version));
     print_note(machine_.stored_schema() != nullptr ? "this build fits the stored schema"
                                                    : "warning: the backup has no stored schema, so a changed type may go unnoticed");
     if (const service::StoredSchema* const stored = machine_.stored_schema()) {
@@ -184,8 +184,8 @@ class UpgradeCheck final : private service::WorkObserver {
 
     for (const auto& [target, count] : expected_counts) {
       if (problem_count_ > problems_before || machine_.tables().size(target) == count) continue;
-      add_problem("\"" + machine_.tables().name(target) + "\" has " + std::to_string(machine_.tables().size(target)) +
-                  " rows, but this build's migrations give " + std::to_string(count) + "; keep their functions as they were");
+      add_problem(base::format("\"{}\" has {} rows, but this build's migrations give {}; keep their functions as they were",
+                               machine_.tables().name(target), machine_.tables().size(target), count));
     }
     return {};
   }
@@ -248,8 +248,7 @@ class UpgradeCheck final : private service::WorkObserver {
       table.discards_work = true;
       const std::size_t count = machine_.tables().size(*machine_.tables().find(name));
       if (count > 0)
-        print_note("warning: a cluster waits with version " + std::to_string(next.version) + " until \"" + name +
-                   "\" is empty; its rows: " + std::to_string(count));
+        print_note(base::format("warning: a cluster waits with version {} until \"{}\" is empty; its rows: {}", next.version, name, count));
     }
   }
 
@@ -314,10 +313,10 @@ class UpgradeCheck final : private service::WorkObserver {
 
   void print_counts(std::map<std::string, std::size_t> before) {
     progress_->clear();
-    std::printf("\n%-30s %12s %12s\n", "table", "rows before", "rows after");
+    base::println("\n{:30} {:>12} {:>12}", "table", "rows before", "rows after");
     for (const auto& [name, count] : row_counts()) {
-      std::printf(
-          "%-30s %12zu %12s%s\n", name.c_str(), before[name], machine_.is_dropped(name) ? "dropped" : std::to_string(count).c_str(),
+      base::println(
+          "{:30} {:12} {:>12}{}", name, before[name], machine_.is_dropped(name) ? "dropped" : std::to_string(count),
           machine_.declared_schema().find(name) == nullptr && !machine_.is_dropped(name) ? "  (this build does not declare it)" : "");
     }
     print_line("");

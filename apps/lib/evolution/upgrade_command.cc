@@ -24,6 +24,7 @@
 #include "apps/lib/dump/options.h"
 #include "apps/lib/evolution/commands.h"
 #include "apps/lib/evolution/upgrade_check.h"
+#include "core/base/format.h"
 #include "io/real/errors.h"
 
 namespace hosting::evolution::inline lockstep_internal {
@@ -52,7 +53,7 @@ struct CheckJob {
   if (!service::looks_like_backup(*source)) fail_check(job, "it is not the backup of a service; `lockstep snapshot save` writes one");
   const base::Result<service::BackupFile> backup = service::BackupFile::open(*source);
   if (!backup) fail_check(job, backup.error().detail);
-  if (backup->summary().may_be_corrupt) std::fputs("warning: the backup was saved during the CORRUPT alarm, and may lack rows\n", stderr);
+  if (backup->summary().may_be_corrupt) base::println(stderr, "warning: the backup was saved during the CORRUPT alarm, and may lack rows");
   const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(job.directory);
   if (!directory) fail_check(job, directory.error().detail);
 
@@ -108,11 +109,11 @@ int supervise_check(const CheckJob& job, const service::Schema& schema, base::Du
     if (why.empty())
       why = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL ? "the check was killed, perhaps for lack of memory"
                                                                : "the upgrade has crashed";
-    std::printf("problem: %s\n%s", why.c_str(), last_reads.text().c_str());
+    base::print("problem: {}\n{}", why, last_reads.text());
   }
   const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - began;
-  std::printf("%s after %.1f s, with at most %ld MiB of memory\n", code == kCheckPassed ? "passed" : "FAILED", elapsed.count(),
-              usage.ru_maxrss / 1024);
+  base::println("{} after {:.1f} s, with at most {} MiB of memory", code == kCheckPassed ? "passed" : "FAILED", elapsed.count(),
+                usage.ru_maxrss / 1024);
   return code == kCheckPassed ? 0 : 1;
 }
 

@@ -27,21 +27,6 @@ base::Status make_directory(const std::string& path) {
   return {};
 }
 
-base::Status write_file(const std::string& path, std::string_view bytes) {
-  const base::Result<Descriptor> file = open_file(path, O_WRONLY | O_CREAT | O_TRUNC);
-  if (!file) return base::fail(file.error());
-  if (!write_at(file->get(), 0, bytes)) return system_failure("write " + path);
-  return {};
-}
-
-base::Result<std::string> read_file(const std::string& path) {
-  const base::Result<Descriptor> file = open_file(path, O_RDONLY);
-  if (!file) return base::fail(file.error());
-  std::string bytes;
-  if (!read_at(file->get(), 0, size_of(file->get()), bytes)) return system_failure("read " + path);
-  return bytes;
-}
-
 bool write_at(int file, std::uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t count = ::pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(offset));

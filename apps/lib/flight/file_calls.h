@@ -17,8 +17,6 @@ using io::real::Descriptor;
 // New files and directories get the same modes as the member's.
 base::Result<Descriptor> open_file(const std::string& path, int flags);
 base::Status make_directory(const std::string& path);
-base::Status write_file(const std::string& path, std::string_view bytes);
-base::Result<std::string> read_file(const std::string& path);
 
 // Returns false and sets errno on failure. Async-signal-safe.
 bool write_at(int file, std::uint64_t offset, std::string_view bytes);

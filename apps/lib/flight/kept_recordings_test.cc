@@ -11,6 +11,7 @@
 #include "apps/lib/flight/recording_directory.h"
 #include "core/base/bytes.h"
 #include "io/real/test_directory.h"
+#include "io/real/whole_file.h"
 #include "io/real/world.h"
 
 namespace flight {
@@ -26,7 +27,7 @@ struct Processes {
     for (const std::string path : {"store-1/written", "store-1/cut", "store-1/replaced", "wal/recycled", "wal/removed"}) {
       std::string bytes;
       for (int i = 0; i < 2000; ++i) bytes += path + std::to_string(i);
-      REQUIRE(write_file(std::string(data).append("/").append(path), bytes));
+      REQUIRE(io::real::write_file(std::string(data).append("/").append(path), bytes));
     }
   }
 
@@ -41,11 +42,11 @@ struct Processes {
     current.head.files = files.files;
     current.head.began = {std::ssize(at_start) * kSecond};
     REQUIRE((make_directory(current.path) && disk->link_into(current) && kept->open_current(current, files)));
-    REQUIRE((write_head(current.path, current.head) && write_file(current.path + kEndFile, to_text(end))));
+    REQUIRE((write_head(current.path, current.head) && io::real::write_file(current.path + kEndFile, to_text(end))));
     kept->before_growth(tape_bytes);
-    REQUIRE(write_file(current.path + kTapeFile, std::string(tape_bytes, 't')));
+    REQUIRE(io::real::write_file(current.path + kTapeFile, std::string(tape_bytes, 't')));
     Contents& contents = at_start.emplace_back();
-    for (const KeptFile& file : files.files) contents[file.path] = read_file(data + "/" + file.path).value();
+    for (const KeptFile& file : files.files) contents[file.path] = io::real::read_file(data + "/" + file.path).value();
   }
 
   void write(std::string_view path, std::uint64_t offset) {
@@ -60,7 +61,7 @@ struct Processes {
       const std::string copy = scratch.path() + "/copy";
       REQUIRE(copy_without_tape(recording, copy));
       for (const auto& file : at_start[number])
-        CHECK_MESSAGE((read_file(copy + kFilesDirectory + file.first).value() == file.second), number, " ", file.first);
+        CHECK_MESSAGE((io::real::read_file(copy + kFilesDirectory + file.first).value() == file.second), number, " ", file.first);
       remove_tree(copy);
       numbers += std::to_string(number);
     }
@@ -95,7 +96,7 @@ TEST_CASE_FIXTURE(Processes, "the kept files are restored to their original cont
   write("wal/removed", 0);
   REQUIRE(disk->rename("wal/recycled", "wal/next"));
   REQUIRE(disk->open_log_file("wal/next"));
-  REQUIRE(write_file(data + "/wal/next", "what the log's thread writes"));
+  REQUIRE(io::real::write_file(data + "/wal/next", "what the log's thread writes"));
   CHECK_EQ(restorable(), "01");
 }
 
@@ -108,7 +109,9 @@ TEST_CASE_FIXTURE(Processes, "later processes continue an archive's old pages, w
   SUBCASE("outdated") {}
   SUBCASE("missing") { remove_tree(pages + ".index"); }
   SUBCASE("corrupt") { REQUIRE(write_at(open_file(pages + ".index", O_WRONLY)->get(), 16, std::string(20, '\1'))); }
-  SUBCASE("with a torn block") { REQUIRE(write_file(pages, read_file(pages).value() + read_file(pages)->substr(0, 100))); }
+  SUBCASE("with a torn block") {
+    REQUIRE(io::real::write_file(pages, io::real::read_file(pages).value() + io::real::read_file(pages)->substr(0, 100)));
+  }
   for (const std::uint64_t offset : {9000U, 20'000U}) {
     start(EndKind::renewed);
     for (const char* const path : {"store-1/written", "store-1/cut"}) write(path, offset);

@@ -8,6 +8,8 @@
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
 #include "core/base/hash.h"
+#include "io/real/data_directory.h"
+#include "io/real/whole_file.h"
 
 namespace flight::inline lockstep_internal {
 
@@ -52,7 +54,7 @@ base::Result<std::unique_ptr<OldPages>> OldPages::open(const Recording& recordin
 
 // Returns how many bytes of old pages the index covers.
 std::uint64_t OldPages::read_index() {
-  const std::string bytes = read_file(path_ + kIndexSuffix).value_or("");
+  const std::string bytes = io::real::read_file(path_ + kIndexSuffix).value_or("");
   base::ByteReader in(bytes);
   const std::uint64_t covered = in.u64();
   const std::uint64_t checksum = in.u64();
@@ -70,7 +72,7 @@ void OldPages::write_index() {
   base::ByteWriter out(head);
   out.u64(pages_->size());
   out.u64(base::hash64(is_saved_, pages_->size()));
-  static_cast<void>(write_file(path_ + kIndexSuffix, head + is_saved_));  // it only saves time
+  static_cast<void>(io::real::write_file(path_ + kIndexSuffix, head + is_saved_, io::real::kFileMode));  // it only saves time
 }
 
 std::vector<std::uint64_t> OldPages::unsaved_pages(const FileChange& change) const {

@@ -11,6 +11,8 @@
 #include <optional>
 
 #include "apps/lib/flight/old_pages.h"
+#include "io/real/data_directory.h"
+#include "io/real/whole_file.h"
 
 namespace flight::inline lockstep_internal {
 
@@ -32,7 +34,7 @@ bool read_field(const json& object, const char* name, json::value_t type, T& int
 // A recording is untrusted input, and copying it creates these paths.
 bool is_folder_and_name(const std::string& path) {
   return std::count(path.begin(), path.end(), '/') == 1 && path.front() != '/' && path.back() != '/' && path.front() != '.' &&
-         path.find("/.") == std::string::npos;
+         !path.contains("/.");
 }
 
 std::optional<Head> head_of(const json& all) {
@@ -108,7 +110,7 @@ base::Result<Recording> open_recording(const std::string& path) {
   const auto incomplete = [](const base::Error& error) {
     return base::fail(error.code, error.detail + "; pass the whole directory of a recording, as shown by `lockstep flight list DATA-DIR`");
   };
-  const base::Result<std::string> text = read_file(path + kHeadFile);
+  const base::Result<std::string> text = io::real::read_file(path + kHeadFile);
   if (!text) return incomplete(text.error());
   const json all = json::parse(*text, nullptr, false);
   std::uint64_t format = 0;
@@ -121,7 +123,7 @@ base::Result<Recording> open_recording(const std::string& path) {
   const base::Result<Descriptor> tape = open_file(path + kTapeFile, O_RDONLY);
   if (!tape) return incomplete(tape.error());
   const bool is_running = ::flock(tape->get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-  const base::Result<std::string> ending = read_file(path + kEndFile);
+  const base::Result<std::string> ending = io::real::read_file(path + kEndFile);
   if (!ending) return incomplete(ending.error());
   End end = end_of(*ending);
   if (end.kind == EndKind::none && is_running) end.kind = EndKind::running;
@@ -152,7 +154,7 @@ base::Status write_head(const std::string& path, const Head& head) {
     all["program"] = head.program;
   }
   for (const KeptFile& file : head.files) all["files"].push_back({{"path", file.path}, {"size", file.size}});
-  return write_file(path + kHeadFile, all.dump(1, ' ', false, json::error_handler_t::replace) + "\n");
+  return io::real::write_file(path + kHeadFile, all.dump(1, ' ', false, json::error_handler_t::replace) + "\n", io::real::kFileMode);
 }
 
 bool write_end(int file, EndKind kind, std::string_view text) {

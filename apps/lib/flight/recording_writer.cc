@@ -118,7 +118,7 @@ void RecordingWriter::write_some() {
   for (const std::string& block : blocks) {
     if (is_broken_ || how.kind == EndKind::discarded || input_log_.write(block)) continue;
     is_broken_ = true;
-    how = {EndKind::cut, system_failure("write the recording").value().detail};
+    how = {EndKind::cut, system_failure("write the recording").error().detail};
     end(how);
   }
   if (how.kind != written_end_ && (written_end_ == EndKind::none || how.kind == EndKind::discarded)) {

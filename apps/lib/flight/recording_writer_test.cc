@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "io/real/test_directory.h"
+#include "io/real/whole_file.h"
 
 namespace flight {
 namespace {
@@ -17,7 +18,7 @@ struct RecordingOnDisk {
   RecordingWriter writer(std::uint64_t free_bytes_min = 0) {
     return {open(kTapeFile), open(kEndFile), {scratch.path(), UINT64_MAX, [this] { ++discard_count; }, UINT64_MAX, free_bytes_min}};
   }
-  std::string end() const { return read_file(scratch.path() + kEndFile).value(); }
+  std::string end() const { return io::real::read_file(scratch.path() + kEndFile).value(); }
 
   io::real::TestDirectory scratch;
   int discard_count = 0;

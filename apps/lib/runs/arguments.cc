@@ -1,26 +1,23 @@
 #include "apps/lib/runs/arguments.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <vector>
 
 #include "apps/lib/runs/campaign/commands.h"
 #include "apps/lib/runs/commands.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/plan/catalogue.h"
 
 namespace runs::inline lockstep_internal {
 
-std::vector<std::string> split_at_commas(std::string_view list) {
-  std::vector<std::string> out;
-  for (std::size_t at = 0; at <= list.size(); at += out.back().size() + 1) out.emplace_back(list.substr(at, list.find(',', at) - at));
-  return out;
-}
-
 namespace {
 
 base::Status take_kinds(std::string_view names, std::vector<io::sim::FaultKind>& out) {
-  for (const std::string& name : split_at_commas(names)) {
+  if (names.empty()) return usage_error("--without must not be empty");
+  for (const std::string_view part : base::split(names, ',')) {
+    const std::string name(part);
     const std::optional<io::sim::FaultKind> kind = sim::fault_named(name);
     if (!kind) return usage_error("--without: unknown fault kind `" + name + "`; docs/internals/data/faults.md lists the kinds");
     if (!sim::can_be_left_out(*kind)) return usage_error("--without cannot disable `" + name + "`, because it results from other faults");
@@ -35,12 +32,18 @@ base::Status take(const Flags::Value& value, Arguments& out) {
   if (key == "without") return take_kinds(value.text, out.without);
   if ((key == "seed" || key == "seeds") && !parse_seeds(value.text, out.seeds)) return bad_value(value, "a number or a range such as 1..200");
   if (key == "jobs" && !parse_jobs(value.text, out.jobs)) return bad_value(value, "a number from 1 to 256");
-  if (key == "runs" && !parse_number(value.text, out.runs_max)) return bad_value(value, "a number");
-  if (key == "until" && (!parse_number(value.text, out.until_turn) || out.until_turn == 0)) return bad_value(value, "a turn number of 1 or more");
+  const std::optional<std::uint64_t> number = base::parse_number<std::uint64_t>(value.text);
+  if (key == "runs") {
+    if (!number) return bad_value(value, "a number");
+    out.runs_max = *number;
+  }
+  if (key == "until") {
+    if (!number || *number == 0) return bad_value(value, "a turn number of 1 or more");
+    out.until_turn = *number;
+  }
   if (key == "time-limit" || key == "cpu-limit" || key == "hang-limit") {
-    std::uint64_t seconds = 0;
-    if (!parse_number(value.text, seconds)) return bad_value(value, "a whole number of seconds");
-    (key == "time-limit" ? out.seconds_max : key == "cpu-limit" ? out.cpu_seconds_max : out.hang_seconds) = static_cast<double>(seconds);
+    if (!number) return bad_value(value, "a whole number of seconds");
+    (key == "time-limit" ? out.seconds_max : key == "cpu-limit" ? out.cpu_seconds_max : out.hang_seconds) = static_cast<double>(*number);
   }
   return {};
 }
@@ -66,8 +69,7 @@ base::Result<Arguments> read_arguments(const Flags& flags, Needs needs) {
   out.twice = flags.has("twice");
   out.stop_at_failure = flags.has("stop-at-failure");
   out.log = flags.has("log");
-  std::vector<std::string> files = flags.words();
-  if (flags.has("files")) files.push_back(flags.text("files"));
+  const std::vector<std::string>& files = flags.words();
   if (needs == Needs::nothing && !files.empty()) return usage_error("unexpected argument `" + files[0] + "`");
   if (needs != Needs::nothing && files.size() != 1) return usage_error("name exactly one trace file");
   if (needs == Needs::trace_and_output && out.output.empty()) return usage_error("name the output file with -o");
@@ -78,40 +80,18 @@ base::Result<Arguments> read_arguments(const Flags& flags, Needs needs) {
 
 }  // namespace
 
-bool parse_number(std::string_view text, std::uint64_t& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return !text.empty() && error == std::errc() && end == text.data() + text.size();
-}
-
 bool parse_seeds(std::string_view text, Seeds& out) {
   const std::size_t dots = text.find("..");
-  if (dots == std::string_view::npos) {
-    if (!parse_number(text, out.first)) return false;
-    out.last = out.first;
-    return true;
-  }
-  return parse_number(text.substr(0, dots), out.first) && parse_number(text.substr(dots + 2), out.last) && out.first <= out.last;
-}
-
-bool parse_jobs(std::string_view text, unsigned& out) {
-  std::uint64_t number = 0;
-  if (!parse_number(text, number) || number == 0 || number > 256) return false;
-  out = static_cast<unsigned>(number);
+  const auto first = base::parse_number<std::uint64_t>(text.substr(0, dots));
+  const auto last = dots == std::string_view::npos ? first : base::parse_number<std::uint64_t>(text.substr(dots + 2));
+  if (!first || !last || *first > *last) return false;
+  out = {*first, *last};
   return true;
 }
 
-std::vector<std::string> listed_files(const Flags& flags) {
-  std::vector<std::string> lists = flags.words();
-  for (const Flags::Value& value : flags.values()) {
-    if (value.name == kFilesFlag.name) lists.push_back(value.text);
-  }
-  std::vector<std::string> out;
-  for (const std::string& list : lists) {
-    for (std::string& name : split_at_commas(list)) {
-      if (!name.empty()) out.push_back(std::move(name));
-    }
-  }
-  return out;
+bool parse_jobs(std::string_view text, unsigned& out) {
+  out = base::parse_number<unsigned>(text).value_or(0);
+  return out >= 1 && out <= 256;
 }
 
 CommandGroup simulator_commands(const Program& program) {
@@ -161,8 +141,7 @@ CommandGroup simulator_commands(const Program& program) {
        {{"log", "", "print the log lines of the simulated members"},
         {"until", "TURN", "stop after this turn (one step of the event loop), and print the state of members, disks, clients and messages"},
         kHangLimitFlag,
-        kJsonFlag,
-        kFilesFlag},
+        kJsonFlag},
        "replay failure.trace.json --log",
        "0 the run passed, or --until printed the state; 1 the run failed; 2 invalid command line or trace.",
        with(run_replay, Needs::trace)});
@@ -171,16 +150,14 @@ CommandGroup simulator_commands(const Program& program) {
        "Removes machines, operations and faults from a failing trace for as long as the run still fails in the same way.",
        {{"output", "FILE", "file for the smaller trace", "", 'o'},
         {"runs", "N", "maximum number of simulations to try", "2000"},
-        kHangLimitFlag,
-        kIgnoredJsonFlag,
-        kFilesFlag},
+        kHangLimitFlag},
        "shrink failure.trace.json -o small.trace.json",
        "0 the smaller trace was written; 2 invalid command line or file, or the trace does not fail.",
        with(run_shrink, Needs::trace_and_output)});
   commands.push_back(
       {"report", "TRACE -o FILE", "draw a simulation as an HTML page",
        "Replays a trace and writes its timeline as one HTML page, which needs no network access. It also prints the faults and operations of a short run.",
-       {{"output", "FILE", "file for the HTML page", "", 'o'}, kHangLimitFlag, kIgnoredJsonFlag, kFilesFlag},
+       {{"output", "FILE", "file for the HTML page", "", 'o'}, kHangLimitFlag},
        "report small.trace.json -o report.html",
        "0 the run passed; 1 the run failed; 2 invalid command line or file.",
        with(run_report, Needs::trace_and_output)});
@@ -188,7 +165,7 @@ CommandGroup simulator_commands(const Program& program) {
       {"compare", "", "measure how removing one operation changes a run",
        "Runs each seed with and without one of its client operations, and counts the simulator's random decisions that change. "
        "Shrinking works only if few of them do." + scenarios,
-       {scenario, seeds, kJsonFlag, {"jobs", "N", ""}},
+       {scenario, seeds, kJsonFlag},
        "compare --seeds 1..20",
        "0 less than 1% of the shared decisions of each kind changed; 1 more of them changed; 2 invalid command line.",
        with(run_compare, Needs::nothing)});

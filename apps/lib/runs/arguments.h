@@ -46,19 +46,13 @@ struct Arguments {
 };
 
 inline constexpr Flag kJsonFlag{"json", "", "print the result as JSON"};
-inline constexpr Flag kIgnoredJsonFlag{"json", "", ""};
-inline constexpr Flag kFilesFlag{"files", "LIST", ""};  // another way to give positional arguments
 inline constexpr Flag kHangLimitFlag{"hang-limit", "SECONDS", "fail a run if one turn of its event loop computes or sleeps this long; 0 means no limit", "10"};
 
 // The table entries of sim, campaign, merge, replay, shrink, report and compare. `program` must outlive them.
 CommandGroup simulator_commands(const Program& program);
-// The positional arguments and the values of --files, each split at its commas.
-std::vector<std::string> listed_files(const Flags& flags);
 
 // Parts of it, for whoever has commands of its own. False: it is something else.
-bool parse_number(std::string_view text, std::uint64_t& out);
 bool parse_seeds(std::string_view text, Seeds& out);    // `7` or `1..200`
 bool parse_jobs(std::string_view text, unsigned& out);  // 1 to 256
-std::vector<std::string> split_at_commas(std::string_view list);
 
 }  // namespace runs

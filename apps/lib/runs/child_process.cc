@@ -22,6 +22,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 
 namespace runs::inline lockstep_internal {
 
@@ -40,7 +41,7 @@ constexpr int kLastReadsMax = 32;  // more than a full pipe and a stack trace
 constexpr double kRunLimitFactor = 30;
 
 [[noreturn]] void exit_without_child() {
-  std::fprintf(stderr, "cannot start a process: %s\n", std::strerror(errno));
+  base::println(stderr, "cannot start a process: {}", std::strerror(errno));
   std::exit(3);
 }
 

@@ -1,4 +1,5 @@
 #include "apps/lib/runs/child_process.h"
+#include "core/base/format.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -68,7 +69,7 @@ TEST_CASE("a child whose turns never end hangs") {
 TEST_CASE("an exit with code 0 in the code under test is a crash") {
   const sim::Verdict verdict = failure_of(
       [](const ParentLink&) -> int {
-        std::fputs("giving up\n", stderr);
+        base::println(stderr, "giving up");
         _exit(0);
       },
       kHangSeconds);

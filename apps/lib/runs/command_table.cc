@@ -1,7 +1,12 @@
 #include "apps/lib/runs/command_table.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
+#include <utility>
+
+#include "core/base/format.h"
 
 namespace runs::inline lockstep_internal {
 
@@ -52,7 +57,7 @@ int print_help(const CommandTable& table, const std::string& name) {
   for (const Command* const command : commands_under(table, name)) {
     if (command->name == name) text.append(text.empty() ? "" : "\n\n").append(command_help(table.program, *command));
   }
-  std::fputs((text.empty() ? overview(table, name) : text).c_str(), stdout);
+  base::print("{}", text.empty() ? overview(table, name) : text);
   return 0;
 }
 
@@ -60,7 +65,7 @@ int report_error(const CommandTable& table, const Command* command, const std::s
   std::string text = error.detail;
   if (error.code == base::Code::invalid) text += " (see `" + table.program + (name.empty() ? "" : " ") + name + " --help`)";
   if (command != nullptr && command->print_error != nullptr) return command->print_error(text);
-  std::fprintf(stderr, "%s: %s\n", table.program.c_str(), text.c_str());
+  base::println(stderr, "{}: {}", table.program, text);
   return 2;
 }
 
@@ -74,17 +79,16 @@ int report_unknown_command(const CommandTable& table, const std::string& family,
   }
   std::string text = "a command is missing";
   if (!word.empty() && word[0] != '-') {
-    text =
-        "unknown command \"" + word + "\" for \"" + table.program + (family.empty() ? "" : " ") + family + "\"" + suggestion(word, names);
+    text = base::format(R"(unknown command "{}" for "{}{}{}"{})", word, table.program, family.empty() ? "" : " ", family,
+                        suggestion(word, names));
   }
   return report_error(table, family.empty() ? nullptr : commands.front(), family, {base::Code::invalid, text});
 }
 
 int run_command(const CommandTable& table, const std::string& name, std::span<const std::string> arguments) {
   const std::vector<const Command*> forms = commands_under(table, name);
-  auto form =
-      std::find_if(forms.begin(), forms.end(), [&](const Command* one) { return one->accepts != nullptr && one->accepts(arguments); });
-  if (form == forms.end()) form = std::find_if(forms.begin(), forms.end(), [](const Command* one) { return one->accepts == nullptr; });
+  auto form = std::ranges::find_if(forms, [&](const Command* one) { return one->accepts != nullptr && one->accepts(arguments); });
+  if (form == forms.end()) form = std::ranges::find_if(forms, [](const Command* one) { return one->accepts == nullptr; });
   const Command& command = **form;
   const base::Result<Flags> flags = Flags::parse(arguments, command.flags);
   if (flags && flags->has("help")) return print_help(table, name);
@@ -96,7 +100,7 @@ bool is_help_flag(const std::string& word) { return word == "--help" || word == 
 
 // The command is not known yet, so every flag that is not a switch of some command is assumed to have a value, as in etcdctl.
 bool takes_next_argument(const CommandTable& table, const std::string& argument) {
-  if (is_help_flag(argument) || argument.find('=') != std::string::npos) return false;
+  if (is_help_flag(argument) || argument.contains('=')) return false;
   if (!argument.starts_with("--")) return argument.size() == 2;
   for (const Command* const command : commands_under(table, "")) {
     for (const Flag& flag : command->flags) {
@@ -104,6 +108,29 @@ bool takes_next_argument(const CommandTable& table, const std::string& argument)
     }
   }
   return true;
+}
+
+int run_command_line(const CommandTable& table, std::vector<std::string> arguments) {
+  std::string name;  // the words of the command that are recognized so far
+  bool wants_help = !arguments.empty() && is_help_flag(arguments.front());
+  for (;;) {
+    arguments = command_first(table, std::move(arguments));
+    const std::string word = arguments.empty() ? "" : arguments.front();
+    std::string longer = name;
+    longer.append(name.empty() ? "" : " ").append(word);
+    const std::vector<const Command*> commands = commands_under(table, longer);
+    if (word == "help") {
+      wants_help = true;
+    } else if (word.empty() || commands.empty()) {
+      if (!name.empty() && std::ranges::any_of(arguments, is_help_flag)) wants_help = true;
+      return wants_help ? print_help(table, name) : report_unknown_command(table, name, word);
+    } else {
+      name = longer;
+      if (commands.front()->name == name) break;
+    }
+    arguments.erase(arguments.begin());
+  }
+  return wants_help ? print_help(table, name) : run_command(table, name, std::span(arguments).subspan(1));
 }
 
 }  // namespace
@@ -125,26 +152,15 @@ std::string overview(const CommandTable& table, std::string_view family) {
 }
 
 int dispatch(const CommandTable& table, std::vector<std::string> arguments) {
-  std::string name;  // the words of the command that are recognized so far
-  bool wants_help = !arguments.empty() && is_help_flag(arguments.front());
-  for (;;) {
-    arguments = command_first(table, std::move(arguments));
-    const std::string word = arguments.empty() ? "" : arguments.front();
-    std::string longer = name;
-    longer.append(name.empty() ? "" : " ").append(word);
-    const std::vector<const Command*> commands = commands_under(table, longer);
-    if (word == "help") {
-      wants_help = true;
-    } else if (word.empty() || commands.empty()) {
-      if (!name.empty() && std::any_of(arguments.begin(), arguments.end(), is_help_flag)) wants_help = true;
-      return wants_help ? print_help(table, name) : report_unknown_command(table, name, word);
-    } else {
-      name = longer;
-      if (commands.front()->name == name) break;
-    }
-    arguments.erase(arguments.begin());
-  }
-  return wants_help ? print_help(table, name) : run_command(table, name, std::span(arguments).subspan(1));
+  return finish_output(run_command_line(table, std::move(arguments)));
+}
+
+int finish_output(int exit_code) {
+  // The stream remembers that an earlier write has failed, but not why.
+  const std::string reason = std::fflush(stdout) == 0 ? "" : base::format(": {}", std::strerror(errno));
+  if (std::ferror(stdout) == 0) return exit_code;
+  base::println(stderr, "{}: cannot write the standard output{}", program_invocation_short_name, reason);
+  return exit_code == 0 ? 2 : exit_code;
 }
 
 std::vector<std::string> command_first(const CommandTable& table, std::vector<std::string> arguments) {

@@ -45,6 +45,9 @@ struct CommandTable {
 std::string overview(const CommandTable& table, std::string_view family = {});
 // Runs the command or prints the help that `arguments` (argv without the program) name. Returns the exit code.
 int dispatch(const CommandTable& table, std::vector<std::string> arguments);
+// Flushes the standard output, and returns `exit_code`. If any of that output was lost, it prints an error, and turns the exit code 0
+// into 2. dispatch() calls it; so must a process that prints and then exits in another way.
+int finish_output(int exit_code);
 
 // Moves the first positional argument before the flags: `-w json snapshot status` becomes `snapshot -w json status`.
 std::vector<std::string> command_first(const CommandTable& table, std::vector<std::string> arguments);

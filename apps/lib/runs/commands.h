@@ -27,6 +27,5 @@ const sim::Scenario& scenario_named(const Program& program, const std::string& n
 base::Result<sim::Trace> read_trace(const std::string& path);
 // Also fails if the trace is one of another service, or of etcd.
 base::Result<sim::Trace> read_own_trace(const Program& program, const std::string& path);
-base::Status write_file(const std::string& path, const std::string& bytes);
 
 }  // namespace runs

@@ -1,20 +1,15 @@
-#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
-#include <fstream>
-#include <sstream>
 
 #include "apps/lib/runs/commands.h"
+#include "io/real/whole_file.h"
 
 namespace runs::inline lockstep_internal {
 
 base::Result<sim::Trace> read_trace(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return base::fail(base::Code::not_found, path + ": " + std::strerror(errno));
-  std::stringstream text;
-  text << file.rdbuf();
-  base::Result<sim::Trace> trace = sim::decode_trace(text.str());
+  const base::Result<std::string> text = io::real::read_file(path);
+  if (!text) return base::fail(text.error());
+  base::Result<sim::Trace> trace = sim::decode_trace(*text);
   if (!trace) return base::fail(trace.error().code, path + ": " + trace.error().detail);
   return trace;
 }
@@ -53,14 +48,6 @@ const sim::Scenario& scenario_named(const Program& program, const std::string& n
   }
   std::fprintf(stderr, "%s: unknown scenario `%s`; the scenarios are %s\n", program.name.c_str(), name.c_str(), names.c_str());
   std::exit(2);
-}
-
-base::Status write_file(const std::string& path, const std::string& bytes) {
-  std::ofstream file(path, std::ios::binary | std::ios::trunc);
-  file << bytes;
-  file.close();
-  if (!file) return base::fail(base::Code::io, path + ": cannot be written: " + std::strerror(errno));
-  return {};
 }
 
 }  // namespace runs

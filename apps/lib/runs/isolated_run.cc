@@ -12,6 +12,7 @@
 #include "apps/lib/runs/run_pool.h"
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/base/number.h"
 
 extern "C" void lockstep_preload_begin() __attribute__((weak));  // null without the library
 extern "C" void lockstep_preload_end() __attribute__((weak));
@@ -32,7 +33,7 @@ double cpu_seconds_of(int whose) {
 }
 
 base::Hash128 parse_hash(const std::string& text) {
-  return {std::strtoull(text.substr(0, 16).c_str(), nullptr, 16), std::strtoull(text.substr(16).c_str(), nullptr, 16)};
+  return {base::parse_number<std::uint64_t>(text.substr(0, 16), 16).value_or(0), base::parse_number<std::uint64_t>(text.substr(16), 16).value_or(0)};
 }
 
 Json json_of_report(const RunReport& report) {

@@ -1,5 +1,5 @@
 # The commands that run scenarios, for the tool and for the simulators of other state machines.
-runs_deps = [sim_dep, json_dep]
+runs_deps = [sim_dep, io_real_dep, json_dep]
 # The page of a report stands in the program, so that the program needs no files. The parts of the script follow each other.
 page_scripts = ['data.js', 'state.js', 'view.js', 'diagram.js', 'overview.js', 'panels.js', 'steps.js', 'cause.js', 'service.js', 'main.js']
 page_script_files = files()
@@ -16,7 +16,7 @@ page_assets = custom_target('page_assets',
     'kGlossary=' + meson.project_source_root() / 'docs/reference/glossary.md', 'kMarks=' + meson.project_source_root() / 'core/base/mark.h'],
   depend_files: files('page/embed.py', 'page/page.html', 'page/page.css', 'campaign/page.css', '../../../docs/reference/glossary.md', '../../../core/base/mark.h') + page_script_files)
 # Flags, help and the progress line, for commands that need no simulator too.
-cli_lib = static_library('lockstep_cli', 'command_table.cc', 'flags.cc', 'progress_line.cc', 'stderr_tap.cc', kwargs: judge_settings, dependencies: base_dep)
+cli_lib = static_library('lockstep_cli', 'command_table.cc', 'flags.cc', 'progress_line.cc', 'stderr_tap.cc', 'time_text.cc', kwargs: judge_settings, dependencies: base_dep)
 cli_dep = declare_dependency(link_with: cli_lib, include_directories: root_inc, dependencies: base_dep)
 runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc', 'files.cc', 'sweep_batch.cc', 'isolated_run.cc', 'rare_probes.cc', 'marks.cc', 'program.cc', 'report_command.cc',
   'report_data.cc', 'report_page.cc', 'report_text.cc', 'sim_command.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets,

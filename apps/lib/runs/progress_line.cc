@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "core/base/format.h"
+
 namespace runs::inline lockstep_internal {
 
 namespace {
@@ -49,7 +51,7 @@ void ProgressLine::show(std::uint64_t done, std::uint64_t all, std::string_view 
   std::string text = progress_text(what_, done, all, unit_, std::chrono::duration<double>(now - begin_).count());
   if (!more.empty()) text.append(", ").append(more);
   text.resize(std::min(text.size(), columns()));
-  std::fprintf(stderr, "\r%s\x1b[K", text.c_str());
+  base::print(stderr, "\r{}\x1b[K", text);
   std::fflush(stderr);
   has_line_ = true;
 }
@@ -58,7 +60,7 @@ void ProgressLine::clear() {
   if (!has_line_) return;
   has_line_ = false;
   next_ = Clock::time_point();
-  std::fputs("\r\x1b[K", stderr);
+  base::print(stderr, "\r\x1b[K");
   std::fflush(stderr);
 }
 

@@ -8,6 +8,7 @@
 #include "apps/lib/runs/report_page.h"
 #include "apps/lib/runs/report_text.h"
 #include "apps/lib/runs/up_to_crash.h"
+#include "io/real/whole_file.h"
 #include "sim/report/words.h"
 
 namespace runs::inline lockstep_internal {
@@ -27,7 +28,7 @@ int write_page(const Program& program, const Arguments& arguments, const sim::Tr
   const std::string title = program.name + ", scenario " + trace.plan.scenario + ", seed " + std::to_string(trace.plan.seed) + ": " + std::string(sim::to_text(outcome->verdict.kind));
   const std::string json = report_json({program.name, program.build, arguments.file, trace, *outcome, recording.story, page_assets::kGlossary});
   const std::string page = report_page(title, json);
-  if (const base::Status written = write_file(arguments.output, page); !written) return refuse(program, written.error());
+  if (const base::Status written = io::real::write_file(arguments.output, page); !written) return refuse(program, written.error());
   std::printf("%s: %s%s%s\n%s: %zu bytes\n", std::string(sim::to_text(outcome->verdict.kind)).c_str(), outcome->verdict.oracle.c_str(),
               outcome->verdict.oracle.empty() ? "no oracle reported a violation" : ": ", outcome->verdict.message.c_str(), arguments.output.c_str(), page.size());
   std::fputs(report_text(recording.story).c_str(), stdout);

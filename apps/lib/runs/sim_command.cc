@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -16,6 +15,7 @@
 #include "apps/lib/runs/marks.h"
 #include "apps/lib/runs/progress_line.h"
 #include "apps/lib/runs/sweep_batch.h"
+#include "io/real/whole_file.h"
 #include "sim/plan/catalogue.h"
 #include "sim/plan/focused_scenario.h"
 #include "sim/probes.h"
@@ -112,12 +112,13 @@ class Totals final : public ReportListener {
 
   int finish() {
     progress_.clear();
-    if (!arguments_.digests.empty()) {
-      std::ofstream file(arguments_.digests, std::ios::trunc);
-      for (const auto& digest : digests_) file << digest.first << " " << digest.second << "\n";
-    }
     if (arguments_.json) std::printf("%s\n", summary().dump(1).c_str());
     else print();
+    if (!arguments_.digests.empty()) {
+      std::string lines;
+      for (const auto& digest : digests_) lines += std::to_string(digest.first) + " " + digest.second + "\n";
+      if (const base::Status written = io::real::write_file(arguments_.digests, lines); !written) return refuse(program_, written.error());
+    }
     if (runs_ == 0) std::fprintf(stderr, "%s: no run was completed, so nothing was tested; raise --time-limit\n", program_.name.c_str());
     return runs_ > 0 && failures_.empty() && nondeterministic_ == 0 ? 0 : 1;
   }
@@ -156,7 +157,7 @@ class Totals final : public ReportListener {
     std::filesystem::create_directories(arguments_.traces, ignored);
     std::string path = arguments_.traces + "/" + arguments_.scenario + "-" + name_of(report.seed) + ".trace.json";
     const sim::Trace trace{scenario_.draw_plan(report.seed), report.outcome.verdict, report.outcome.digest, trace_build(program_)};
-    const base::Status written = write_file(path, sim::encode(trace));
+    const base::Status written = io::real::write_file(path, sim::encode(trace));
     if (written) return path;
     std::fprintf(stderr, "%s: %s\n", program_.name.c_str(), written.error().detail.c_str());
     return {};

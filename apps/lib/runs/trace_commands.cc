@@ -4,6 +4,7 @@
 #include "apps/lib/runs/commands.h"
 #include "apps/lib/runs/isolated_run.h"
 #include "apps/lib/runs/isolated_shrink.h"
+#include "io/real/whole_file.h"
 
 namespace runs::inline lockstep_internal {
 
@@ -76,7 +77,7 @@ int run_shrink(const Program& program, const Arguments& arguments) {
   const sim::Trace failing{trace->plan, before.outcome.verdict, before.outcome.digest, trace_build(program)};
   const SmallerTrace shrunk = shrink_isolated(scenario, failing, {arguments.runs_max, 0, arguments.hang_seconds}, &progress);
   const sim::Trace& smaller = shrunk.trace;
-  if (const base::Status written = write_file(arguments.output, sim::encode(smaller)); !written) return refuse(program, written.error());
+  if (const base::Status written = io::real::write_file(arguments.output, sim::encode(smaller)); !written) return refuse(program, written.error());
   std::printf("%u -> %u machines, %zu -> %zu operations, %zu -> %zu scheduled faults, %zu -> %zu fault rates, %zu pinned faults\n"
               "%.1f -> %.1f simulated seconds, shrunk in %llu runs and %.1f CPU seconds\n",
               machines_of(trace->plan), machines_of(smaller.plan), trace->plan.operations.size(), smaller.plan.operations.size(),

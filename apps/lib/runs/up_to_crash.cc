@@ -3,6 +3,7 @@
 #include <string>
 
 #include "apps/lib/runs/child_process.h"
+#include "apps/lib/runs/command_table.h"
 
 namespace runs::inline lockstep_internal {
 
@@ -17,7 +18,7 @@ sim::RunOptions story_of(const Attempt& attempt) {
 std::optional<int> run_up_to_crash(std::uint64_t turns_max, const std::function<int(const Attempt&)>& work, double hang_seconds) {
   // What the code under test did last is known even if it ended its own process.
   const auto attempt = [&](const ParentLink& parent) {
-    return work({turns_max, parent.turn_begun(), std::nullopt, [&parent] { parent.end_watch(); }});
+    return finish_output(work({turns_max, parent.turn_begun(), std::nullopt, [&parent] { parent.end_watch(); }}));
   };
   ChildProcess first(attempt, hang_seconds, Stderr::forwarded);
   first.wait_for_end();
@@ -25,7 +26,7 @@ std::optional<int> run_up_to_crash(std::uint64_t turns_max, const std::function<
   sim::Verdict died = first.failure();
   died.message.insert(0, "in turn " + std::to_string(first.last_turn()) + " ");
   // The turns before that one are known to end.
-  ChildProcess second([&](const ParentLink&) { return work({first.last_turn() - 1, nullptr, died}); }, 0, Stderr::forwarded);
+  ChildProcess second([&](const ParentLink&) { return finish_output(work({first.last_turn() - 1, nullptr, died})); }, 0, Stderr::forwarded);
   second.wait_for_end();
   return second.result();
 }

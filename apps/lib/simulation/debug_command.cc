@@ -12,6 +12,7 @@
 
 #include "apps/lib/runs/commands.h"
 #include "apps/lib/simulation/commands.h"
+#include "core/base/format.h"
 #include "sim/run.h"
 #include "sim/service/scenario/scenario.h"
 
@@ -39,7 +40,7 @@ base::Result<int> run_to_handler(sim::service::Workload workload, runs::Program 
   workload.before_handler = [&](const std::string& place, const void* address) {
     if (place != chosen || std::exchange(was_reached, true)) return;
     if (address == nullptr)
-      std::fputs("This handler is a lambda, is virtual, or fills an index. Set a breakpoint in it, and continue.\n", stderr);
+      base::println(stderr, "This handler is a lambda, is virtual, or fills an index. Set a breakpoint in it, and continue.");
     lockstep::detail::chosen_handler = address;
     lockstep::detail::before_chosen_handler();
   };
@@ -47,7 +48,7 @@ base::Result<int> run_to_handler(sim::service::Workload workload, runs::Program 
   const base::Result<sim::Outcome> outcome = sim::run(runs::scenario_named(program, plan.scenario), plan, {}, nullptr);
   if (!outcome) return base::fail(outcome.error());
   if (!was_reached) return base::fail(base::Code::not_found, "entry " + chosen + " runs no handler; `report` shows the entries that do");
-  std::printf("%s %s\n", std::string(sim::to_text(outcome->verdict.kind)).c_str(), outcome->verdict.message.c_str());
+  base::println("{} {}", sim::to_text(outcome->verdict.kind), outcome->verdict.message);
   return outcome->verdict.is_failure() ? 1 : 0;
 }
 

@@ -1,7 +1,6 @@
 #include "apps/lib/simulation/history.h"
 
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <fstream>
 #include <memory>
@@ -12,6 +11,7 @@
 #include <google/protobuf/text_format.h>
 
 #include "core/api/short_text.h"
+#include "core/base/text.h"
 #include "core/peer/protobuf_log.h"
 #include "core/replica/command.h"
 #include "lockstep/encoding.h"
@@ -31,22 +31,6 @@ constexpr std::string_view kFormat = "service history 1";
 
 std::string line_of(const Json& object) { return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"; }
 
-std::string to_hex(std::string_view bytes) {
-  std::string text;
-  for (const char byte : bytes) text.append({"0123456789abcdef"[(byte >> 4) & 15], "0123456789abcdef"[byte & 15]});
-  return text;
-}
-
-std::optional<std::string> from_hex(std::string_view text) {
-  std::string bytes;
-  for (; text.size() >= 2; text.remove_prefix(2)) {
-    std::uint8_t byte = 0;
-    if (std::from_chars(text.data(), text.data() + 2, byte, 16).ptr != text.data() + 2) return std::nullopt;
-    bytes += static_cast<char>(byte);
-  }
-  return text.empty() ? std::optional(bytes) : std::nullopt;
-}
-
 std::optional<std::string> from_text(const Message& prototype, const std::string& text) {
   const ::peer::ProtobufLogSilencer silencer;
   const std::unique_ptr<Message> message(prototype.New());
@@ -59,7 +43,7 @@ void put_message(Json& line, const std::string& key, const Message& prototype, c
   const std::unique_ptr<Message> message = sim::service::parse_as(prototype, bytes);
   const std::string text = message != nullptr ? lockstep::detail::short_text(*message) : "";
   if (from_text(prototype, text) == bytes) line[key] = text;
-  else line[key + "_hex"] = to_hex(bytes);
+  else line[key + "_hex"] = base::to_hex(bytes);
 }
 
 class HistoryParser {
@@ -96,7 +80,7 @@ class HistoryParser {
     return {};
   }
   std::string hex(const std::string& key) {
-    const std::optional<std::string> bytes = from_hex(text(key));
+    const std::optional<std::string> bytes = base::from_hex(text(key));
     if (!bytes) reject("\"" + key + "\" must be pairs of hexadecimal digits");
     return bytes.value_or("");
   }
@@ -227,7 +211,7 @@ std::string HistoryWriter::new_lines() {
       line["entry"] = entry->id.index.value();
       line["term"] = entry->id.term.value();
       if (const std::optional<Call> write = write_in(definition_, *entry)) line["comment"] = call_text(*write);
-      line["record"] = to_hex(entry->bytes());
+      line["record"] = base::to_hex(entry->bytes());
     } else if (const auto* const began = std::get_if<CallBegan>(&event.what)) {
       methods_[began->client] = began->call.method;
       line["client"] = began->client;

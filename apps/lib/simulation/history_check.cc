@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/format.h"
 #include "lockstep/encoding.h"
 #include "sim/plan/plan.h"
 #include "sim/probes.h"
@@ -138,9 +139,10 @@ base::Status check_version(const sim::service::Definition& definition, const His
     const auto* const entry = std::get_if<base::Entry>(&event.what);
     const std::optional<service::Command> command = entry != nullptr ? command_in(*entry) : std::nullopt;
     if (!command || command->kind != service::CommandKind::set_version || command->number <= definition.version) continue;
-    return base::fail(base::Code::not_found, "the cluster ran version " + std::to_string(command->number) + " of " + definition.name +
-                                                 ", and this program has version " + std::to_string(definition.version) +
-                                                 "; use the simulator of the members' release");
+    return base::fail(
+        base::Code::not_found,
+        base::format("the cluster ran version {} of {}, and this program has version {}; use the simulator of the members' release",
+                     command->number, definition.name, definition.version));
   }
   return {};
 }

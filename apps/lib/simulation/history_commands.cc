@@ -1,5 +1,4 @@
 // PROGRAM drive, and PROGRAM check.
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -12,6 +11,9 @@
 #include "apps/lib/simulation/commands.h"
 #include "apps/lib/simulation/driver.h"
 #include "apps/lib/simulation/history_check.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "sim/probes.h"
 #include "sim/service/oracles/oracle.h"
 
@@ -60,27 +62,27 @@ base::Result<int> check_and_print(const sim::service::Workload& workload, const 
   if (!history) return base::fail(history.error());
   const base::Result<CheckResult> result = check_history(workload, *history);
   if (!result) return base::fail(result.error());
-  std::fputs((flags.has("json") ? result_json(*history, *result) : result_text(*history, *result)).c_str(), stdout);
+  base::print("{}", flags.has("json") ? result_json(*history, *result) : result_text(*history, *result));
   return result->verdict.is_failure() ? 1 : 0;
 }
 
 base::Status take_drive_flag(const runs::Flags::Value& value, DriveOptions& options, double& rate) {
   const std::string& text = value.text;
   if (value.name == "endpoints") {
-    std::istringstream list(text);
-    for (std::string endpoint; std::getline(list, endpoint, ',');) options.connection.endpoints.push_back(endpoint);
+    for (const std::string_view endpoint : base::split_nonempty(text, ',')) options.connection.endpoints.emplace_back(endpoint);
   } else if (value.name == "seed") {
-    if (!runs::parse_number(text, options.seed)) return runs::bad_value(value, "a whole number");
+    const auto seed = base::parse_number<std::uint64_t>(text);
+    if (!seed) return runs::bad_value(value, "a whole number");
+    options.seed = *seed;
   } else if (value.name == "clients") {
-    std::uint64_t count = 0;
-    if (!runs::parse_number(text, count) || count == 0 || count > kDriveClientsMax) {
+    const std::uint32_t count = base::parse_number<std::uint32_t>(text).value_or(0);
+    if (count == 0 || count > kDriveClientsMax) {
       return runs::bad_value(value, "a number from 1 to " + std::to_string(kDriveClientsMax));
     }
-    options.clients = static_cast<std::uint32_t>(count);
+    options.clients = count;
   } else if (value.name == "seconds" || value.name == "settle" || value.name == "rate") {
-    double amount = 0;
-    const bool is_number = std::from_chars(text.data(), text.data() + text.size(), amount).ptr == text.data() + text.size();
-    const bool is_valid = is_number && amount >= 0.001 && amount <= 1e6;
+    const double amount = base::parse_number<double>(text).value_or(0);
+    const bool is_valid = amount >= 0.001 && amount <= 1e6;
     if (!is_valid) return runs::bad_value(value, "a number from 0.001 to 1000000");
     if (value.name == "rate") rate = amount;
     else (value.name == "seconds" ? options.duration : options.settle_timeout) = base::Duration(static_cast<std::int64_t>(amount * 1e9));

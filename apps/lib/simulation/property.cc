@@ -17,6 +17,7 @@
 
 #include "apps/lib/daemon/handlers/handler_monitor.h"
 #include "apps/lib/simulation/system_watch.h"
+#include "core/base/format.h"
 #include "io/sim/decisions.h"
 #include "lockstep/simulation.h"
 #include "sim/probes.h"
@@ -92,12 +93,12 @@ std::string find_counterexample(const Workload& given, int test_count) {
     rc::state::runAll(commands, NoState(), run);
     run.finish();
     for (const auto& [name, count] : run.counts()) {
-      if (name.starts_with(sim::kWarningPrefix) && warnings.insert(name).second) std::fprintf(stderr, "%s\n", name.c_str());
+      if (name.starts_with(sim::kWarningPrefix) && warnings.insert(name).second) base::println(stderr, "{}", name);
     }
     if (run.verdict().is_failure()) {
       const std::string finding = run.verdict().oracle + ": " + run.verdict().message + "\n";
       // Shrinking may take longer than the user or the test's timeout waits.
-      if (failure.empty()) std::fprintf(stderr, "%s%sShrinking this failure...\n", finding.c_str(), how_to_repeat.c_str());
+      if (failure.empty()) base::println(stderr, "{}{}Shrinking this failure...", finding, how_to_repeat);
       failure = finding + run.history();
     }
     RC_ASSERT(!run.verdict().is_failure());

@@ -13,6 +13,7 @@
 #include "apps/lib/simulation/commands.h"
 #include "apps/lib/simulation/system_watch.h"
 #include "apps/runs/program.h"
+#include "core/base/format.h"
 #include "lockstep/simulation.h"
 #include "sim/service/model/workload.h"
 #include "sim/service/scenario/scenario.h"
@@ -54,11 +55,11 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   const auto monitor = std::make_shared<hosting::HandlerMonitor>(hosting::HandlerMonitor::Output::standard_error);
   const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given, monitor.get(), simulation::watch_system);
   if (!workload) {
-    std::fprintf(stderr, "%s: %s\n", name.c_str(), workload.error().detail.c_str());
+    base::println(stderr, "{}: {}", name, workload.error().detail);
     return 2;
   }
   if (argc > 1 && std::string(argv[1]) == "sim" && workload->definition().version > 1 && !given.make_previous) {
-    std::fputs("note: without Simulation::upgrade_from(), no run notices a change that lacks a test of `at.version`\n", stderr);
+    base::println(stderr, "note: without Simulation::upgrade_from(), no run notices a change that lacks a test of `at.version`");
   }
   runs::Program program{name, workload->definition().name + " on " + hosting::build_text(), sim::service::make_scenarios(*workload), false};
   // A service's own bugs mostly show in an ordinary cluster, which is also what `mixed` mostly draws.

@@ -13,13 +13,14 @@
 #include <vector>
 
 #include "apps/lib/simulation/system_watch.h"
+#include "core/base/format.h"
 #include "sim/probes.h"
 
 namespace simulation::inline lockstep_internal {
 
 UnitRun::~UnitRun() {
   for (const auto& [name, count] : counts_) {
-    if (name.starts_with(sim::kWarningPrefix)) std::fprintf(stderr, "%s\n", name.c_str());
+    if (name.starts_with(sim::kWarningPrefix)) base::println(stderr, "{}", name);
   }
 }
 
@@ -158,7 +159,7 @@ const lockstep::detail::OutboxDefinition& UnitRun::outbox_named(const std::strin
 const sim::service::Table::value_type& UnitRun::request_at(const std::string& outbox, std::size_t position) const {
   const sim::service::Table& all = rows_of(outbox);
   if (position >= all.size()) {
-    fail("the outbox \"" + outbox + "\" has no request at position " + std::to_string(position) + "; it has " + std::to_string(all.size()));
+    fail(base::format("the outbox \"{}\" has no request at position {}; it has {}", outbox, position, all.size()));
   }
   return *std::next(all.begin(), static_cast<std::ptrdiff_t>(position));
 }

@@ -1,7 +1,6 @@
 // lockstep archive expired: selects the files that a copy of an archive no longer needs.
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 #include "apps/lib/settings/values.h"
 #include "apps/lockstep/archive/commands.h"
 #include "core/archive/expiry.h"
+#include "core/base/format.h"
 #include "core/base/text.h"
 
 namespace lockstep {
@@ -47,7 +47,7 @@ base::Result<int> print_expired(archive::Session& session, base::Duration retent
   const base::Result<archive::File> kept = archive::read_file(session.archive(), expiry->kept);
   const base::Result<base::Hash128> state = kept ? archive::check_base(session.archive(), *kept) : base::fail(kept.error());
   if (!state) return base::fail(state.error().code, state.error().detail + "; no file before it has expired");
-  for (const archive::FileName& name : expiry->expired) std::puts(to_text(name).c_str());
+  for (const archive::FileName& name : expiry->expired) base::println("{}", to_text(name));
   return 0;
 }
 

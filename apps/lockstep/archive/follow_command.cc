@@ -13,6 +13,7 @@
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "core/archive/archiver.h"
+#include "core/base/format.h"
 #include "core/node/metrics/metrics_text.h"
 #include "core/rpc/http.h"
 
@@ -132,9 +133,9 @@ base::Result<int> run_follow(const runs::Flags& flags) {
   const std::optional<io::Address> metrics = listen.empty() ? std::nullopt : parse_address(listen);
   if (!listen.empty() && (!metrics || metrics->security != io::Security::none))
     return runs::bad_value({"listen-metrics", listen}, "HOST:PORT");
-  for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
+  for (const std::string& warning : client->warnings) base::println(stderr, "lockstep: warning: {}", warning);
   const base::Status followed = follow(flags.words().front(), *client, *options, metrics);
-  if (!followed) std::fprintf(stderr, "lockstep: %s\n", followed.error().detail.c_str());
+  if (!followed) base::println(stderr, "lockstep: {}", followed.error().detail);
   return followed ? 0 : 1;
 }
 

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "apps/lockstep/client/format.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/time.h"
 
 namespace lockstep {
@@ -77,7 +77,7 @@ template <typename Report>
 std::string errors_text(const std::vector<Report>& targets) {
   std::string out;
   for (const Report& target : targets) {
-    for (const auto& error : target.errors) out += format("%s: %llu errors: %s\n", target.name.c_str(), wide(error.second), error.first.c_str());
+    for (const auto& error : target.errors) out += base::format("{}: {} errors: {}\n", target.name, error.second, error.first);
   }
   return out;
 }

@@ -1,7 +1,6 @@
 #include "apps/lockstep/bench/lease.h"
 
 #include <algorithm>
-#include <charconv>
 #include <deque>
 #include <memory>
 #include <string>
@@ -13,6 +12,7 @@
 #include "apps/lockstep/client/session.h"
 #include "core/api/lease.pb.h"
 #include "core/api/watch.pb.h"
+#include "core/base/number.h"
 #include "core/rpc/client.h"
 
 namespace lockstep {
@@ -117,9 +117,7 @@ class LeaseRun final : private SessionListener, private TimerHandler {
 
   // Of no lease: one that is too large.
   static std::size_t number_of(std::string_view key) {
-    std::size_t number = 0;
-    const auto [end, error] = std::from_chars(key.data(), key.data() + key.size(), number);
-    return error == std::errc() && end == key.data() + key.size() ? number : SIZE_MAX;
+    return base::parse_number<std::size_t>(key).value_or(SIZE_MAX);
   }
 
   void on_all_connected() override {

@@ -2,7 +2,7 @@
 
 #include "apps/lockstep/bench/json.h"
 #include "apps/lockstep/bench/report.h"
-#include "apps/lockstep/client/format.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -55,20 +55,20 @@ void LeaseReport::add(const LeaseResult& result) {
 }
 
 std::string describe_leases(const LoadOptions& load) {
-  std::string out = format(", %llu leases with a TTL of %lld s%s", wide(load.key_space), static_cast<long long>(load.ttl_seconds), load.with_keys ? ", each with a key" : "");
+  std::string out = base::format(", {} leases with a TTL of {} s{}", load.key_space, load.ttl_seconds, load.with_keys ? ", each with a key" : "");
   if (load.idle) return out + ", idle";
-  out += format("; %u clients on %u connections; %llu renewals on %u streams", load.clients, connection_count(load), wide(load.operations), load.streams);
-  if (load.rate > 0) out += format(", %g per second", load.rate);
-  if (load.run_out) out += format("; then they expire, which takes %.0f s at %g revocations per second", static_cast<double>(load.key_space) / kRevocationsPerSecondMax, kRevocationsPerSecondMax);
+  out += base::format("; {} clients on {} connections; {} renewals on {} streams", load.clients, connection_count(load), load.operations, load.streams);
+  if (load.rate > 0) out += base::format(", {:g} per second", load.rate);
+  if (load.run_out) out += base::format("; then they expire, which takes {:.0f} s at {:g} revocations per second", static_cast<double>(load.key_space) / kRevocationsPerSecondMax, kRevocationsPerSecondMax);
   return out;
 }
 
 std::string line_of(const std::string& name, const LeaseFigures& f) {
-  std::string out = format("%-24s %8.0f grants/s  CPU/grant server %6.1f us  %8.0f renewals/s  p50 %7.0f  p99 %7.0f us  CPU/renewal server %6.2f client %5.2f us",
-                           name.c_str(), f.grants_per_second, f.grant_cpu, f.renewals_per_second, f.renewal_p50, f.renewal_p99, f.renewal_cpu, f.client_cpu);
+  std::string out = base::format("{:24} {:8.0f} grants/s  CPU/grant server {:6.1f} us  {:8.0f} renewals/s  p50 {:7.0f}  p99 {:7.0f} us  CPU/renewal server {:6.2f} client {:5.2f} us",
+                                 name, f.grants_per_second, f.grant_cpu, f.renewals_per_second, f.renewal_p50, f.renewal_p99, f.renewal_cpu, f.client_cpu);
   if (f.last_gone_seconds > 0) {
-    out += format("  expired: first after %.1f, last after %.1f s; overdue p50 %.1f  max %.1f s", f.first_gone_seconds, f.last_gone_seconds,
-                  f.overdue_p50_seconds, f.overdue_max_seconds);
+    out += base::format("  expired: first after {:.1f}, last after {:.1f} s; overdue p50 {:.1f}  max {:.1f} s", f.first_gone_seconds, f.last_gone_seconds,
+                        f.overdue_p50_seconds, f.overdue_max_seconds);
   }
   return out + "\n";
 }
@@ -77,10 +77,10 @@ std::string text_of(const std::vector<LeaseReport>& targets) {
   std::string out = medians_text(targets);
   if (targets.size() == 2) {
     const LeaseFigures ratio = median_ratios(targets[0].runs, targets[1].runs);
-    out += format("first / second, median of %zu pairs: grants/s %.2f  renewals/s %.2f  p50 %.2f  p99 %.2f", targets[0].runs.size(),
-                  ratio.grants_per_second, ratio.renewals_per_second, ratio.renewal_p50, ratio.renewal_p99);
-    if (ratio.last_gone_seconds > 0) out += format("  last expiry %.2f", ratio.last_gone_seconds);
-    out += ratio.renewal_cpu > 0 ? format("  server CPU/grant %.2f  CPU/renewal %.2f\n", ratio.grant_cpu, ratio.renewal_cpu) : "  server CPU not measured\n";
+    out += base::format("first / second, median of {} pairs: grants/s {:.2f}  renewals/s {:.2f}  p50 {:.2f}  p99 {:.2f}", targets[0].runs.size(),
+                        ratio.grants_per_second, ratio.renewals_per_second, ratio.renewal_p50, ratio.renewal_p99);
+    if (ratio.last_gone_seconds > 0) out += base::format("  last expiry {:.2f}", ratio.last_gone_seconds);
+    out += ratio.renewal_cpu > 0 ? base::format("  server CPU/grant {:.2f}  CPU/renewal {:.2f}\n", ratio.grant_cpu, ratio.renewal_cpu) : "  server CPU not measured\n";
   }
   return out + errors_text(targets);
 }

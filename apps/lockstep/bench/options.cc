@@ -1,7 +1,6 @@
 #include "apps/lockstep/bench/options.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 #include <utility>
@@ -9,6 +8,8 @@
 #include "apps/lockstep/bench/watch_tracker.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "core/base/byte_size.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
 
 namespace lockstep {
 
@@ -18,17 +19,13 @@ using runs::usage_error;
 
 // Parses an integer in [least, most].
 std::optional<std::uint64_t> whole_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() || value < least || value > most) return std::nullopt;
-  return value;
+  const std::optional<std::uint64_t> value = base::parse_number<std::uint64_t>(text);
+  return value && *value >= least && *value <= most ? value : std::nullopt;
 }
 
 std::optional<double> positive_number(std::string_view text) {
-  double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool is_good = !text.empty() && error == std::errc() && end == text.data() + text.size() && std::isfinite(value) && value > 0;
-  return is_good ? std::optional(value) : std::nullopt;
+  const std::optional<double> value = base::parse_number<double>(text);
+  return value && std::isfinite(*value) && *value > 0 ? value : std::nullopt;
 }
 
 struct Option;
@@ -51,7 +48,7 @@ using Take = std::string (*)(OptionsReading& reading, std::string_view value);
 template <typename Field>
 std::string take_whole(Field& field, std::string_view value, std::uint64_t least, std::uint64_t most) {
   const std::optional<std::uint64_t> number = whole_number(value, least, most);
-  if (!number) return "a number from " + std::to_string(least) + " to " + std::to_string(most);
+  if (!number) return base::format("a number from {} to {}", least, most);
   field = static_cast<Field>(*number);
   return {};
 }
@@ -197,7 +194,7 @@ std::string kind_list() {
 }
 
 bool OptionsReading::has(std::string_view name) const {
-  return std::any_of(given.begin(), given.end(), [&](const Option* option) { return option->flag.name == name; });
+  return std::ranges::any_of(given, [&](const Option* option) { return option->flag.name == name; });
 }
 
 base::Status check_watch(const BenchOptions& options) {
@@ -241,8 +238,7 @@ base::Result<BenchOptions> finish(OptionsReading reading) {
   const std::optional<User> user = parse_user(reading.user, reading.password);
   if (!user) return usage_error(std::string(kIncompleteUser));
   out.user = *user;
-  const bool is_any_started =
-      std::any_of(out.targets.begin(), out.targets.end(), [](const TargetOptions& target) { return !target.program.empty(); });
+  const bool is_any_started = std::ranges::any_of(out.targets, [](const TargetOptions& target) { return !target.program.empty(); });
   if (out.is_secure && !is_any_started)
     return usage_error("--tls requires --spawn; for a running server, use --endpoint https://HOST:PORT");
   if (out.is_secure) out.tls.verifies_dialled = false;  // spawned servers have self-signed certificates
@@ -271,8 +267,7 @@ base::Result<BenchOptions> finish(OptionsReading reading) {
     return usage_error("--key-bytes is too small for this many keys, which are decimal numbers");
   }
   const bool is_of_memory = out.load.kind == LoadKind::footprint || out.load.idle;
-  const bool is_any_running =
-      std::any_of(out.targets.begin(), out.targets.end(), [](const TargetOptions& target) { return target.program.empty(); });
+  const bool is_any_running = std::ranges::any_of(out.targets, [](const TargetOptions& target) { return target.program.empty(); });
   if (is_of_memory && is_any_running) return usage_error("measuring memory needs a fresh server; use --spawn PROGRAM, not --endpoint");
   const bool is_once = out.targets.size() == 1 || is_of_memory || out.load.run_out;
   if (!reading.has("pairs")) out.pairs = is_once ? 1 : 5;

@@ -5,7 +5,7 @@
 #include "apps/lockstep/bench/json.h"
 #include "apps/lockstep/bench/lease_report.h"
 #include "apps/lockstep/bench/watch_report.h"
-#include "apps/lockstep/client/format.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -32,12 +32,12 @@ constexpr FootprintColumn kFootprintColumns[] = {
 
 std::string complaints(const TargetReport& target) {
   std::string out;
-  for (const auto& error : target.errors) out += format("%s: %llu operations failed: %s\n", target.name.c_str(), wide(error.second), error.first.c_str());
+  for (const auto& error : target.errors) out += base::format("{}: {} operations failed: {}\n", target.name, error.second, error.first);
   struct Count { std::uint64_t count; const char* what; };
   for (const Count& c : {Count{target.answers.found_nothing, "ranges found nothing; write the keys first with --fill"},
                          Count{target.answers.other_branch, "transactions found their key changed"},
                          Count{target.answers.malformed, "responses could not be parsed"}}) {
-    if (c.count > 0) out += format("%s: %llu of %llu %s\n", target.name.c_str(), wide(c.count), wide(target.operation_count), c.what);
+    if (c.count > 0) out += base::format("{}: {} of {} {}\n", target.name, c.count, target.operation_count, c.what);
   }
   return out;
 }
@@ -76,34 +76,34 @@ std::uint64_t TargetReport::error_count() const { return answers.malformed + tot
 std::string describe(const BenchOptions& options) {
   const LoadOptions& load = options.load;
   std::string out(to_text(load.kind));
-  if (load.kind == LoadKind::mixed) out += format(" (%u %% ranges)", load.read_percent);
+  if (load.kind == LoadKind::mixed) out += base::format(" ({} % ranges)", load.read_percent);
   if (load.kind == LoadKind::range || load.kind == LoadKind::mixed) out += load.serializable ? ", serializable" : ", linearizable";
   if (load.kind == LoadKind::footprint) {
-    return out + format(", %llu keys of %zu bytes, values of %zu bytes", wide(load.key_space), load.key_bytes, load.value_bytes);
+    return out + base::format(", {} keys of {} bytes, values of {} bytes", load.key_space, load.key_bytes, load.value_bytes);
   }
   if (load.kind == LoadKind::watch) return out + describe_watch(load);
   if (load.kind == LoadKind::lease) return out + describe_leases(load);
-  out += format(", %s keys of %zu bytes out of %llu, values of %zu bytes", load.sequential ? "sequential" : "random", load.key_bytes,
-                wide(load.key_space), load.value_bytes);
-  out += format("; %u client%s on %u connection%s", load.clients, load.clients == 1 ? "" : "s", connection_count(load),
-                connection_count(load) == 1 ? "" : "s");
-  out += load.seconds > 0 ? format(", %g s", load.seconds) : format(", %llu operations", wide(load.operations));
-  if (load.rate > 0) out += format(", %g operations per second", load.rate);
+  out += base::format(", {} keys of {} bytes out of {}, values of {} bytes", load.sequential ? "sequential" : "random", load.key_bytes,
+                      load.key_space, load.value_bytes);
+  out += base::format("; {} client{} on {} connection{}", load.clients, load.clients == 1 ? "" : "s", connection_count(load),
+                      connection_count(load) == 1 ? "" : "s");
+  out += load.seconds > 0 ? base::format(", {:g} s", load.seconds) : base::format(", {} operations", load.operations);
+  if (load.rate > 0) out += base::format(", {:g} operations per second", load.rate);
   return out;
 }
 
 std::string line_of(const std::string& name, const Figures& f) {
-  return format("%-24s %9.0f op/s  p50 %7.0f  p90 %7.0f  p99 %7.0f  p99.9 %7.0f  max %7.0f us  CPU/op server %6.1f client %5.1f us\n",
-                name.c_str(), f.operations_per_second, f.p50, f.p90, f.p99, f.p999, f.max, f.server_cpu, f.client_cpu);
+  return base::format("{:24} {:9.0f} op/s  p50 {:7.0f}  p90 {:7.0f}  p99 {:7.0f}  p99.9 {:7.0f}  max {:7.0f} us  CPU/op server {:6.1f} client {:5.1f} us\n",
+                      name, f.operations_per_second, f.p50, f.p90, f.p99, f.p999, f.max, f.server_cpu, f.client_cpu);
 }
 
 std::string text_of(const std::vector<TargetReport>& targets) {
   std::string out = medians_text(targets);
   if (targets.size() == 2) {
     const Figures ratio = median_ratios(targets[0].runs, targets[1].runs);
-    out += format("first / second, median of %zu pairs: throughput %.2f  p50 %.2f  p99 %.2f", targets[0].runs.size(),
-                  ratio.operations_per_second, ratio.p50, ratio.p99);
-    out += ratio.server_cpu > 0 ? format("  server CPU/op %.2f\n", ratio.server_cpu) : "  server CPU/op not measured\n";
+    out += base::format("first / second, median of {} pairs: throughput {:.2f}  p50 {:.2f}  p99 {:.2f}", targets[0].runs.size(),
+                        ratio.operations_per_second, ratio.p50, ratio.p99);
+    out += ratio.server_cpu > 0 ? base::format("  server CPU/op {:.2f}\n", ratio.server_cpu) : "  server CPU/op not measured\n";
   }
   for (const TargetReport& target : targets) out += complaints(target);
   return out;
@@ -124,15 +124,15 @@ std::string json_of(const BenchOptions& options, const std::vector<TargetReport>
 }
 
 std::string text_of(const std::vector<Footprint>& footprints) {
-  std::string out = format("%-40s", "");
-  for (const Footprint& footprint : footprints) out += format(" %20s", footprint.name.c_str());
+  std::string out = base::format("{:40}", "");
+  for (const Footprint& footprint : footprints) out += base::format(" {:>20}", footprint.name);
   out += footprints.size() == 2 ? "   ratio\n" : "\n";
   for (const FootprintColumn& column : kFootprintColumns) {
-    out += format("%-40s", column.title);
-    for (const Footprint& footprint : footprints) out += format(" %20.2f", footprint.*column.field);
+    out += base::format("{:40}", column.title);
+    for (const Footprint& footprint : footprints) out += base::format(" {:20.2f}", footprint.*column.field);
     if (footprints.size() == 2) {
       const double other = footprints[1].*column.field;
-      out += format(" %7.2f", other > 0 ? footprints[0].*column.field / other : 0);
+      out += base::format(" {:7.2f}", other > 0 ? footprints[0].*column.field / other : 0);
     }
     out += "\n";
   }
@@ -152,10 +152,10 @@ std::string json_of(const BenchOptions& options, const std::vector<Footprint>& f
 std::string text_of(const std::vector<IdleMemory>& targets) {
   std::string out;
   for (const IdleMemory& target : targets) {
-    out += format("%-24s anonymous memory %.1f MB before, %.1f MB after: %.0f bytes per %s\n", target.name.c_str(), target.before_mb,
-                  target.after_mb, target.bytes_each, target.what.c_str());
+    out += base::format("{:24} anonymous memory {:.1f} MB before, {:.1f} MB after: {:.0f} bytes per {}\n", target.name, target.before_mb,
+                        target.after_mb, target.bytes_each, target.what);
   }
-  if (targets.size() == 2 && targets[1].bytes_each > 0) out += format("first / second: %.2f\n", targets[0].bytes_each / targets[1].bytes_each);
+  if (targets.size() == 2 && targets[1].bytes_each > 0) out += base::format("first / second: {:.2f}\n", targets[0].bytes_each / targets[1].bytes_each);
   return out;
 }
 

@@ -5,6 +5,7 @@
 // so a server that stalls cannot hide the operations that would have met the stall (coordinated omission).
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 
@@ -84,5 +85,9 @@ struct RunResult : RunCosts {  // from the first start to the last answer
 // Errors, after which the figures would mean nothing: a server that cannot be reached or goes away, that answers nothing for half
 // a minute, or an operator who interrupts (`unavailable`).
 base::Result<RunResult> run_load(BenchWorld& world, Load& load, const RunPlan& plan);
+
+inline double seconds_since(std::chrono::steady_clock::time_point begin) {
+  return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
+}
 
 }  // namespace lockstep

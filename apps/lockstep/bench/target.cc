@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "apps/lockstep/bench/lease.h"
+#include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/bench/watch.h"
-#include "apps/lockstep/client/format.h"
 
 namespace lockstep {
 

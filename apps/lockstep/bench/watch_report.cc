@@ -4,7 +4,7 @@
 
 #include "apps/lockstep/bench/json.h"
 #include "apps/lockstep/bench/report.h"
-#include "apps/lockstep/client/format.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -59,23 +59,23 @@ void WatchReport::add(const WatchResult& result, const std::optional<WatchResult
 }
 
 std::string describe_watch(const LoadOptions& load) {
-  std::string out = format(", %u watchers on %u streams on %u connection%s", load.watchers, load.streams, connection_count(load),
-                           connection_count(load) == 1 ? "" : "s");
+  std::string out = base::format(", {} watchers on {} streams on {} connection{}", load.watchers, load.streams, connection_count(load),
+                                 connection_count(load) == 1 ? "" : "s");
   if (load.idle) return out + ", idle";
-  if (load.slow_streams > 0) out += format(", %u streams that read nothing", load.slow_streams);
-  if (load.behind > 0) out += format(", one watcher %llu puts behind", wide(load.behind));
-  out += format("; %llu puts of %zu bytes, %u outstanding", wide(load.operations), load.value_bytes, load.clients);
+  if (load.slow_streams > 0) out += base::format(", {} streams that read nothing", load.slow_streams);
+  if (load.behind > 0) out += base::format(", one watcher {} puts behind", load.behind);
+  out += base::format("; {} puts of {} bytes, {} outstanding", load.operations, load.value_bytes, load.clients);
   if (load.until_told) out += " until all watchers receive them";
-  if (load.rate > 0) out += format(", %g per second", load.rate);
+  if (load.rate > 0) out += base::format(", {:g} per second", load.rate);
   return out;
 }
 
 std::string line_of(const std::string& name, const WatchFigures& f) {
-  std::string out = format("%-24s %9.0f deliveries/s  delivery p50 %7.0f  p99 %7.0f  put p50 %6.0f  p99 %7.0f us  events/message %.1f"
-                           "  CPU/delivery server %6.2f client %5.2f  CPU/put server %7.1f us", name.c_str(), f.deliveries_per_second, f.told_p50,
-                           f.told_p99, f.put_p50, f.put_p99, f.events_per_message, f.server_cpu, f.client_cpu, f.server_cpu_per_put);
-  if (f.put_p99_usual > 0) out += format("  baseline: delivery p99 %.0f  put p99 %.0f us", f.told_p99_usual, f.put_p99_usual);
-  if (f.catch_up_seconds > 0) out += format("  caught up in %.3f s", f.catch_up_seconds);
+  std::string out = base::format("{:24} {:9.0f} deliveries/s  delivery p50 {:7.0f}  p99 {:7.0f}  put p50 {:6.0f}  p99 {:7.0f} us  events/message {:.1f}"
+                                 "  CPU/delivery server {:6.2f} client {:5.2f}  CPU/put server {:7.1f} us", name, f.deliveries_per_second, f.told_p50,
+                                 f.told_p99, f.put_p50, f.put_p99, f.events_per_message, f.server_cpu, f.client_cpu, f.server_cpu_per_put);
+  if (f.put_p99_usual > 0) out += base::format("  baseline: delivery p99 {:.0f}  put p99 {:.0f} us", f.told_p99_usual, f.put_p99_usual);
+  if (f.catch_up_seconds > 0) out += base::format("  caught up in {:.3f} s", f.catch_up_seconds);
   return out + "\n";
 }
 
@@ -83,10 +83,10 @@ std::string text_of(const std::vector<WatchReport>& targets) {
   std::string out = medians_text(targets);
   if (targets.size() == 2) {
     const WatchFigures ratio = median_ratios(targets[0].runs, targets[1].runs);
-    out += format("first / second, median of %zu pairs: deliveries %.2f  delivery p50 %.2f  p99 %.2f  put p99 %.2f", targets[0].runs.size(),
-                  ratio.deliveries_per_second, ratio.told_p50, ratio.told_p99, ratio.put_p99);
-    if (ratio.catch_up_seconds > 0) out += format("  catch-up %.2f", ratio.catch_up_seconds);
-    out += ratio.server_cpu > 0 ? format("  server CPU/delivery %.2f\n", ratio.server_cpu) : "  server CPU not measured\n";
+    out += base::format("first / second, median of {} pairs: deliveries {:.2f}  delivery p50 {:.2f}  p99 {:.2f}  put p99 {:.2f}", targets[0].runs.size(),
+                        ratio.deliveries_per_second, ratio.told_p50, ratio.told_p99, ratio.put_p99);
+    if (ratio.catch_up_seconds > 0) out += base::format("  catch-up {:.2f}", ratio.catch_up_seconds);
+    out += ratio.server_cpu > 0 ? base::format("  server CPU/delivery {:.2f}\n", ratio.server_cpu) : "  server CPU not measured\n";
   }
   return out + errors_text(targets);
 }

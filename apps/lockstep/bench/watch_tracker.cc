@@ -1,19 +1,17 @@
 #include "apps/lockstep/bench/watch_tracker.h"
 
-#include <charconv>
 #include <optional>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
 
 namespace lockstep {
 
 namespace {
 
 std::optional<std::uint64_t> number_of_put(std::string_view value) {
-  std::uint64_t number = 0;
   if (value.size() < kPutNumberBytes) return std::nullopt;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + kPutNumberBytes, number);
-  return error == std::errc() && end == value.data() + kPutNumberBytes ? std::optional(number) : std::nullopt;
+  return base::parse_number<std::uint64_t>(value.substr(0, kPutNumberBytes));
 }
 
 }  // namespace

@@ -91,10 +91,8 @@ base::Result<bool> read_client_tls(const Flags& flags, io::real::tls::Settings& 
 }
 
 base::Status read_client_endpoints(std::string_view list, bool wants_tls, ClientOptions& out) {
-  while (!list.empty()) {
-    const std::size_t end = std::min(list.find(','), list.size());
-    const std::string one(base::trimmed(list.substr(0, end)));
-    list.remove_prefix(std::min(end + 1, list.size()));
+  for (const std::string_view item : base::split(list, ',')) {
+    const std::string one(base::trimmed(item));
     if (one.empty()) continue;
     const std::optional<io::Address> address = parse_address(one, wants_tls);
     if (!address) return base::fail(base::Code::invalid, "an endpoint must be HOST:PORT, not `" + one + "`");
@@ -110,7 +108,7 @@ base::Status read_client_endpoints(std::string_view list, bool wants_tls, Client
 
 std::vector<Flag> with_global_flags(std::vector<Flag> own) {
   for (const Flag& flag : global_flags()) {
-    const bool is_own = std::any_of(own.begin(), own.end(), [&](const Flag& other) { return other.name == flag.name; });
+    const bool is_own = std::ranges::any_of(own, [&](const Flag& other) { return other.name == flag.name; });
     if (!is_own) own.push_back({flag.name, flag.value, "", "", flag.letter});
   }
   return own;
@@ -151,7 +149,7 @@ std::string repeated_flags(const Flags& flags, bool is_for_lockstep) {
 
 base::Result<ClientOptions> client_options(const Flags& flags, std::string_view endpoints) {
   ClientOptions out;
-  // etcdctl rejects a flag that conflicts with its variable. Earlier versions of this tool accepted such command lines, so it only warns.
+  // etcdctl rejects a flag that conflicts with its variable. This tool prefers the flag, and warns.
   for (const Flag& flag : global_flags()) {
     const std::string variable = variable_value(flag.name);
     if (variable.empty() || variable == flag_or_variable(flags, flag.name)) continue;

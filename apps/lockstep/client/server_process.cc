@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -23,6 +22,7 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/number.h"
 #include "io/address.h"
 #include "io/real/descriptor.h"
 #include "io/real/tls/issue.h"
@@ -161,10 +161,8 @@ std::optional<std::uint64_t> ServerProcess::anonymous_bytes() const {
   while (std::getline(status, line)) {
     if (line.rfind("RssAnon:", 0) != 0) continue;
     const std::size_t digit = line.find_first_of("0123456789");
-    std::uint64_t kilobytes = 0;
     if (digit == std::string::npos) return std::nullopt;
-    std::from_chars(line.data() + digit, line.data() + line.size(), kilobytes);
-    return kilobytes * 1024;
+    return base::leading_number<std::uint64_t>(line.substr(digit)).value_or(0) * 1024;
   }
   return std::nullopt;
 }

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/client/server_process.h"
 
 namespace lockstep {

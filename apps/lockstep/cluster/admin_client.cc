@@ -6,10 +6,12 @@
 #include <vector>
 
 #include "apps/lockstep/cluster/admin_errors.h"
+#include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/report.h"
-#include "apps/lockstep/doctor/rules.h"
 #include "core/api/auth.pb.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 #include "io/address.h"
 
 namespace lockstep {
@@ -47,7 +49,7 @@ base::Result<MemberList> AdminClient::list() {
   base::Status read = run(Mode::linearizable_read, keep);
   if (!read && read.error().code == base::Code::not_leader) {
     read = run(Mode::local_read, keep);
-    if (read) std::fputs("lockstep: warning: no endpoint has a quorum, so this list may be outdated; see `lockstep status`\n", stderr);
+    if (read) base::println(stderr, "lockstep: warning: no endpoint has a quorum, so this list may be outdated; see `lockstep status`");
   }
   if (!read) return base::fail(read.error());
   return list;
@@ -101,13 +103,13 @@ base::Status AdminClient::run(Mode mode, const Attempt& attempt) {
       }
       failures.push_back(io::to_url(endpoint) + ": " + failure.text);
     }
-    const std::string why = joined(failures, "; ");
+    const std::string why = base::joined(failures, "; ");
     if (!is_worth_waiting) {
       return give_up(base::Code::unavailable, "no endpoint can serve the request: " + why +
                                                   "; check that --endpoints names running members, with https:// if they use TLS");
     }
     if (mode != Mode::change || now() >= deadline) return give_up(base::Code::not_leader, why);
-    if (is_first_round) std::fprintf(stderr, "lockstep: retrying until --command-timeout has passed: %s\n", printable(why).c_str());
+    if (is_first_round) base::println(stderr, "lockstep: retrying until --command-timeout has passed: {}", printable(why));
     pause();
   }
 }
@@ -130,7 +132,7 @@ rpc::Status AdminClient::open(const io::Address& endpoint, Mode mode, MemberList
   list = member_list_in(response);
   if (!cluster_) cluster_ = list.cluster;
   if (list.cluster == *cluster_) return {};
-  return refusal("the endpoints belong to different clusters, " + hex(*cluster_) + " and " + hex(list.cluster) + " (at " +
+  return refusal("the endpoints belong to different clusters, " + base::hex(*cluster_) + " and " + base::hex(list.cluster) + " (at " +
                  io::to_url(endpoint) + "); pass those of one cluster");
 }
 

@@ -14,6 +14,7 @@
 #include "apps/lockstep/doctor/gather.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -80,10 +81,11 @@ base::Result<NewMember> new_member_of(const runs::Flags& flags) {
 std::string after_join_text(const runs::Flags& flags, const MemberChange& change) {
   if (change.member.is_learner) {
     const std::string endpoints = flags.is_given("endpoints") ? " --endpoints=" + shell_word(flags.text("endpoints")) : "";
-    return "\nThen make it a voter:\n\nlockstep member promote " + hex(change.member.id) + endpoints + repeated_flags(flags, true) + "\n";
+    return "\nThen make it a voter:\n\nlockstep member promote " + base::hex(change.member.id) + endpoints + repeated_flags(flags, true) +
+           "\n";
   }
   const std::vector<ListedMember>& members = change.list.members;
-  const auto voter_count = std::count_if(members.begin(), members.end(), [](const ListedMember& member) { return !member.is_learner; });
+  const auto voter_count = std::ranges::count_if(members, [](const ListedMember& member) { return !member.is_learner; });
   return voter_count == 2 ? "\nThe cluster accepts no writes until this member runs.\n" : "";
 }
 
@@ -118,7 +120,7 @@ base::Result<int> run_member_add(const runs::Flags& flags) {
     json["program"] = program.command;
     for (const auto& [variable, value] : settings) json["environment"][variable] = value;
     const std::string text =
-        "Added " + member->name + " (" + hex(change.member.id) + ") as a " + (member->is_learner ? "learner" : "voter") +
+        "Added " + member->name + " (" + base::hex(change.member.id) + ") as a " + (member->is_learner ? "learner" : "voter") +
         ".\nStart it on its machine with this command. Append an empty --data-dir, and the other members' further flags,\n" +
         (program.is_service ? "such as the service's own, those for TLS, and --admin-names" : "such as those for TLS") + ":\n\n" +
         join_command(settings, program) + after_join_text(flags, change);

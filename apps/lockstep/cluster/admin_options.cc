@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "apps/lockstep/doctor/report.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -25,7 +26,7 @@ base::Result<AdminOptions> admin_options(const runs::Flags& flags, std::string_v
   if (!form.empty() && form != "simple" && form != "table" && form != "json") {
     return runs::usage_error("--write-out takes table or json, not `" + form + "`");
   }
-  for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
+  for (const std::string& warning : client->warnings) base::println(stderr, "lockstep: warning: {}", warning);
   return AdminOptions{std::move(*client), flags.has("json") || form == "json"};
 }
 
@@ -39,12 +40,12 @@ base::Result<AdminOptions> options_with_argument(const runs::Flags& flags, std::
 }
 
 int print_result(const AdminOptions& options, const std::string& text, const Json& json) {
-  std::fputs((options.is_json ? dumped(json) : text).c_str(), stdout);
+  base::print("{}", options.is_json ? dumped(json) : text);
   return 0;
 }
 
 int print_failure(const base::Error& error) {
-  std::fprintf(stderr, "lockstep: %s\n", printable(error.detail).c_str());
+  base::println(stderr, "lockstep: {}", printable(error.detail));
   return error.code == base::Code::outcome_unknown ? 3 : 1;
 }
 

@@ -1,6 +1,5 @@
 // lockstep crashes: shows and decides what a service's cluster does about handlers that have crashed, and about unfinished work.
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <functional>
 #include <optional>
@@ -13,6 +12,9 @@
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/service/crash/crashes.pb.h"
 
 namespace lockstep {
@@ -31,7 +33,7 @@ rpc::Status call_crashes(AdminClient& client, const std::string& method, const g
                          google::protobuf::MessageLite& response) {
   rpc::Status status = client.call("/lockstep.Crashes/" + method, request, response);
   if (status.code != rpc::StatusCode::unimplemented) return status;
-  return AdminClient::refusal("this is no service, or it was built with an earlier release of Lockstep");
+  return AdminClient::refusal("this is no service");
 }
 
 // Calls `then` for each endpoint that responds, while the client is connected to it. Returns the failures.
@@ -45,12 +47,12 @@ std::vector<std::string> visit_crashes(AdminClient& client, const std::function<
     if (rpc::Status status = call_crashes(client, "List", ListCrashesRequest(), own.list); status.code != rpc::StatusCode::ok)
       return status;
     const ListedMember* const listed = members.find(own.list.member_id());
-    own.member = listed != nullptr ? name_of(*listed) : hex(own.list.member_id());
+    own.member = listed != nullptr ? name_of(*listed) : base::hex(own.list.member_id());
     return then(own);
   });
   for (const std::string& name : without_port) {
     const std::string text = name + " has no client port, so its crashes are left out, and the outboxes while it leads";
-    std::fprintf(stderr, "lockstep: warning: %s\n", printable(text).c_str());
+    base::println(stderr, "lockstep: warning: {}", printable(text));
   }
   return failures;
 }
@@ -64,8 +66,8 @@ base::Result<std::vector<MemberCrashes>> list_crashes(AdminClient& client) {
     all.push_back(own);
     return rpc::Status();
   });
-  if (all.empty()) return base::fail(base::Code::unavailable, "no endpoint can serve the request: " + joined(failures, "; "));
-  for (const std::string& failure : failures) std::fprintf(stderr, "lockstep: warning: %s\n", printable(failure).c_str());
+  if (all.empty()) return base::fail(base::Code::unavailable, "no endpoint can serve the request: " + base::joined(failures, "; "));
+  for (const std::string& failure : failures) base::println(stderr, "lockstep: warning: {}", printable(failure));
   std::stable_sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.list.applied() > b.list.applied(); });
   return all;
 }
@@ -77,7 +79,7 @@ std::vector<ListCrashesResponse::Unfinished> unfinished_in(const std::vector<Mem
     for (const ListCrashesResponse::Unfinished& one : own.list.unfinished()) {
       const auto is_same = [&one](const auto& other) { return other.kind() == one.kind() && other.name() == one.name(); };
       const bool is_current = &own == &all.front() || is_outbox_kind(one.kind());
-      if (is_current && std::none_of(found.begin(), found.end(), is_same)) found.push_back(one);
+      if (is_current && std::ranges::none_of(found, is_same)) found.push_back(one);
     }
   }
   return found;
@@ -119,7 +121,7 @@ int print_crashes(const AdminOptions& options, const std::vector<MemberCrashes>&
   for (const std::vector<TableRow>* const rows : {&blocked, &handlers, &skipped, &failed, &unfinished}) {
     if (rows->size() > 1) tables.push_back(aligned_table(*rows));
   }
-  return print_result(options, tables.empty() ? "No crashes are recorded.\n" : joined(tables, "\n"), json);
+  return print_result(options, tables.empty() ? "No crashes are recorded.\n" : base::joined(tables, "\n"), json);
 }
 
 base::Result<int> run_crashes_list(const runs::Flags& flags) {
@@ -147,7 +149,7 @@ base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequ
   std::vector<std::string> failures;
   const auto request_skip = [&](const MemberCrashes& own) -> rpc::Status {
     const auto is_it = [&request](const auto& skipped) { return skipped.entry() == request.entry(); };
-    if (std::any_of(own.list.skipped().begin(), own.list.skipped().end(), is_it)) {
+    if (std::ranges::any_of(own.list.skipped(), is_it)) {
       outcome = "The cluster has skipped " + entry + ".";
     } else if (!outcome && own.list.applied() >= request.entry()) {
       outcome = base::fail(base::Code::invalid, own.member + " has applied " + entry + ", so nothing is skipped");
@@ -167,7 +169,7 @@ base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequ
     failures = visit_crashes(client, request_skip);
   } while (!outcome && client.pause_before_retry());
   if (outcome) return *outcome;
-  if (!is_accepted) return base::fail(base::Code::unavailable, "nothing was skipped: " + joined(failures, "; "));
+  if (!is_accepted) return base::fail(base::Code::unavailable, "nothing was skipped: " + base::joined(failures, "; "));
   return base::fail(base::Code::outcome_unknown,
                     "the cluster has not skipped " + entry + " yet, but may still; see `lockstep crashes list`");
 }
@@ -181,8 +183,8 @@ base::Result<std::string> retry_entry(AdminClient& client, const BlockedEntryReq
     if (status.code == rpc::StatusCode::ok) members.push_back(own.member);
     return status;
   });
-  if (members.empty()) return base::fail(base::Code::invalid, joined(failures, "; "));
-  return joined(members) + " will run " + entry + " again; see `lockstep crashes list`.";
+  if (members.empty()) return base::fail(base::Code::invalid, base::joined(failures, "; "));
+  return base::joined(members) + " will run " + entry + " again; see `lockstep crashes list`.";
 }
 
 int print_sentence(const AdminOptions& options, const std::string& sentence) {
@@ -193,12 +195,12 @@ base::Result<int> run_on_entry(const runs::Flags& flags, EntryAction action) {
   const base::Result<AdminOptions> options = options_with_argument(flags, "the entry's index, which `lockstep crashes list` shows");
   if (!options) return base::fail(options.error());
   const std::string& word = flags.words().front();
-  std::uint64_t index = 0;
-  if (std::from_chars(word.data(), word.data() + word.size(), index).ptr != word.data() + word.size() || index == 0) {
+  const std::uint64_t index = base::parse_number<std::uint64_t>(word).value_or(0);
+  if (index == 0) {
     return runs::usage_error("`" + word + "` is not the index of an entry; `lockstep crashes list` shows it");
   }
   if (action == skip_entry) {
-    std::fprintf(stderr, "lockstep: warning: %s\n", std::string(kSkipWarning).c_str());
+    base::println(stderr, "lockstep: warning: {}", kSkipWarning);
     if (!flags.has("accept-data-loss")) return runs::usage_error("nothing was skipped; pass --accept-data-loss to go on");
   }
   BlockedEntryRequest request;
@@ -211,7 +213,7 @@ base::Result<int> run_on_entry(const runs::Flags& flags, EntryAction action) {
 base::Result<std::string> trust_member(const std::string& word, AdminClient& client) {
   const base::Result<std::vector<MemberCrashes>> all = list_crashes(client);
   if (!all) return base::fail(all.error());
-  const auto is_named = [&word](const MemberCrashes& own) { return own.member == word || hex(own.list.member_id()) == word; };
+  const auto is_named = [&word](const MemberCrashes& own) { return own.member == word || base::hex(own.list.member_id()) == word; };
   const auto source = std::find_if(all->begin(), all->end(), is_named);
   if (source == all->end())
     return base::fail(base::Code::not_found, "no endpoint is the member " + word + "; pass all members in --endpoints");
@@ -227,9 +229,10 @@ base::Result<std::string> trust_member(const std::string& word, AdminClient& cli
     if (status.code == rpc::StatusCode::ok) members.push_back(own.member);
     return status;
   });
-  if (!members.empty()) return joined(members) + " will install a snapshot of " + word + " once that leads; then run `lockstep doctor`.";
+  if (!members.empty())
+    return base::joined(members) + " will install a snapshot of " + word + " once that leads; then run `lockstep doctor`.";
   return base::fail(base::Code::invalid,
-                    failures.empty() ? word + " has applied no entry that blocks an endpoint" : joined(failures, "; "));
+                    failures.empty() ? word + " has applied no entry that blocks an endpoint" : base::joined(failures, "; "));
 }
 
 base::Result<int> run_crashes_trust(const runs::Flags& flags) {
@@ -286,7 +289,7 @@ base::Result<std::string> change_work(AdminClient& client, WorkAction action, st
     if (may_have_run && id != 0) {
       ListCrashesResponse list;
       if (rpc::Status status = call_crashes(client, "List", ListCrashesRequest(), list); status.code != rpc::StatusCode::ok) return status;
-      if (std::none_of(list.failed().begin(), list.failed().end(), [id](const auto& one) { return one.id() == id; })) {
+      if (std::ranges::none_of(list.failed(), [id](const auto& one) { return one.id() == id; })) {
         outcome = " is no longer in the list of failed work.";
         return {};
       }
@@ -324,7 +327,7 @@ base::Result<std::string> change_all_work(AdminClient& client, WorkAction action
       ++done_count;
       continue;
     }
-    std::fprintf(stderr, "lockstep: work %s: %s\n", std::to_string(one.id()).c_str(), printable(changed.error().detail).c_str());
+    base::println(stderr, "lockstep: work {}: {}", one.id(), printable(changed.error().detail));
     failure = changed.error().code;
     if (failure != base::Code::invalid) break;
   }
@@ -345,7 +348,8 @@ base::Result<int> run_on_work(WorkAction action, const runs::Flags& flags) {
   std::uint64_t id = 0;
   if (needs_id) {
     const std::string& word = flags.words().front();
-    if (std::from_chars(word.data(), word.data() + word.size(), id).ptr != word.data() + word.size() || id == 0) {
+    id = base::parse_number<std::uint64_t>(word).value_or(0);
+    if (id == 0) {
       return runs::usage_error("`" + word + "` is not the ID of failed work; `lockstep crashes list` shows the IDs");
     }
   }

@@ -1,24 +1,23 @@
 #include "apps/lockstep/cluster/member_list.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/report.h"
-#include "apps/lockstep/doctor/rules.h"
 #include "core/base/assert.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
 const ListedMember* MemberList::find(std::uint64_t id) const {
-  const auto found = std::find_if(members.begin(), members.end(), [id](const ListedMember& member) { return member.id == id; });
+  const auto found = std::ranges::find_if(members, [id](const ListedMember& member) { return member.id == id; });
   return found == members.end() ? nullptr : &*found;
 }
 
 base::Result<ListedMember> member_named(const MemberList& list, std::string_view word) {
-  std::uint64_t id = 0;
-  const std::from_chars_result read = std::from_chars(word.data(), word.data() + word.size(), id, 16);
-  const bool is_id = read.ec == std::errc() && read.ptr == word.data() + word.size();
+  const std::optional<std::uint64_t> id = base::parse_number<std::uint64_t>(word, 16);
   const ListedMember* found = nullptr;
   std::vector<std::string> matching;
   std::vector<std::string> all;
@@ -27,26 +26,27 @@ base::Result<ListedMember> member_named(const MemberList& list, std::string_view
     all.push_back(name_and_id(member));
     has_unnamed = has_unnamed || member.name.empty();
     const bool has_name = !word.empty() && member.name == word;
-    if (!has_name && !(is_id && member.id == id)) continue;
+    if (!has_name && member.id != id) continue;
     found = &member;
     matching.push_back(name_and_id(member));
   }
   if (matching.size() == 1) return *found;
   const std::string quoted = "`" + std::string(word) + "`";
-  if (found != nullptr) return base::fail(base::Code::not_found, quoted + " means several members, so pass an ID: " + joined(matching));
-  return base::fail(base::Code::not_found, "the cluster has no member " + quoted + "; its members are " + joined(all) +
+  if (found != nullptr)
+    return base::fail(base::Code::not_found, quoted + " means several members, so pass an ID: " + base::joined(matching));
+  return base::fail(base::Code::not_found, "the cluster has no member " + quoted + "; its members are " + base::joined(all) +
                                                (has_unnamed ? "; a member has no name until it has started, so pass its ID" : ""));
 }
 
 std::string name_and_id(const ListedMember& member) {
-  return member.name.empty() ? hex(member.id) : member.name + " (" + hex(member.id) + ")";
+  return member.name.empty() ? base::hex(member.id) : member.name + " (" + base::hex(member.id) + ")";
 }
 
 std::string aligned_table(const std::vector<TableRow>& rows) {
   const auto shown = [](const std::string& cell) { return cell.empty() ? "-" : printable(cell); };
   // The continuation bytes of UTF-8 take no column.
   const auto columns_of = [](const std::string& text) {
-    return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char byte) { return (byte & 0xc0) != 0x80; }));
+    return static_cast<std::size_t>(std::ranges::count_if(text, [](char byte) { return (byte & 0xc0) != 0x80; }));
   };
   std::vector<std::size_t> widths(rows.empty() ? 0 : rows.front().size());
   for (const TableRow& row : rows) {
@@ -68,15 +68,15 @@ std::string aligned_table(const std::vector<TableRow>& rows) {
 std::string member_table(const MemberList& list) {
   std::vector<TableRow> rows = {{"NAME", "ID", "ROLE", "STARTED", "PEER URLS", "CLIENT URLS"}};
   for (const ListedMember& member : list.members) {
-    rows.push_back({member.name, hex(member.id), member.is_learner ? "learner" : "voter", member.name.empty() ? "no" : "yes",
-                    joined(member.peer_urls, ","), joined(member.client_urls, ",")});
+    rows.push_back({member.name, base::hex(member.id), member.is_learner ? "learner" : "voter", member.name.empty() ? "no" : "yes",
+                    base::joined(member.peer_urls, ","), base::joined(member.client_urls, ",")});
   }
   std::sort(rows.begin() + 1, rows.end());
   return aligned_table(rows);
 }
 
 Json member_json(const ListedMember& member) {
-  return {{"id", hex(member.id)},
+  return {{"id", base::hex(member.id)},
           {"name", member.name},
           {"isLearner", member.is_learner},
           {"peerURLs", member.peer_urls},
@@ -86,7 +86,7 @@ Json member_json(const ListedMember& member) {
 Json member_list_json(const MemberList& list) {
   Json members = Json::array();
   for (const ListedMember& member : list.members) members.push_back(member_json(member));
-  return {{"cluster", hex(list.cluster)}, {"members", std::move(members)}};
+  return {{"cluster", base::hex(list.cluster)}, {"members", std::move(members)}};
 }
 
 }  // namespace lockstep

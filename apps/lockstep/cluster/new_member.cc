@@ -4,16 +4,17 @@
 
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lib/settings/urls.h"
+#include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/report.h"
-#include "apps/lockstep/doctor/rules.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
 namespace {
 
 base::Url url_at(const std::string& scheme, const std::string& host, std::uint16_t port) {
-  const std::string bracketed = host.find(':') == std::string::npos ? host : "[" + host + "]";
+  const std::string bracketed = !host.contains(':') ? host : "[" + host + "]";
   return {scheme + "://" + bracketed + ":" + std::to_string(port), scheme, host, port};
 }
 
@@ -28,7 +29,7 @@ std::vector<base::Url> http_urls(const std::vector<std::string>& texts) {
 
 bool has_address_of(const std::vector<base::Url>& urls, const base::Url& url) {
   const auto host_of = [](const base::Url& one) { return one.host == "localhost" ? "127.0.0.1" : one.host; };
-  return std::any_of(urls.begin(), urls.end(), [&](const base::Url& one) { return one.port == url.port && host_of(one) == host_of(url); });
+  return std::ranges::any_of(urls, [&](const base::Url& one) { return one.port == url.port && host_of(one) == host_of(url); });
 }
 
 // A listener needs an IP address. Only the member's machine knows which one a host name has there, so it listens on all.
@@ -37,9 +38,9 @@ std::string listen_urls(const std::vector<base::Url>& advertised) {
   for (const base::Url& url : advertised) {
     const bool can_bind = url.host == "localhost" || hosting::is_ip_address(url.host);
     std::string text = can_bind ? url.text : url_at(url.scheme, "0.0.0.0", url.port).text;
-    if (std::find(texts.begin(), texts.end(), text) == texts.end()) texts.push_back(std::move(text));
+    if (!std::ranges::contains(texts, text)) texts.push_back(std::move(text));
   }
-  return joined(texts, ",");
+  return base::joined(texts, ",");
 }
 
 // A joining member matches the others by their peer URLs, so their names only have to be distinct. The ID replaces a name that is not.
@@ -47,12 +48,12 @@ std::string initial_cluster(const MemberList& list, std::uint64_t id, const std:
   std::vector<std::string> entries;
   for (const ListedMember& member : list.members) {
     const auto has_its_name = [&member](const ListedMember& other) { return other.name == member.name; };
-    const bool is_usable = is_member_name(member.name) && std::count_if(list.members.begin(), list.members.end(), has_its_name) == 1;
-    const std::string prefix = (member.id == id ? name : is_usable ? member.name : hex(member.id)) + "=";
+    const bool is_usable = is_member_name(member.name) && std::ranges::count_if(list.members, has_its_name) == 1;
+    const std::string prefix = (member.id == id ? name : is_usable ? member.name : base::hex(member.id)) + "=";
     for (const std::string& url : member.peer_urls) entries.push_back(prefix + url);
   }
   std::sort(entries.begin(), entries.end());
-  return joined(entries, ",");
+  return base::joined(entries, ",");
 }
 
 }  // namespace
@@ -82,9 +83,9 @@ bool is_member_name(std::string_view name) {
 
 const ListedMember* added_earlier(const MemberList& list, const NewMember& member) {
   const auto has_name = [&member](const ListedMember& other) { return other.name == member.name; };
-  if (std::any_of(list.members.begin(), list.members.end(), has_name)) return nullptr;
+  if (std::ranges::any_of(list.members, has_name)) return nullptr;
   const std::vector<std::string> urls = url_texts(member.peer_urls);
-  const auto found = std::find_if(list.members.begin(), list.members.end(), [&](const ListedMember& other) {
+  const auto found = std::ranges::find_if(list.members, [&](const ListedMember& other) {
     return other.name.empty() && other.is_learner == member.is_learner && other.peer_urls == urls;
   });
   return found == list.members.end() ? nullptr : &*found;
@@ -92,7 +93,7 @@ const ListedMember* added_earlier(const MemberList& list, const NewMember& membe
 
 base::Status check_is_new(const MemberList& list, const NewMember& member) {
   for (const ListedMember& other : list.members) {
-    const std::string remedy = ", or first run `lockstep member remove " + hex(other.id) + "` to replace it";
+    const std::string remedy = ", or first run `lockstep member remove " + base::hex(other.id) + "` to replace it";
     if (other.name == member.name) {
       return base::fail(base::Code::invalid, "the cluster already has a member named " + member.name + "; choose another name" + remedy);
     }
@@ -132,9 +133,9 @@ JoinSettings join_settings(const MemberList& list, std::uint64_t id, const NewMe
   return {{prefix + "NAME", member.name},
           {prefix + "INITIAL_CLUSTER", initial_cluster(list, id, member.name)},
           {prefix + "INITIAL_CLUSTER_STATE", "existing"},
-          {prefix + "INITIAL_ADVERTISE_PEER_URLS", joined(url_texts(member.peer_urls), ",")},
+          {prefix + "INITIAL_ADVERTISE_PEER_URLS", base::joined(url_texts(member.peer_urls), ",")},
           {prefix + "LISTEN_PEER_URLS", listen_urls(member.peer_urls)},
-          {prefix + "ADVERTISE_CLIENT_URLS", joined(url_texts(member.client_urls), ",")},
+          {prefix + "ADVERTISE_CLIENT_URLS", base::joined(url_texts(member.client_urls), ",")},
           {prefix + "LISTEN_CLIENT_URLS", listen_urls(member.client_urls)}};
 }
 

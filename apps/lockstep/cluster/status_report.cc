@@ -8,6 +8,7 @@
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -34,9 +35,9 @@ std::string state_text(const MemberFacts& member) {
 }
 
 TableRow status_row(const MemberFacts& member) {
-  TableRow row = {member.listed.name, member.listed.id == 0 ? "" : hex(member.listed.id), role_text(member), state_text(member)};
+  TableRow row = {member.listed.name, member.listed.id == 0 ? "" : base::hex(member.listed.id), role_text(member), state_text(member)};
   if (!member.answer) {
-    row.insert(row.end(), {"", "", "", "", "", joined(member.listed.client_urls, ",")});
+    row.insert(row.end(), {"", "", "", "", "", base::joined(member.listed.client_urls, ",")});
     return row;
   }
   const ProbeResult& answer = *member.answer;
@@ -78,7 +79,7 @@ ClusterStatus cluster_status(const ClusterFacts& facts) {
     if (!member.answer) continue;
     for (const std::string& error : member.answer->status.errors) {
       // The findings above cover a missing leader.
-      const bool is_reported = error.find("alarm:") != std::string::npos || (error.ends_with("no leader") && !findings.empty());
+      const bool is_reported = error.contains("alarm:") || (error.ends_with("no leader") && !findings.empty());
       if (!is_reported) status.problems.push_back(name_of(member.listed) + " reports: " + error);
     }
   }
@@ -105,18 +106,18 @@ MemberList listed_in(const ClusterFacts& facts) {
 std::string alarm_text(const ActiveAlarm& alarm, const MemberList& list) {
   if (alarm.member == 0) return alarm.kind;
   const ListedMember* const member = list.find(alarm.member);
-  return alarm.kind + " on " + (member != nullptr ? name_and_id(*member) : hex(alarm.member));
+  return alarm.kind + " on " + (member != nullptr ? name_and_id(*member) : base::hex(alarm.member));
 }
 
 Json alarms_json(const std::set<ActiveAlarm>& alarms) {
   Json out = Json::array();
-  for (const ActiveAlarm& alarm : alarms) out.push_back({{"alarm", alarm.kind}, {"member", hex(alarm.member)}});
+  for (const ActiveAlarm& alarm : alarms) out.push_back({{"alarm", alarm.kind}, {"member", base::hex(alarm.member)}});
   return out;
 }
 
 std::string status_text(const ClusterFacts& facts, const ClusterStatus& status) {
   std::string out = health_text(status.health);
-  if (const std::uint64_t cluster = listed_in(facts).cluster; cluster != 0) out += ": cluster " + hex(cluster);
+  if (const std::uint64_t cluster = listed_in(facts).cluster; cluster != 0) out += ": cluster " + base::hex(cluster);
   if (const ServiceFacts* const service = service_of(facts); service != nullptr && !service->name.empty()) {
     out += " of " + printable(service->name);
   }
@@ -135,7 +136,7 @@ std::string status_text(const ClusterFacts& facts, const ClusterStatus& status) 
 
 Json status_json(const ClusterFacts& facts, const ClusterStatus& status) {
   Json out{{"verdict", health_text(status.health)}};
-  if (const std::uint64_t cluster = listed_in(facts).cluster; cluster != 0) out["cluster"] = hex(cluster);
+  if (const std::uint64_t cluster = listed_in(facts).cluster; cluster != 0) out["cluster"] = base::hex(cluster);
   if (const ServiceFacts* const service = service_of(facts); service != nullptr && !service->name.empty()) out["service"] = service->name;
   out["problems"] = status.problems;
   out["alarms"] = alarms_json(alarms_of(facts));

@@ -8,10 +8,12 @@
 
 #include "apps/lockstep/cluster/admin_options.h"
 #include "apps/lockstep/cluster/commands.h"
+#include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/report.h"
-#include "apps/lockstep/doctor/rules.h"
-#include "core/api/maintenance.pb.h"
 #include "core/api/upgrade.pb.h"
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -19,8 +21,9 @@ namespace {
 
 struct MemberUpgrade {
   ListedMember listed;
-  bool has_responded = false;
-  std::optional<UpgradeStatus> status = {};  // nullopt also if its release lacks the service
+  std::optional<UpgradeStatus> status = {};  // nullopt if it has not responded
+
+  bool has_responded() const { return status.has_value(); }
 };
 
 // Asks each endpoint for its status, or finalizes it. The result has all members, also those that are not among the endpoints.
@@ -34,24 +37,20 @@ base::Result<std::vector<MemberUpgrade>> visit_upgrades(AdminClient& client, con
     UpgradeStatus own;
     rpc::Status status = finalize != nullptr ? client.call("/lockstep.Upgrades/Finalize", *finalize, own)
                                              : client.call("/lockstep.Upgrades/Status", UpgradeStatusRequest(), own);
-    const bool is_earlier = status.code == rpc::StatusCode::unimplemented;
-    etcdserverpb::StatusResponse earlier;
-    if (is_earlier) status = client.call("/etcdserverpb.Maintenance/Status", etcdserverpb::StatusRequest(), earlier);
+    if (status.code == rpc::StatusCode::unimplemented) return AdminClient::refusal("this is neither lockstepd nor a service");
     if (status.code != rpc::StatusCode::ok) return status;
 
     for (MemberUpgrade& member : all) {
-      if (member.listed.id != (is_earlier ? earlier.header().member_id() : own.member_id())) continue;
-      member.has_responded = true;
-      if (!is_earlier) member.status = own;
+      if (member.listed.id == own.member_id()) member.status = own;
     }
     return {};
   });
   if (std::ranges::none_of(all, &MemberUpgrade::has_responded))
-    return base::fail(base::Code::unavailable, "no endpoint can serve the request: " + joined(failures, "; "));
+    return base::fail(base::Code::unavailable, "no endpoint can serve the request: " + base::joined(failures, "; "));
   return all;
 }
 
-// Returns null if no member has a status. Of members that differ, it is the one that is furthest ahead.
+// The status of the member that is furthest ahead. Requires: a member has responded.
 const UpgradeStatus* newest_status(const std::vector<MemberUpgrade>& all) {
   const auto rank = [](const UpgradeStatus& one) {
     return std::tuple(one.supported_level(), one.supported_version(), one.level(), one.version());
@@ -60,6 +59,7 @@ const UpgradeStatus* newest_status(const std::vector<MemberUpgrade>& all) {
   for (const MemberUpgrade& member : all) {
     if (member.status && (newest == nullptr || rank(*member.status) > rank(*newest))) newest = &*member.status;
   }
+  ASSERT(newest != nullptr);
   return newest;
 }
 
@@ -68,9 +68,8 @@ std::string obstacle_to_finalizing(const std::vector<MemberUpgrade>& all) {
   const UpgradeStatus* const newest = newest_status(all);
   for (const MemberUpgrade& member : all) {
     const std::string name = name_of(member.listed);
-    if (!member.has_responded && member.listed.client_urls.empty()) return name + " has not started, or has no client port";
-    if (!member.has_responded) return name + " does not respond, or is not in --endpoints";
-    if (!member.status) return name + " runs an earlier release";
+    if (!member.status && member.listed.client_urls.empty()) return name + " has not started, or has no client port";
+    if (!member.status) return name + " does not respond, or is not in --endpoints";
     if (member.status->supported_level() != newest->supported_level() || member.status->schema_hash() != newest->schema_hash())
       return name + " runs another build";
   }
@@ -81,7 +80,7 @@ std::string obstacle_to_finalizing(const std::vector<MemberUpgrade>& all) {
 std::vector<std::string> rises_of(const UpgradeStatus& status) {
   std::vector<std::string> rises;
   const auto add = [&rises](const std::string& what, std::uint32_t from, std::uint32_t to) {
-    if (from < to) rises.push_back(what + " from " + std::to_string(from) + " to " + std::to_string(to));
+    if (from < to) rises.push_back(base::format("{} from {} to {}", what, from, to));
   };
   add("the feature level", status.level(), status.supported_level());
   add("the service's version", status.version(), status.supported_version());
@@ -96,7 +95,6 @@ std::string rollback_text(const UpgradeStatus& status) {
 
 std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
   const UpgradeStatus* const newest = newest_status(all);
-  if (newest == nullptr) return "No member that responds runs a release that reports its upgrades.\n";
   const std::string obstacle = obstacle_to_finalizing(all);
   const std::vector<std::string> rises = rises_of(*newest);
   if (rises.empty()) {
@@ -107,7 +105,7 @@ std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
   const bool is_held = std::ranges::any_of(all, [](const MemberUpgrade& one) { return one.status && one.status->awaits_operator(); });
   const std::string rollback = newest->is_under_way() ? "It has begun, so members refuse a build that lacks its tables or methods"
                                                       : "Until then you can roll back to " + rollback_text(*newest);
-  std::string text = "The upgrade will raise " + joined(rises, " and ") + ". " + rollback + ".\n";
+  std::string text = "The upgrade will raise " + base::joined(rises, " and ") + ". " + rollback + ".\n";
   if (!obstacle.empty()) text += "It cannot be finalized yet: " + obstacle + ".\n";
   if (newest->awaits_work()) text += "The version waits for unfinished work; see `lockstep crashes list`.\n";
   return text +
@@ -116,15 +114,15 @@ std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
 
 int print_upgrade(const AdminOptions& options, const std::vector<MemberUpgrade>& all) {
   const UpgradeStatus* const newest = newest_status(all);
-  const bool is_service = newest != nullptr && newest->supported_version() != 0;
+  const bool is_service = newest->supported_version() != 0;
   Json json = {{"members", Json::array()}, {"can_finalize", obstacle_to_finalizing(all).empty()}};
   std::vector<TableRow> rows = {{"MEMBER", "FINALIZATION", "SUPPORTED LEVEL"}};
   if (is_service) rows.back().emplace_back("VERSION OF BUILD");
   for (const MemberUpgrade& member : all) {
     const std::string name = name_of(member.listed);
-    json["members"].push_back({{"member", name}, {"responds", member.has_responded}});
+    json["members"].push_back({{"member", name}, {"responds", member.has_responded()}});
     if (!member.status) {
-      rows.push_back({name, "-", member.has_responded ? "an earlier release" : "no response"});
+      rows.push_back({name, "-", "no response"});
       if (is_service) rows.back().emplace_back("-");
       continue;
     }
@@ -135,7 +133,7 @@ int print_upgrade(const AdminOptions& options, const std::vector<MemberUpgrade>&
     json["members"].back().update({{"finalization", mode}, {"supported_level", own.supported_level()}, {"waits", own.awaits_operator()}});
     if (is_service) json["members"].back()["supported_version"] = own.supported_version();
   }
-  if (newest != nullptr) json.update({{"level", newest->level()}, {"is_pending", !rises_of(*newest).empty()}});
+  json.update({{"level", newest->level()}, {"is_pending", !rises_of(*newest).empty()}});
   if (is_service) json["version"] = newest->version();
   return print_result(options, aligned_table(rows) + "\n" + upgrade_summary(all), json);
 }

@@ -1,8 +1,9 @@
 // Rules for what should be the same on all members: versions and clocks.
 #include <map>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 #include "core/node/level_list.h"
 
 namespace lockstep {
@@ -20,11 +21,11 @@ void judge_versions(const ClusterFacts& facts, Findings& findings) {
   if (names.size() < 2) return;
   std::vector<std::string> seen;
   seen.reserve(names.size());
-  for (const auto& [version, members] : names) seen.push_back(version + ": " + joined(members));
+  for (const auto& [version, members] : names) seen.push_back(version + ": " + base::joined(members));
   findings.push_back({Cause::versions_differ,
                       "The members run different versions",
                       {},
-                      joined(seen, "; "),
+                      base::joined(seen, "; "),
                       "Finish the upgrade, one member at a time. New features are unavailable until all members are upgraded",
                       {show_status(facts)}});
 }
@@ -38,11 +39,11 @@ void judge_service_versions(const ClusterFacts& facts, const ServiceFacts& servi
   if (names.size() < 2) return;
   std::vector<std::string> seen;
   seen.reserve(names.size());
-  for (const auto& [version, members] : names) seen.push_back("version " + version + ": " + joined(members));
+  for (const auto& [version, members] : names) seen.push_back("version " + version + ": " + base::joined(members));
   findings.push_back({Cause::versions_differ,
                       "The members run different versions of " + service.name,
                       {},
-                      joined(seen, "; "),
+                      base::joined(seen, "; "),
                       "Finish the rolling upgrade, one member at a time. New methods are unavailable until all members are upgraded",
                       {}});
 }
@@ -79,7 +80,7 @@ void judge_level(const ClusterFacts& facts, Findings& findings) {
     return findings.push_back({Cause::earlier_level,
                                "The cluster does not use all features of this version",
                                {},
-                               format("the cluster is at feature level %.0f, and this tool supports level %u", *level, newest),
+                               base::format("the cluster is at feature level {:.0f}, and this tool supports level {}", *level, newest),
                                "Upgrade the members that run an earlier version. The level then rises automatically",
                                {}});
   }
@@ -98,14 +99,15 @@ void judge_clocks(const ClusterFacts& facts, Findings& findings) {
   if (apart < kClocksApart) return;
   const std::string ahead = name_of(latest->listed);
   const std::string behind = name_of(earliest->listed);
-  findings.push_back({Cause::clocks_differ,
-                      format("The clocks of %s and %s are %.0f s apart", ahead.c_str(), behind.c_str(), apart),
-                      {ahead, behind},
-                      format("offset from this machine's clock: %s %+.0f s, %s %+.0f s", ahead.c_str(), *latest->answer->clock_offset,
-                             behind.c_str(), *earliest->answer->clock_offset),
-                      format("Synchronize the clocks of their machines with NTP. Certificates, %s and log timestamps depend on the time",
-                             service_of(facts) != nullptr ? "the wall time that handlers see" : "JWTs"),
-                      {"timedatectl status", "systemctl enable --now systemd-timesyncd"}});
+  findings.push_back(
+      {Cause::clocks_differ,
+       base::format("The clocks of {} and {} are {:.0f} s apart", ahead, behind, apart),
+       {ahead, behind},
+       base::format("offset from this machine's clock: {} {:+.0f} s, {} {:+.0f} s", ahead, *latest->answer->clock_offset, behind,
+                    *earliest->answer->clock_offset),
+       base::format("Synchronize the clocks of their machines with NTP. Certificates, {} and log timestamps depend on the time",
+                    service_of(facts) != nullptr ? "the wall time that handlers see" : "JWTs"),
+       {"timedatectl status", "systemctl enable --now systemd-timesyncd"}});
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "apps/lockstep/doctor/report.h"
+#include "core/base/text.h"
 #include "core/rpc/gzip.h"
 
 namespace lockstep {
@@ -116,7 +117,7 @@ std::vector<TarFile> bundle_of(const ClusterFacts& facts, const Findings& findin
   files.push_back({"report.json", json_text(facts, findings)});
   for (const MemberFacts& member : facts.members) {
     if (!member.answer) continue;
-    const std::string folder = hex(member.listed.id);
+    const std::string folder = base::hex(member.listed.id);
     if (!member.answer->metrics_page.empty()) files.push_back({folder + "/metrics.txt", member.answer->metrics_page});
     if (!member.answer->command_line.empty()) files.push_back({folder + "/flags.txt", harmless_flags(member.answer->command_line)});
   }

@@ -1,8 +1,9 @@
 // Rules for voters, learners and advertised client URLs.
 #include <algorithm>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -16,28 +17,28 @@ bool has_caught_up(const ClusterFacts& facts, const StatusFacts& learner) { retu
 std::string age_of(const ClusterFacts& facts, const ProbeResult& answer) {
   const double began = answer.metrics.value("process_start_time_seconds").value_or(0);
   const double hours = (static_cast<double>(facts.now) - began) / 3600;
-  return began == 0 || hours < 1 ? "" : format(", and has been running for %.0f h", hours);
+  return began == 0 || hours < 1 ? "" : base::format(", and has been running for {:.0f} h", hours);
 }
 
 void judge_learners(const ClusterFacts& facts, Findings& findings) {
   for (const MemberFacts& member : facts.members) {
     if (!member.listed.is_learner || !member.answer || !has_caught_up(facts, member.answer->status)) continue;
-    const std::string id = hex(member.listed.id);
+    const std::string id = base::hex(member.listed.id);
     findings.push_back({Cause::learner_waits,
                         name_of(member.listed) + " has caught up but is still a learner, so it cannot vote",
                         {name_of(member.listed)},
-                        format("it has applied %llu of %llu entries%s", wide(member.answer->status.applied), wide(newest_index(facts)),
-                               age_of(facts, *member.answer).c_str()),
+                        base::format("it has applied {} of {} entries{}", member.answer->status.applied, newest_index(facts),
+                                     age_of(facts, *member.answer)),
                         "Promote it to a voter, or remove it if you do not need it",
                         {command(facts, "member promote " + id)}});
   }
 }
 
 void judge_voters(const ClusterFacts& facts, Findings& findings) {
-  const auto voters = static_cast<std::size_t>(
-      std::count_if(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) { return !member.listed.is_learner; }));
+  const auto voters =
+      static_cast<std::size_t>(std::ranges::count_if(facts.members, [](const MemberFacts& member) { return !member.listed.is_learner; }));
   const std::string add = command(facts, "member add NAME --peer-urls=http://HOST:2380");
-  const std::string seen = format("%zu voters", voters);
+  const std::string seen = base::format("{} voters", voters);
   if (voters == 2) {
     findings.push_back({Cause::two_voters,
                         "The cluster has two voters: if either fails, writes stop",
@@ -61,7 +62,7 @@ void judge_voters(const ClusterFacts& facts, Findings& findings) {
                         {}});
   } else if (voters > 0 && voters % 2 == 0) {
     findings.push_back({Cause::number_of_voters,
-                        format("An even number of voters tolerates no more failures than %zu voters", voters - 1),
+                        base::format("An even number of voters tolerates no more failures than {} voters", voters - 1),
                         {},
                         seen,
                         "Add or remove one member",
@@ -73,9 +74,9 @@ void judge_voters(const ClusterFacts& facts, Findings& findings) {
 bool is_shared(const ClusterFacts& facts, const std::string& url) {
   const auto has_it = [&url](const MemberFacts& member) {
     const std::vector<std::string>& urls = member.listed.client_urls;
-    return std::find(urls.begin(), urls.end(), url) != urls.end();
+    return std::ranges::contains(urls, url);
   };
-  return !is_on_this_machine(url) && std::count_if(facts.members.begin(), facts.members.end(), has_it) > 1;
+  return !is_on_this_machine(url) && std::ranges::count_if(facts.members, has_it) > 1;
 }
 
 }  // namespace
@@ -105,7 +106,7 @@ void judge_addresses(const ClusterFacts& facts, Findings& findings) {
           {Cause::wrong_address,
            "A client URL that " + name + " advertises leads to another member",
            {name},
-           other.url + " is advertised by " + hex(member.listed.id) + ", but " + hex(other.status.member) + " responds there",
+           other.url + " is advertised by " + base::hex(member.listed.id) + ", but " + base::hex(other.status.member) + " responds there",
            "Restart " + name + " with an --advertise-client-urls that reaches it from every client",
            {}});
     }

@@ -5,6 +5,7 @@
 
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -29,7 +30,8 @@ void judge_blocked(const ClusterFacts& facts, Findings& findings) {
     }
   }
   if (entry == 0) return;
-  finding.what = "A handler has crashed in log entry " + integer_text(entry) + ", so " + joined(finding.members) + " cannot serve clients";
+  finding.what =
+      "A handler has crashed in log entry " + integer_text(entry) + ", so " + base::joined(finding.members) + " cannot serve clients";
   finding.todo = "The log of " + unit_of(facts) +
                  " has the stack trace, unless the process was killed; in that case give it more memory, and run `lockstep crashes retry`. "
                  "Otherwise start the members that are down, or run a build that does not crash in this entry. As the last "

@@ -12,6 +12,7 @@
 #include "apps/lockstep/doctor/gather.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -33,7 +34,7 @@ base::Result<DoctorOptions> doctor_options(const runs::Flags& flags) {
   const base::Result<ClientOptions> client = client_options(flags, named_endpoints(flags));
   if (!client) return base::fail(client.error());
   if (client->endpoints.empty()) return runs::usage_error("name a member: lockstep doctor HOST:PORT");
-  for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
+  for (const std::string& warning : client->warnings) base::println(stderr, "lockstep: warning: {}", warning);
   const Timeouts usual;
   DoctorOptions out;
   out.gather = {client->endpoints,
@@ -50,7 +51,7 @@ base::Result<DoctorOptions> doctor_options(const runs::Flags& flags) {
 }
 
 int refuse_doctor(int code, const std::string& text) {
-  std::fprintf(stderr, "lockstep: %s%s\n", text.c_str(), code == kBadUsage ? " (see `lockstep doctor --help`)" : "");
+  base::println(stderr, "lockstep: {}{}", text, code == kBadUsage ? " (see `lockstep doctor --help`)" : "");
   return code;
 }
 
@@ -69,12 +70,12 @@ int examine(const DoctorOptions& options) {
   facts->tool_flags = service_of(*facts) != nullptr ? options.lockstep_flags : options.etcdctl_flags;
   const Findings findings = judge(*facts);
   const std::string text = options.is_json ? json_text(*facts, findings) : text_of(*facts, findings, ::isatty(STDOUT_FILENO) == 1);
-  std::fputs(text.c_str(), stdout);
+  base::print("{}", text);
   if (bundle) {
     if (const base::Status written = bundle->write(bundle_of(*facts, findings), facts->now); !written) {
       return refuse_doctor(kWrong, written.error().detail);
     }
-    if (!options.is_json) std::printf("Saved %s.\n", options.bundle.c_str());
+    if (!options.is_json) base::println("Saved {}.", options.bundle);
   }
   return is_healthy(findings) ? kHealthy : kWrong;
 }

@@ -1,12 +1,12 @@
 #include "apps/lockstep/doctor/facts.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 #include <utility>
 
 #include "apps/lockstep/bench/options.h"
-#include "apps/lockstep/client/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 #include "io/address.h"
 
 namespace lockstep {
@@ -35,8 +35,7 @@ MemberFacts facts_of(const ListedMember& listed, const std::vector<ProbeResult>&
       if (!facts.answer || is_preferred(answer, *facts.answer)) facts.answer = answer;
       continue;
     }
-    const bool is_its = std::any_of(listed.client_urls.begin(), listed.client_urls.end(),
-                                    [&answer](const std::string& url) { return is_same_url(url, answer.url); });
+    const bool is_its = std::ranges::any_of(listed.client_urls, [&answer](const std::string& url) { return is_same_url(url, answer.url); });
     if (is_its) (answer.failure.empty() ? facts.foreign : facts.silent).push_back(answer);
   }
   return facts;
@@ -78,11 +77,7 @@ std::optional<StatusFacts> status_in(const Metrics& metrics) {
     const std::vector<Metrics::Sample>& samples = metrics.all(name);
     return samples.empty() ? std::string() : std::string(samples[0].label(of));
   };
-  const auto number = [](const std::string& text) {
-    std::uint64_t id = 0;
-    std::from_chars(text.data(), text.data() + text.size(), id, 16);
-    return id;
-  };
+  const auto number = [](const std::string& text) { return base::leading_number<std::uint64_t>(text, 16).value_or(0); };
   StatusFacts status;
   status.member = number(label("etcd_server_id", "server_id"));
   if (status.member == 0) return std::nullopt;
@@ -130,7 +125,7 @@ std::set<ActiveAlarm> alarms_of(const ClusterFacts& facts) {
       const std::string_view kind = std::string_view(error).substr(kind_at + kKind.size());
       ActiveAlarm alarm{0, std::string(kind.substr(0, kind.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ")))};
       if (const std::size_t at = error.find(kMember); at != std::string::npos) {
-        std::from_chars(error.data() + at + kMember.size(), error.data() + error.size(), alarm.member);
+        alarm.member = base::leading_number<std::uint64_t>(error.substr(at + kMember.size())).value_or(0);
       }
       alarms.insert(std::move(alarm));
     }
@@ -138,8 +133,6 @@ std::set<ActiveAlarm> alarms_of(const ClusterFacts& facts) {
   return alarms;
 }
 
-std::string hex(std::uint64_t id) { return format("%llx", wide(id)); }
-
-std::string name_of(const ListedMember& member) { return member.name.empty() ? hex(member.id) : member.name; }
+std::string name_of(const ListedMember& member) { return member.name.empty() ? base::hex(member.id) : member.name; }
 
 }  // namespace lockstep

@@ -120,6 +120,5 @@ std::set<ActiveAlarm> alarms_of(const ClusterFacts& facts);
 
 // The member's name, or its id if it has no name.
 std::string name_of(const ListedMember& member);
-std::string hex(std::uint64_t id);
 
 }  // namespace lockstep

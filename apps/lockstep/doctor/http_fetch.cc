@@ -1,11 +1,12 @@
 #include "apps/lockstep/doctor/http_fetch.h"
 
 #include <array>
-#include <charconv>
-#include <ctime>
+#include <chrono>
+#include <sstream>
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/number.h"
 #include "io/real/tls/openssl_session.h"
 #include "io/tls/secure_stream.h"
 
@@ -20,10 +21,9 @@ std::optional<std::int64_t> date_in(std::string_view head) {
   for (const std::string_view name : {"\r\nDate: ", "\r\ndate: "}) {
     const std::size_t at = head.find(name);
     if (at == std::string_view::npos) continue;
-    std::tm parts{};
-    if (::strptime(std::string(head.substr(at + name.size())).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) != nullptr) {
-      return ::timegm(&parts);
-    }
+    std::istringstream text(std::string(head.substr(at + name.size())));
+    std::chrono::sys_seconds date;
+    if (text >> std::chrono::parse("%a, %d %b %Y %T GMT", date)) return date.time_since_epoch().count();
   }
   return std::nullopt;
 }
@@ -37,7 +37,7 @@ HttpResult parse_http_response(std::string_view answer) {
   const std::size_t status_at = kBegin.size() + 2;
   if (!answer.starts_with(kBegin) || head_end == std::string_view::npos || head_end < status_at + 3) return {};
   HttpResult page;
-  std::from_chars(answer.data() + status_at, answer.data() + status_at + 3, page.status);
+  page.status = base::leading_number<int>(answer.substr(status_at, 3)).value_or(0);
   page.body = answer.substr(head_end + kHeadEnd.size());
   page.date = date_in(answer.substr(0, head_end + 2));
   return page;

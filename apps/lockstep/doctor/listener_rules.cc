@@ -1,11 +1,11 @@
 // Rules for certificates and access control.
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <set>
 
-#include "apps/lockstep/client/format.h"
+#include "apps/lib/runs/time_text.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -20,25 +20,15 @@ constexpr std::int64_t kDaysLeftMin = 14;
 constexpr std::int64_t kLifeShare = 5;
 constexpr std::string_view kExpired = "certificate has expired";
 
-std::string day_text(std::int64_t time) {
-  const std::time_t seconds = time;
-  std::tm parts{};
-  std::array<char, 32> text{};
-  ::gmtime_r(&seconds, &parts);
-  std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M UTC", &parts);
-  return text.data();
-}
-
 std::string left_text(std::int64_t seconds) {
-  return seconds >= 2 * kDay ? format("%lld days", static_cast<long long>(seconds / kDay))
-                             : format("%lld hours", static_cast<long long>(seconds / 3600));
+  return seconds >= 2 * kDay ? base::format("{} days", seconds / kDay) : base::format("{} hours", seconds / 3600);
 }
 
 void judge_one(const ClusterFacts& facts, const Validity& one, const std::string& whose, const std::vector<std::string>& members,
                std::string_view todo, Findings& findings) {
   const std::int64_t left = one.ends - facts.now;
   if (one.ends == 0 || left >= std::min(kDaysLeftMin * kDay, (one.ends - one.begins) / kLifeShare)) return;
-  const std::string seen = "`" + one.name + "` is valid until " + day_text(one.ends);
+  const std::string seen = "`" + one.name + "` is valid until " + runs::minute_text(one.ends);
   const bool has_ended = left <= 0;
   findings.push_back({has_ended ? Cause::certificate_ended : Cause::certificate_ends,
                       has_ended ? "A certificate " + whose + " has expired" : "A certificate " + whose + " expires in " + left_text(left),
@@ -52,14 +42,14 @@ void judge_one(const ClusterFacts& facts, const Validity& one, const std::string
 void judge_failures(const ClusterFacts& facts, Findings& findings) {
   std::vector<std::string> seen;
   for (const ProbeResult& answer : facts.answers) {
-    if (answer.failure.find(kExpired) != std::string::npos) seen.push_back(answer.url + ": " + answer.failure);
+    if (answer.failure.contains(kExpired)) seen.push_back(answer.url + ": " + answer.failure);
   }
   if (seen.empty()) return;
   findings.push_back(
       {Cause::certificate_ended,
        "A member's certificate has expired, so clients reject it",
        {},
-       joined(seen, "; "),
+       base::joined(seen, "; "),
        "Issue a new certificate and replace the member's --cert-file and --key-file. New connections use it without a restart",
        {}});
 }
@@ -67,7 +57,7 @@ void judge_failures(const ClusterFacts& facts, Findings& findings) {
 void judge_open(const ClusterFacts& facts, Findings& findings) {
   const auto is_off = [](const MemberFacts& member) { return member.answer && member.answer->has_auth == false; };
   const bool is_service = service_of(facts) != nullptr;
-  const bool has_no_users = is_service || std::any_of(facts.members.begin(), facts.members.end(), is_off);
+  const bool has_no_users = is_service || std::ranges::any_of(facts.members, is_off);
   std::vector<std::string> open;
   std::vector<std::string> pages;
   for (const MemberFacts& member : facts.members) {
@@ -82,7 +72,7 @@ void judge_open(const ClusterFacts& facts, Findings& findings) {
     findings.push_back({Cause::open_to_all,
                         "Anyone who can reach the members can call the service",
                         {},
-                        "no client certificate is required at " + joined(open),
+                        "no client certificate is required at " + base::joined(open),
                         "Restrict these ports to your clients, or serve them with TLS and start the members with --client-cert-auth and "
                         "--trusted-ca-file",
                         {}});
@@ -90,7 +80,7 @@ void judge_open(const ClusterFacts& facts, Findings& findings) {
     findings.push_back({Cause::open_to_all,
                         "Anyone who can reach the members can read and delete all keys",
                         {},
-                        "authentication is disabled, and no client certificate is required at " + joined(open),
+                        "authentication is disabled, and no client certificate is required at " + base::joined(open),
                         "Restrict these ports to your clients, start the members with --client-cert-auth and --trusted-ca-file, or "
                         "enable authentication",
                         {command(facts, "auth enable")}});
@@ -100,7 +90,7 @@ void judge_open(const ClusterFacts& facts, Findings& findings) {
         {Cause::open_pages,
          "Profiling or metrics endpoints are open to anyone who can reach the members",
          {},
-         joined(pages),
+         base::joined(pages),
          "Remove --enable-pprof, and serve metrics with --listen-metrics-urls on an address that only your monitoring can reach",
          {}});
   }
@@ -116,7 +106,7 @@ void judge_administration(const ClusterFacts& facts, Findings& findings) {
   findings.push_back({Cause::open_administration,
                       "Every client that can call the service can also change its members and download all data",
                       open,
-                      "clients on other machines are accepted without --admin-names by " + joined(open),
+                      "clients on other machines are accepted without --admin-names by " + base::joined(open),
                       "Start the members with --admin-names: the names in your operators' certificates, or `unix:` for a Unix socket",
                       {}});
 }

@@ -2,8 +2,9 @@
 #include <algorithm>
 #include <map>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -33,16 +34,16 @@ std::string why_silent(const MemberFacts& member) {
   for (const ProbeResult& one : member.silent) {
     texts.push_back(one.url + ": " + (one.is_mute ? "accepts connections but does not respond" : one.failure));
   }
-  return texts.empty() ? "it advertises no client URL" : joined(texts, "; ");
+  return texts.empty() ? "it advertises no client URL" : base::joined(texts, "; ");
 }
 
 bool is_mute(const MemberFacts& member) {
-  return std::any_of(member.silent.begin(), member.silent.end(), [](const ProbeResult& one) { return one.is_mute; });
+  return std::ranges::any_of(member.silent, [](const ProbeResult& one) { return one.is_mute; });
 }
 
 // Whether another member reports an active peer connection to it.
 bool is_connected_to_peer(const ClusterFacts& facts, const MemberFacts& member) {
-  const std::string id = hex(member.listed.id);
+  const std::string id = base::hex(member.listed.id);
   for (const MemberFacts& other : facts.members) {
     if (!other.answer) continue;
     for (const Metrics::Sample& peer : other.answer->metrics.all("etcd_network_active_peers")) {
@@ -73,8 +74,7 @@ Voters voters_of(const ClusterFacts& facts) {
 
 // Whether every responding member also provided metrics, which show its peer connections.
 bool has_metrics(const ClusterFacts& facts) {
-  return std::none_of(facts.members.begin(), facts.members.end(),
-                      [](const MemberFacts& member) { return member.answer && member.answer->metrics.is_empty(); });
+  return std::ranges::none_of(facts.members, [](const MemberFacts& member) { return member.answer && member.answer->metrics.is_empty(); });
 }
 
 // The voter that has applied the most entries. The cluster should be recovered from it if the others are lost.
@@ -89,8 +89,8 @@ std::string most_advanced(const ClusterFacts& facts) {
 
 Finding lost_quorum(const ClusterFacts& facts, const Voters& voters) {
   Finding finding{Cause::no_quorum};
-  finding.what = format("%zu of %zu voters do not respond: the cluster has lost quorum and cannot accept writes", voters.silent.size(),
-                        voters.all.size());
+  finding.what = base::format("{} of {} voters do not respond: the cluster has lost quorum and cannot accept writes", voters.silent.size(),
+                              voters.all.size());
   finding.members = voters.silent;
   std::vector<std::string> seen;
   bool is_any_new = false;
@@ -99,7 +99,7 @@ Finding lost_quorum(const ClusterFacts& facts, const Voters& voters) {
     seen.push_back(name_of(member.listed) + ": " + (member.is_started() ? why_silent(member) : "has never started"));
     is_any_new = is_any_new || !member.is_started();
   }
-  finding.seen = joined(seen, "; ");
+  finding.seen = base::joined(seen, "; ");
   finding.todo = std::string(is_any_new ? "Start the newly added members now. " : "") +
                  "Restart the failed members with their existing data. Only if they are permanently lost, start " + most_advanced(facts) +
                  ", which has applied the most entries, with --force-new-cluster, and add new members";
@@ -113,7 +113,7 @@ void judge_leader(const ClusterFacts& facts, Findings& findings) {
     if (member.answer) followers[member.answer->status.leader].push_back(name_of(member.listed));
   }
   if (followers.empty()) return;
-  const std::vector<std::string> lost = followers.count(0) > 0 ? followers[0] : std::vector<std::string>();
+  const std::vector<std::string> lost = followers.contains(0) ? followers[0] : std::vector<std::string>();
   followers.erase(0);
   // A leader that has just lost quorum still reports itself as the leader for a moment.
   const Voters voters = voters_of(facts);
@@ -121,8 +121,8 @@ void judge_leader(const ClusterFacts& facts, Findings& findings) {
   if (followers.empty()) {
     Finding finding{Cause::no_leader};
     finding.what = "The cluster has no leader and cannot accept writes";
-    finding.seen = format("%zu of %zu voters respond, and none reported a leader in two checks three seconds apart",
-                          voters.all.size() - voters.silent.size(), voters.all.size());
+    finding.seen = base::format("{} of {} voters respond, and none reported a leader in two checks three seconds apart",
+                                voters.all.size() - voters.silent.size(), voters.all.size());
     finding.todo =
         "Check that the members can reach each other's peer URLs, and that slow disks do not make elections time out. "
         "The members' logs show the vote requests";
@@ -131,7 +131,7 @@ void judge_leader(const ClusterFacts& facts, Findings& findings) {
   }
   if (!lost.empty()) {
     findings.push_back({Cause::cut_off,
-                        joined(lost) + (lost.size() == 1 ? " has" : " have") + " no leader, although other members have one",
+                        base::joined(lost) + (lost.size() == 1 ? " has" : " have") + " no leader, although other members have one",
                         lost,
                         "Status reports leader 0",
                         "Check the network between the members' peer URLs for a firewall or a changed address",
@@ -141,23 +141,23 @@ void judge_leader(const ClusterFacts& facts, Findings& findings) {
   if (followers.size() > 1) {
     std::vector<std::string> seen;
     seen.reserve(followers.size());
-    for (const auto& [leader, names] : followers) seen.push_back(joined(names) + " follow " + hex(leader));
+    for (const auto& [leader, names] : followers) seen.push_back(base::joined(names) + " follow " + base::hex(leader));
     findings.push_back({Cause::leaders_differ,
                         "The members report different leaders",
                         {},
-                        joined(seen, "; "),
+                        base::joined(seen, "; "),
                         "Run this check again in a few seconds. If the result is the same, the network between the members is partitioned",
                         {show_status(facts)}});
   }
 }
 
 void judge_silent(const ClusterFacts& facts, Findings& findings) {
-  const bool are_reported = std::any_of(findings.begin(), findings.end(), [](const Finding& one) { return one.cause == Cause::no_quorum; });
+  const bool are_reported = std::ranges::any_of(findings, [](const Finding& one) { return one.cause == Cause::no_quorum; });
   for (const MemberFacts& member : facts.members) {
     if (member.answer || (are_reported && member.is_started() && !is_mute(member))) continue;
     const std::string name = name_of(member.listed);
     if (!member.is_started()) {
-      const std::string peers = joined(member.listed.peer_urls, ",");
+      const std::string peers = base::joined(member.listed.peer_urls, ",");
       findings.push_back(
           {Cause::never_started,
            "A member was added but has never started",
@@ -168,7 +168,7 @@ void judge_silent(const ClusterFacts& facts, Findings& findings) {
       continue;
     }
     const auto is_repairing = [](const ProbeResult& one) { return one.metrics.value("lockstep_repair_in_progress").value_or(0) > 0; };
-    if (std::any_of(member.silent.begin(), member.silent.end(), is_repairing)) {
+    if (std::ranges::any_of(member.silent, is_repairing)) {
       findings.push_back({Cause::repairing,
                           name + " is repairing itself",
                           {name},
@@ -215,12 +215,12 @@ void judge_links(const ClusterFacts& facts, Findings& findings) {
     for (const MemberFacts& other : facts.members) {
       if (!is_led(other) || other.listed.id == member.listed.id) continue;
       for (const Metrics::Sample& peer : member.answer->metrics.all("etcd_network_active_peers")) {
-        if (peer.label("Remote") == hex(other.listed.id) && peer.value == 0) disconnected.push_back(name_of(other.listed));
+        if (peer.label("Remote") == base::hex(other.listed.id) && peer.value == 0) disconnected.push_back(name_of(other.listed));
       }
     }
     if (disconnected.empty()) continue;
     findings.push_back({Cause::cut_off,
-                        name_of(member.listed) + " is not connected to " + joined(disconnected) + ", although both are running",
+                        name_of(member.listed) + " is not connected to " + base::joined(disconnected) + ", although both are running",
                         {name_of(member.listed)},
                         "etcd_network_active_peers is 0",
                         "Check the network between their peer URLs for a firewall, a changed address or a certificate problem",
@@ -234,9 +234,9 @@ void judge_lag(const ClusterFacts& facts, Findings& findings) {
     if (!member.answer || newest < member.answer->status.applied + kBehindMax) continue;
     const std::uint64_t behind = newest - member.answer->status.applied;
     findings.push_back({Cause::lagging,
-                        format("%s is %llu entries behind the others", name_of(member.listed).c_str(), wide(behind)),
+                        base::format("{} is {} entries behind the others", name_of(member.listed), behind),
                         {name_of(member.listed)},
-                        format("it has applied %llu, and %llu are committed", wide(member.answer->status.applied), wide(newest)),
+                        base::format("it has applied {}, and {} are committed", member.answer->status.applied, newest),
                         "The member catches up automatically unless its disk, CPU or network is too slow. "
                         "Run this check again in a minute: the lag should be smaller",
                         {show_status(facts)}});
@@ -254,11 +254,11 @@ void judge_no_response(const ClusterFacts& facts, Findings& findings) {
     wants_user = wants_user || answer.wants_user;
     is_taken = is_taken || answer.is_taken;
     seen.push_back(answer.url + ": " + (answer.is_mute ? "accepts connections but does not respond" : answer.failure));
-    is_secure = is_secure || answer.failure.find("tls: ") != std::string::npos || answer.failure.find("x509: ") != std::string::npos;
+    is_secure = is_secure || answer.failure.contains("tls: ") || answer.failure.contains("x509: ");
     is_any_mute = is_any_mute || answer.is_mute;
   }
   finding.what = facts.answers.size() == 1 ? "No member responds at " + facts.answers[0].url : "No member responds at any endpoint";
-  finding.seen = joined(seen, "; ");
+  finding.seen = base::joined(seen, "; ");
   if (wants_user) {
     finding.todo = "Pass a user with --user, or a service's token with --auth-jwt-token";
   } else if (is_secure) {
@@ -287,11 +287,11 @@ bool judge_services(const ClusterFacts& facts, Findings& findings) {
   if (urls.size() < 2) return false;
   std::vector<std::string> seen;
   seen.reserve(urls.size());
-  for (const auto& [name, members] : urls) seen.push_back(name + " at " + joined(members));
+  for (const auto& [name, members] : urls) seen.push_back(name + " at " + base::joined(members));
   findings.push_back({Cause::two_services,
                       "The endpoints belong to different services",
                       {},
-                      joined(seen, "; "),
+                      base::joined(seen, "; "),
                       "Pass the endpoints of one service. If a member advertises one of these URLs, another program has taken its port",
                       {}});
   return true;
@@ -305,11 +305,11 @@ void judge_clusters(const ClusterFacts& facts, Findings& findings) {
   if (urls.size() < 2) return;
   std::vector<std::string> seen;
   seen.reserve(urls.size());
-  for (const auto& [cluster, members] : urls) seen.push_back("cluster " + hex(cluster) + " at " + joined(members));
+  for (const auto& [cluster, members] : urls) seen.push_back("cluster " + base::hex(cluster) + " at " + base::joined(members));
   findings.push_back({Cause::two_clusters,
                       "The endpoints belong to different clusters",
                       {},
-                      joined(seen, "; "),
+                      base::joined(seen, "; "),
                       "Pass the endpoints of one cluster. If these members should form one cluster, they were started with different "
                       "values of --initial-cluster or --initial-cluster-token. In that case, delete the data of the members that have "
                       "nothing worth keeping, and add them to the other cluster",

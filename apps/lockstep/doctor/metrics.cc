@@ -1,9 +1,10 @@
 #include "apps/lockstep/doctor/metrics.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <utility>
+
+#include "core/base/number.h"
 
 namespace lockstep {
 
@@ -12,10 +13,7 @@ namespace {
 // Parses a sample's value, such as `1.5e+06`, `+Inf` or `NaN`.
 std::optional<double> number_in(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return base::parse_number<double>(text);
 }
 
 // Removes `a="b",c="d"}` from the front of `text`. Returns false if it is malformed.

@@ -1,10 +1,11 @@
 // Rules for a member's resources, and for the latency of its disk and peer connections.
 #include <algorithm>
-#include <cstdlib>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -28,7 +29,7 @@ void judge_descriptors(const ClusterFacts& facts, const MemberFacts& member, Fin
                       used < kNearlyAll * limit ? name + " has a low open-file limit, and each client connection needs one file descriptor"
                                                 : name + " is running out of file descriptors",
                       {name},
-                      format("%.0f of %.0f are in use", used, limit),
+                      base::format("{:.0f} of {:.0f} are in use", used, limit),
                       "Raise the open-file limit of the service and restart it, or find out which client opens so many connections",
                       {"systemctl edit " + unit_of(facts) + "    # [Service] LimitNOFILE=65536", "systemctl restart " + unit_of(facts)}});
 }
@@ -43,8 +44,8 @@ void judge_memory(const MemberFacts& member, Findings& findings) {
                       {name},
                       as_size(static_cast<std::uint64_t>(used)) + " of " + as_size(static_cast<std::uint64_t>(limit)) +
                           " for client requests and responses are in use",
-                      format("Look for clients that %s or read their responses slowly, or raise --memory-limit",
-                             member.answer->service ? "send large requests" : "request large ranges"),
+                      base::format("Look for clients that {} or read their responses slowly, or raise --memory-limit",
+                                   member.answer->service ? "send large requests" : "request large ranges"),
                       {}});
 }
 
@@ -54,13 +55,12 @@ void judge_changes(const ClusterFacts& facts, const MemberFacts& member, Finding
   const double began = member.answer->metrics.value("process_start_time_seconds").value_or(0);
   const double hours = std::max((static_cast<double>(facts.now) - began) / 3600, 0.25);
   if (began == 0 || changes < kChangesMin || changes < hours) return;
-  const bool is_reported =
-      std::any_of(findings.begin(), findings.end(), [](const Finding& one) { return one.cause == Cause::leader_changes; });
+  const bool is_reported = std::ranges::any_of(findings, [](const Finding& one) { return one.cause == Cause::leader_changes; });
   if (is_reported) return;
   findings.push_back({Cause::leader_changes,
                       "The leader changes often",
                       {},
-                      format("%s has seen %.0f changes in %.1f h", name_of(member.listed).c_str(), changes, hours),
+                      base::format("{} has seen {:.0f} changes in {:.1f} h", name_of(member.listed), changes, hours),
                       "Check for slow fsyncs, for network problems between the members, and for machines that are short of CPU",
                       {}});
 }
@@ -77,15 +77,15 @@ void judge_syncs(const MemberFacts& member, Findings& findings) {
   for (const Writing& writing : kWritings) {
     const Metrics::Slow slow = member.answer->metrics.slower_than(writing.seconds, writing.histogram);
     if (slow.count < kSamplesMin || slow.share() < 0.01) continue;
-    seen.push_back(format("%.0f of %.0f %s took longer than %.0f ms", slow.slower, slow.count, std::string(writing.words).c_str(),
-                          1000 * slow.seconds));
+    seen.push_back(
+        base::format("{:.0f} of {:.0f} {} took longer than {:.0f} ms", slow.slower, slow.count, writing.words, 1000 * slow.seconds));
   }
   if (seen.empty()) return;
   const std::string name = name_of(member.listed);
   findings.push_back({Cause::slow_disk,
                       "The disk of " + name + " is slow",
                       {name},
-                      joined(seen, "; "),
+                      base::joined(seen, "; "),
                       "Every write waits for an fsync on a majority of the members. "
                       "Put the WAL on a dedicated fast disk with --wal-dir, and check what else writes to this disk",
                       {"iostat -x 5 3"}});
@@ -102,7 +102,7 @@ double heartbeat_of(const ProbeResult& answer) {
     const std::string value = word.starts_with('=')                ? std::string(word.substr(1))
                               : i + 1 < answer.command_line.size() ? answer.command_line[i + 1]
                                                                    : "";
-    const double milliseconds = std::atof(value.c_str());
+    const double milliseconds = base::leading_number<double>(value).value_or(0);
     if (milliseconds > 0) return milliseconds / 1000;
   }
   return kUsualHeartbeat;
@@ -112,14 +112,14 @@ void judge_round_trips(const ClusterFacts& facts, const MemberFacts& member, Fin
   const double heartbeat = heartbeat_of(*member.answer);
   for (const MemberFacts& other : facts.members) {
     const Metrics::Slow slow =
-        member.answer->metrics.slower_than(heartbeat, "etcd_network_peer_round_trip_time_seconds", "To", hex(other.listed.id));
+        member.answer->metrics.slower_than(heartbeat, "etcd_network_peer_round_trip_time_seconds", "To", base::hex(other.listed.id));
     if (slow.count < kPingsMin || slow.share() < 0.5) continue;
     findings.push_back(
         {Cause::slow_links,
          "The round-trip time from " + name_of(member.listed) + " to " + name_of(other.listed) + " is longer than the heartbeat interval",
          {name_of(member.listed)},
-         format("%.0f of %.0f round trips took longer than %.0f ms, and the heartbeat interval is %.0f ms", slow.slower, slow.count,
-                1000 * slow.seconds, 1000 * heartbeat),
+         base::format("{:.0f} of {:.0f} round trips took longer than {:.0f} ms, and the heartbeat interval is {:.0f} ms", slow.slower,
+                      slow.count, 1000 * slow.seconds, 1000 * heartbeat),
          "Restart all members with a --heartbeat-interval close to the round-trip time, and an --election-timeout ten times as long",
          {}});
   }

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -52,9 +53,9 @@ std::string paragraph(std::string_view title, const std::string& text) {
 
 std::string text_of(const Finding& finding, std::size_t number, bool has_colours) {
   const Severity severity = severity_of(finding.cause);
-  std::string out = format("\n%zu. %s: ", number, std::string(to_text(severity)).c_str());
+  std::string out = base::format("\n{}. {}: ", number, to_text(severity));
   out += coloured(printable(finding.what), colour_of(severity), has_colours) + "\n";
-  if (!finding.members.empty()) out += paragraph("on", joined(finding.members));
+  if (!finding.members.empty()) out += paragraph("on", base::joined(finding.members));
   if (!finding.seen.empty()) out += paragraph("seen", finding.seen);
   out += paragraph("do", finding.todo);
   for (const std::string& one : finding.commands) out.append(kIndent).append("  ").append(printable(one)).append("\n");
@@ -77,9 +78,7 @@ std::string verdict(const ClusterFacts& facts, const Findings& findings, bool ha
   const std::size_t count = facts.members.size();
   const ServiceFacts* const service = service_of(facts);
   const std::string of = service == nullptr || service->name.empty() ? "" : " of " + service->name + " version " + service->version;
-  return printable(
-             format("healthy: %zu member%s%s, the leader is %s", count, count == 1 ? "" : "s", of.c_str(), leader_name(facts).c_str())) +
-         "\n";
+  return printable(base::format("healthy: {} member{}{}, the leader is {}", count, count == 1 ? "" : "s", of, leader_name(facts))) + "\n";
 }
 
 // Lists the endpoints that were probed, and the checks that were skipped.
@@ -91,7 +90,8 @@ std::string scope(const ClusterFacts& facts) {
   std::vector<std::string> given;
   std::vector<std::string> found;
   for (const ProbeResult& answer : facts.answers) (answer.is_given ? given : found).push_back(answer.url);
-  out += "Queried " + printable(joined(given)) + (found.empty() ? "" : " and, from the member list, " + printable(joined(found))) + ".\n";
+  out += "Queried " + printable(base::joined(given)) +
+         (found.empty() ? "" : " and, from the member list, " + printable(base::joined(found))) + ".\n";
   for (const MemberFacts& member : facts.members) {
     if (!member.answer || member.answer->pages_failure.empty()) continue;
     out += printable("Could not read the metrics of " + name_of(member.listed) + " (" + member.answer->url + "/metrics: " +
@@ -108,13 +108,13 @@ Json json_of(const ProbeResult& answer) {
     return out;
   }
   const StatusFacts& status = answer.status;
-  out["cluster"] = hex(status.cluster);
+  out["cluster"] = base::hex(status.cluster);
   out["version"] = status.version;
   if (answer.service && !answer.service->name.empty()) {
     out["service"] = answer.service->name;
     out["serviceVersion"] = answer.service->version;
   }
-  out["leader"] = hex(status.leader);
+  out["leader"] = base::hex(status.leader);
   out["term"] = status.term;
   out["revision"] = status.revision;
   out["committed"] = status.committed;
@@ -135,14 +135,14 @@ std::string printable(std::string_view text) {
   std::string out;
   for (const char letter : text) {
     const auto byte = static_cast<unsigned char>(letter);
-    if (byte < 0x20 || byte == 0x7f) out += format("\\x%02x", unsigned{byte});
+    if (byte < 0x20 || byte == 0x7f) out += base::format("\\x{:02x}", unsigned{byte});
     else out += letter;
   }
   return out;
 }
 
 bool is_healthy(const Findings& findings) {
-  return std::all_of(findings.begin(), findings.end(), [](const Finding& one) { return severity_of(one.cause) == Severity::advice; });
+  return std::ranges::all_of(findings, [](const Finding& one) { return severity_of(one.cause) == Severity::advice; });
 }
 
 std::string text_of(const ClusterFacts& facts, const Findings& findings, bool has_colours) {
@@ -169,12 +169,9 @@ Json json_of(const Findings& findings) {
 Json json_of(const ClusterFacts& facts) {
   Json out = Json::array();
   for (const MemberFacts& member : facts.members) {
-    Json one{{"id", hex(member.listed.id)},
-             {"name", member.listed.name},
-             {"isLearner", member.listed.is_learner},
-             {"peerURLs", member.listed.peer_urls},
-             {"clientURLs", member.listed.client_urls},
-             {"answers", member.answer.has_value()}};
+    Json one{{"id", base::hex(member.listed.id)},       {"name", member.listed.name},
+             {"isLearner", member.listed.is_learner},   {"peerURLs", member.listed.peer_urls},
+             {"clientURLs", member.listed.client_urls}, {"answers", member.answer.has_value()}};
     if (member.answer) one["status"] = json_of(*member.answer);
     for (const ProbeResult& silent : member.silent) one["silent"].push_back(json_of(silent));
     out.push_back(std::move(one));

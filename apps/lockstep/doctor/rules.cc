@@ -5,6 +5,7 @@
 
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/bench/options.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -44,13 +45,7 @@ std::string all_endpoints(const ClusterFacts& facts) {
   for (const MemberFacts& member : facts.members) {
     if (member.answer) urls.push_back(member.answer->url);
   }
-  return joined(urls, ",");
-}
-
-std::string joined(const std::vector<std::string>& texts, std::string_view between) {
-  std::string out;
-  for (const std::string& text : texts) out.append(out.empty() ? "" : between).append(text);
-  return out;
+  return base::joined(urls, ",");
 }
 
 bool is_on_this_machine(std::string_view url) {
@@ -72,7 +67,7 @@ std::string unit_of(const ClusterFacts& facts) {
     return "PROGRAM";
   }
   const auto is_etcd = [](const ProbeResult& answer) { return !answer.metrics.is_empty() && !is_ours(answer); };
-  return std::any_of(facts.answers.begin(), facts.answers.end(), is_etcd) ? "etcd" : "lockstepd";
+  return std::ranges::any_of(facts.answers, is_etcd) ? "etcd" : "lockstepd";
 }
 
 std::uint64_t newest_index(const ClusterFacts& facts) {

@@ -36,7 +36,6 @@ void judge_work(const ClusterFacts& facts, Findings& findings);          // a se
 std::string command(const ClusterFacts& facts, std::string_view words, std::string_view endpoints = {});
 std::string show_status(const ClusterFacts& facts);    // the command that shows the status of all members
 std::string all_endpoints(const ClusterFacts& facts);  // returns the endpoints of the members that respond
-std::string joined(const std::vector<std::string>& texts, std::string_view between = ", ");
 bool is_on_this_machine(std::string_view url);
 // Whether the server is lockstepd or a service, rather than etcd.
 bool is_ours(const ProbeResult& answer);

@@ -10,6 +10,7 @@
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/test_facts.h"
+#include "core/base/text.h"
 #include "core/node/level_list.h"
 
 namespace lockstep {
@@ -19,7 +20,7 @@ namespace {
 std::string causes_of(const ClusterFacts& facts) {
   std::vector<std::string> words;
   for (const Finding& finding : judge(facts)) words.emplace_back(to_text(finding.cause));
-  return joined(words, " ");
+  return base::joined(words, " ");
 }
 
 ProbeResult& answer_of(ClusterFacts& facts, std::size_t index) { return *facts.members[index].answer; }

@@ -1,8 +1,8 @@
 // Rules for a standby cluster.
 #include <string>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 namespace {
@@ -48,11 +48,12 @@ void judge_standby(const ClusterFacts& facts, Findings& findings) {
   const std::string phase(metrics->all("lockstep_standby_info").front().label("phase"));
   const std::optional<double> lag = metrics->value("lockstep_standby_lag_seconds");
   const double verified = metrics->sum("lockstep_standby_verified_revision");
-  std::string seen = lag ? format("the lag is %.0f revisions and at most %.1f s", metrics->sum("lockstep_standby_lag_revisions"), *lag)
-                         : "only the leader knows the lag";
+  std::string seen =
+      lag ? base::format("the lag is {:.0f} revisions and at most {:.1f} s", metrics->sum("lockstep_standby_lag_revisions"), *lag)
+          : "only the leader knows the lag";
   seen += verified == 0 ? "; the hashes have not been equal yet"
-                        : format("; the hashes were equal at revision %.0f, %.0f s ago", verified,
-                                 static_cast<double>(facts.now) - metrics->sum("lockstep_standby_verified_timestamp_seconds"));
+                        : base::format("; the hashes were equal at revision {:.0f}, {:.0f} s ago", verified,
+                                       static_cast<double>(facts.now) - metrics->sum("lockstep_standby_verified_timestamp_seconds"));
   const std::vector<Metrics::Sample>& problems = metrics->all("lockstep_standby_problem");
   for (const Metrics::Sample& problem : problems)
     findings.push_back(standby_problem(problem.label("kind"), std::string(problem.label("reason"))));

@@ -3,9 +3,10 @@
 #include <utility>
 
 #include "apps/lib/runs/shell_word.h"
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -19,7 +20,7 @@ constexpr std::string_view kShrinkService =
     "Delete data through the service's own methods, or restart all members with a larger --quota-backend-bytes";
 
 const MemberFacts* find_member(const ClusterFacts& facts, std::uint64_t id) {
-  const auto found = std::find_if(facts.members.begin(), facts.members.end(), [id](const MemberFacts& one) { return one.listed.id == id; });
+  const auto found = std::ranges::find_if(facts.members, [id](const MemberFacts& one) { return one.listed.id == id; });
   return found == facts.members.end() ? nullptr : &*found;
 }
 
@@ -62,12 +63,12 @@ std::string use_text(const ProbeResult& answer) {
   if (answer.service) {
     const std::string used = as_size(counted_bytes(answer));
     if (quota_of(answer) <= 0) return used + " used, and no quota is set";
-    return format("%s of %s (%.0f %%) used", used.c_str(), size_text(quota_of(answer)).c_str(), 100 * share_of_quota(answer));
+    return base::format("{} of {} ({:.0f} %) used", used, size_text(quota_of(answer)), 100 * share_of_quota(answer));
   }
   const std::uint64_t free_pages = answer.status.store_bytes - std::min(answer.status.used_bytes, answer.status.store_bytes);
-  return format("%s of %s (%.0f %%) used; compaction would free about %s, and defragmentation would release %s of free pages",
-                as_size(counted_bytes(answer)).c_str(), size_text(quota_of(answer)).c_str(), 100 * share_of_quota(answer),
-                as_size(history_bytes(answer)).c_str(), as_size(free_pages).c_str());
+  return base::format("{} of {} ({:.0f} %) used; compaction would free about {}, and defragmentation would release {} of free pages",
+                      as_size(counted_bytes(answer)), size_text(quota_of(answer)), 100 * share_of_quota(answer),
+                      as_size(history_bytes(answer)), as_size(free_pages));
 }
 
 std::vector<std::string> reclaim_commands(const ClusterFacts& facts, const ProbeResult& answer) {
@@ -115,7 +116,7 @@ void judge_no_space(const ClusterFacts& facts, Findings& findings) {
 
 void judge_corrupt(const ClusterFacts& facts, const ActiveAlarm& alarm, Findings& findings) {
   Finding finding{Cause::corrupt};
-  finding.seen = "alarm CORRUPT for " + (alarm.member == 0 ? "an unidentified member" : hex(alarm.member));
+  finding.seen = "alarm CORRUPT for " + (alarm.member == 0 ? "an unidentified member" : base::hex(alarm.member));
   const MemberFacts* const member = find_member(facts, alarm.member);
   const bool is_service = service_of(facts) != nullptr;
   if (member == nullptr && is_service) {
@@ -139,11 +140,11 @@ void judge_corrupt(const ClusterFacts& facts, const ActiveAlarm& alarm, Findings
       finding.todo =
           "Keep a copy of its data directory. Then remove the member, delete its data directory, add the member again, "
           "start it, and disarm the alarm";
-      std::string add = "member add " + shell_word(name) + " --peer-urls=" + shell_word(joined(member->listed.peer_urls, ","));
+      std::string add = "member add " + shell_word(name) + " --peer-urls=" + shell_word(base::joined(member->listed.peer_urls, ","));
       std::vector<std::string> client_urls = member->listed.client_urls;
       std::erase_if(client_urls, [](const std::string& url) { return !url.starts_with("http"); });
-      if (is_service && !client_urls.empty()) add += " --client-urls=" + shell_word(joined(client_urls, ","));
-      finding.commands = {command(facts, "member remove " + hex(alarm.member)), command(facts, add), command(facts, "alarm disarm")};
+      if (is_service && !client_urls.empty()) add += " --client-urls=" + shell_word(base::joined(client_urls, ","));
+      finding.commands = {command(facts, "member remove " + base::hex(alarm.member)), command(facts, add), command(facts, "alarm disarm")};
     }
   }
   if (is_service && facts.members.size() > 1) {
@@ -164,13 +165,13 @@ void judge_alarms(const ClusterFacts& facts, Findings& findings) {
   if (has_no_space) return judge_no_space(facts, findings);
   if (const double share = share_of_key_memory(facts); share >= kQuotaNearly) {
     findings.push_back({.cause = Cause::quota_nearly_full,
-                        .what = format("The keys use %.0f %% of their share of the memory", 100 * share),
+                        .what = base::format("The keys use {:.0f} % of their share of the memory", 100 * share),
                         .seen = "lockstep_key_memory_bytes, compared with lockstep_key_memory_max_bytes",
                         .todo = "Erase rows, or restart all members with more memory and a larger --memory-limit"});
   }
   const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr || share_of_quota(*answer) < kQuotaNearly) return;
-  Finding finding{Cause::quota_nearly_full, format("The store uses %.0f %% of its quota", 100 * share_of_quota(*answer))};
+  Finding finding{Cause::quota_nearly_full, base::format("The store uses {:.0f} % of its quota", 100 * share_of_quota(*answer))};
   for (const MemberFacts& member : facts.members) {
     if (member.answer && share_of_quota(*member.answer) >= kQuotaNearly) finding.members.push_back(name_of(member.listed));
   }
@@ -231,7 +232,7 @@ void judge_repairs(const ClusterFacts& facts, const MemberFacts& member, Finding
   bool had_damage = false;
   for (const Metrics::Sample& sample : metrics.all("lockstep_repairs_total")) {
     if (sample.value > 0) (sample.label("cause") == "divergence" ? has_diverged : had_damage) = true;
-    if (sample.value > 0) causes.push_back(std::string(sample.label("cause")) + format(": %.0f", sample.value));
+    if (sample.value > 0) causes.push_back(base::format("{}: {:.0f}", sample.label("cause"), sample.value));
   }
   if (causes.empty() || hours >= 24) return;
   // A diverged store has valid checksums, so its disk is not the cause.
@@ -250,7 +251,7 @@ void judge_repairs(const ClusterFacts& facts, const MemberFacts& member, Finding
   findings.push_back({Cause::repaired,
                       name + " has repaired itself",
                       {name},
-                      format("%.1f h ago; repairs by cause: ", std::max(hours, 0.0)) + joined(causes),
+                      base::format("{:.1f} h ago; repairs by cause: {}", std::max(hours, 0.0), base::joined(causes)),
                       advice + "The old files are in quarantine/, unless the disk was nearly full",
                       {}});
 }

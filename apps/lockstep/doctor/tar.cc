@@ -3,8 +3,8 @@
 #include <numeric>
 #include <string_view>
 
-#include "apps/lockstep/client/format.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -22,14 +22,14 @@ std::string header_of(const TarFile& file, std::int64_t time) {
   put(header, 100, "0000600");
   put(header, 108, "0000000");  // owner and group
   put(header, 116, "0000000");
-  put(header, 124, format("%011llo", static_cast<unsigned long long>(file.content.size())));
-  put(header, 136, format("%011llo", static_cast<unsigned long long>(time)));
+  put(header, 124, base::format("{:011o}", file.content.size()));
+  put(header, 136, base::format("{:011o}", time));
   put(header, 148, "        ");  // the checksum counts itself as spaces
   put(header, 156, "0");         // a plain file
   put(header, 257, std::string_view("ustar\00000", 8));
   const unsigned sum =
       std::accumulate(header.begin(), header.end(), 0U, [](unsigned all, char one) { return all + static_cast<unsigned char>(one); });
-  put(header, 148, format("%06o", sum));
+  put(header, 148, base::format("{:06o}", sum));
   header[154] = '\0';
   return header;
 }

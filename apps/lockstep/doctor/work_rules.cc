@@ -8,6 +8,7 @@
 
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -192,7 +193,7 @@ void add_key_findings(const ProbeResult& source, Findings& findings) {
   Finding finding{.cause = count >= limit ? Cause::keys_full : Cause::keys_nearly_full,
                   .what = std::string("Writes with new idempotency keys ") + (count >= limit ? "are refused" : "will soon be refused"),
                   .todo = "Raise count_max in the service's idempotency_keys(), or shorten their lifetime. Keys expire by themselves"};
-  finding.seen = std::to_string(count) + " of " + std::to_string(limit) + " keys are stored";
+  finding.seen = base::format("{} of {} keys are stored", count, limit);
   findings.push_back(std::move(finding));
 }
 

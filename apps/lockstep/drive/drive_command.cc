@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "apps/lockstep/bench/run.h"
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/drive/client.h"
 #include "apps/lockstep/drive/log.h"

@@ -5,8 +5,8 @@
 #include <cstring>
 #include <utility>
 
-#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/client/server_process.h"
+#include "core/base/format.h"
 #include "sim/etcd/history/history_text.h"
 
 namespace lockstep {
@@ -94,13 +94,13 @@ base::Result<CheckResult> check_timed(const sim::etcd::History& history) {
 
 std::string text_of(const CheckResult& result) {
   const sim::etcd::HistoryCounts& counts = result.verdict.counts;
-  std::string out = format("%llu operations: %llu acknowledged (%llu of them permitted stale reads), %llu refused,\n"
-                           "%llu with an unknown outcome (%llu of them writes that took effect); %llu revisions\n",
-                           wide(counts.operations), wide(counts.acknowledged), wide(counts.stale_reads), wide(counts.refused),
-                           wide(counts.unknown), wide(counts.unknown_found), wide(counts.revisions));
-  if (counts.not_judged > 0) out += format("%llu possibly stale reads returned data from before the run, and were not checked\n", wide(counts.not_judged));
-  out += format("checked in %.3f s, %.0f operations per second (%.3f s of CPU, %.0f per second)\n", result.seconds,
-                per_second(counts.operations, result.seconds), result.cpu_seconds, per_second(counts.operations, result.cpu_seconds));
+  std::string out = base::format("{} operations: {} acknowledged ({} of them permitted stale reads), {} refused,\n"
+                                 "{} with an unknown outcome ({} of them writes that took effect); {} revisions\n",
+                                 counts.operations, counts.acknowledged, counts.stale_reads, counts.refused,
+                                 counts.unknown, counts.unknown_found, counts.revisions);
+  if (counts.not_judged > 0) out += base::format("{} possibly stale reads returned data from before the run, and were not checked\n", counts.not_judged);
+  out += base::format("checked in {:.3f} s, {:.0f} operations per second ({:.3f} s of CPU, {:.0f} per second)\n", result.seconds,
+                      per_second(counts.operations, result.seconds), result.cpu_seconds, per_second(counts.operations, result.cpu_seconds));
   if (result.verdict.is_right()) return out + "strictly serializable\n";
   return out + "NOT strictly serializable: " + result.verdict.violation + "\n";
 }

@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include "apps/lockstep/client/format.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -27,21 +27,21 @@ std::string terms_text(const DriveRecorder& recorder) {
 }  // namespace
 
 std::string text_of(const DriveOptions& options, const DriveRecorder& recorder, const DriveResult& result) {
-  std::string out = format("%u clients ran for %.1f s: %llu operations acknowledged, %.0f per second\n", options.clients, result.seconds,
-                           wide(acknowledged(recorder)), static_cast<double>(acknowledged(recorder)) / result.seconds);
+  std::string out = base::format("{} clients ran for {:.1f} s: {} operations acknowledged, {:.0f} per second\n", options.clients, result.seconds,
+                                 acknowledged(recorder), static_cast<double>(acknowledged(recorder)) / result.seconds);
   for (const auto& kind : recorder.kinds()) {
-    out += format("  %-20s %9llu acknowledged %9llu refused %9llu with an unknown outcome\n", kind.first.c_str(), wide(kind.second.acknowledged),
-                  wide(kind.second.refused), wide(kind.second.unknown));
+    out += base::format("  {:20} {:9} acknowledged {:9} refused {:9} with an unknown outcome\n", kind.first, kind.second.acknowledged,
+                        kind.second.refused, kind.second.unknown);
   }
-  for (const auto& error : recorder.errors()) out += format("  %9llu times %s\n", wide(error.second), error.first.c_str());
+  for (const auto& error : recorder.errors()) out += base::format("  {:9} times {}\n", error.second, error.first);
   const std::vector<AvailabilityGap> gaps = recorder.availability().longest(kGapsShown);
-  out += format("%llu gaps of more than %.1f s without an acknowledged operation", wide(recorder.availability().gap_count()),
-                static_cast<double>(Availability::kGapNs) / 1e9);
-  if (!gaps.empty()) out += format(", the longest %.3f s:", gaps[0].seconds);
-  for (const AvailabilityGap& gap : gaps) out += format(" %.3f s at %.3f s%s", gap.seconds, gap.start_seconds, &gap == &gaps.back() ? "" : ",");
+  out += base::format("{} gaps of more than {:.1f} s without an acknowledged operation", recorder.availability().gap_count(),
+                      static_cast<double>(Availability::kGapNs) / 1e9);
+  if (!gaps.empty()) out += base::format(", the longest {:.3f} s:", gaps[0].seconds);
+  for (const AvailabilityGap& gap : gaps) out += base::format(" {:.3f} s at {:.3f} s{}", gap.seconds, gap.start_seconds, &gap == &gaps.back() ? "" : ",");
   out += "\nRaft terms seen: " + terms_text(recorder) + "\n";
   for (const std::string& note : result.notes) out += note + "\n";
-  out += format("the store's revision history was read in %.3f s\n", result.log_seconds);
+  out += base::format("the store's revision history was read in {:.3f} s\n", result.log_seconds);
   return out + text_of(result.check);
 }
 

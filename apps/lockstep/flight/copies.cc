@@ -15,6 +15,7 @@
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/redact_files.h"
 #include "apps/lockstepd/program.h"
+#include "core/base/number.h"
 #include "core/etcd/redaction/redaction.h"
 #include "storage/sqlite/volume_format.h"
 
@@ -81,12 +82,11 @@ base::Status redact_kept_files(const std::string& directory, const std::vector<f
     if (mapped == MAP_FAILED) return flight::system_failure("map " + directory + kept.path);
     const std::span bytes(mappings.emplace_back(static_cast<char*>(mapped), Unmap{kept.size}).get(), kept.size);
     const std::string folder = kept.path.substr(0, kept.path.find('/'));
-    std::uint64_t generation = 0;
-    const bool is_of_store = runs::parse_number(folder.substr(folder.find('-') + 1), generation);
+    const std::optional<std::uint64_t> generation = base::parse_number<std::uint64_t>(folder.substr(folder.find('-') + 1));
     const std::optional<std::uint64_t> volume = sqlite::volume_number(kept.path.substr(kept.path.find('/') + 1));
-    if (is_of_store && volume) stores[generation].volumes[*volume] = bytes;
-    else if (is_of_store && kept.path.ends_with("/db")) stores[generation].db = bytes;
-    else if (is_of_store && kept.path.ends_with("/db-wal")) stores[generation].wal = bytes;
+    if (generation && volume) stores[*generation].volumes[*volume] = bytes;
+    else if (generation && kept.path.ends_with("/db")) stores[*generation].db = bytes;
+    else if (generation && kept.path.ends_with("/db-wal")) stores[*generation].wal = bytes;
     else if (folder == "wal" && kept.path.ends_with(".log")) redact_segment(bytes, placeholder);
     else wipe(bytes);  // a start deletes this file without reading it
   }

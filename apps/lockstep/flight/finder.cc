@@ -1,12 +1,12 @@
 #include "apps/lockstep/flight/finder.h"
 
-#include <cstdio>
 #include <variant>
 
 #include "apps/lib/flight/incident/command_line.h"
 #include "apps/lib/flight/replay/replay_command.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstepd/program.h"
+#include "core/base/format.h"
 #include "sim/report/words.h"
 
 namespace lockstep {
@@ -16,11 +16,11 @@ void Finder::print(const std::string& line) {
   has_found_ = true;
   std::string shown = "turn " + std::to_string(now().turn) + "\t" + sim::seconds_text(now().at) + "\t";
   for (const char letter : line) shown += static_cast<unsigned char>(letter) < ' ' && letter != '\t' ? '?' : letter;
-  std::puts(shown.c_str());
+  base::println("{}", shown);
 }
 
 void Finder::print(const Call& call, const std::string& line) {
-  print("client " + std::to_string(call.connection) + ", call " + std::to_string(call.stream) + " " + line);
+  print(base::format("client {}, call {} {}", call.connection, call.stream, line));
 }
 
 void Finder::on_request(const Call& call, std::string_view message) {

@@ -1,5 +1,4 @@
 // lockstep flight list, save and export
-#include <cstdio>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
@@ -8,6 +7,7 @@
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/copies.h"
+#include "core/base/format.h"
 #include "io/real/log_line.h"
 
 namespace lockstep {
@@ -41,7 +41,7 @@ base::Result<int> list_with(const runs::Flags& flags) {
             (one.head.has_placeholders ? ", values redacted" : "") + "\n  " + to_words(one.end) + "\n";
   }
   if (flags.has("json")) text = rows.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
-  std::fputs(text.c_str(), stdout);
+  base::print("{}", text);
   return 0;
 }
 
@@ -50,8 +50,8 @@ base::Result<int> save_with(const runs::Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
   if (const base::Status saved = save_recording(*recording, *to); !saved) return base::fail(saved.error());
-  std::printf("%s: saved. The copy is as sensitive as the data directory%s\n", to->c_str(),
-              recording->head.service.empty() ? "; use `lockstep flight export` to share it" : "");
+  base::println("{}: saved. The copy is as sensitive as the data directory{}", *to,
+                recording->head.service.empty() ? "; use `lockstep flight export` to share it" : "");
   return 0;
 }
 
@@ -68,13 +68,13 @@ base::Result<int> export_with(const runs::Flags& flags) {
   const bool keeps_values = flags.has("keep-values");
   const base::Result<Exported> exported = export_recording(*recording, *to, keeps_values ? Scope::secrets : Scope::secrets_and_values);
   if (!exported) return base::fail(exported.error());
-  std::printf("replay of the redacted copy: %s\n", exported->replay.c_str());
+  base::println("replay of the redacted copy: {}", exported->replay);
   if (!exported->is_kept) {
-    std::printf("nothing was exported%s\n", keeps_values ? "" : ": the recorded execution depends on a value; try --keep-values");
+    base::println("nothing was exported{}", keeps_values ? "" : ": the recorded execution depends on a value; try --keep-values");
     return 1;
   }
-  std::printf("%s: exported. It still contains keys, %s, user names, addresses and flags\n", to->c_str(),
-              keeps_values ? "values" : "lengths of values");
+  base::println("{}: exported. It still contains keys, {}, user names, addresses and flags", *to,
+                keeps_values ? "values" : "lengths of values");
   return 0;
 }
 

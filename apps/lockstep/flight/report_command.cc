@@ -9,7 +9,10 @@
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/etcd_hooks.h"
 #include "apps/lockstepd/program.h"
+#include "core/base/format.h"
+#include "io/real/data_directory.h"
 #include "io/real/log_line.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 namespace {
@@ -44,8 +47,8 @@ base::Result<int> report_with(const runs::Flags& flags) {
                                 about + "The page ends at " + io::real::timestamp_text({first.end}) + ".",
                                 paths};
   const std::string page = runs::report_page("lockstep: recording of " + first.recording.head.member, runs::report_json(input));
-  if (const base::Status written = flight::write_file(*to, page); !written) return base::fail(written.error());
-  std::printf("%s%s: %zu bytes\n", about.c_str(), to->c_str(), page.size());
+  if (const base::Status written = io::real::write_file(*to, page, io::real::kFileMode); !written) return base::fail(written.error());
+  base::println("{}{}: {} bytes", about, *to, page.size());
   return are_faithful ? 0 : 1;
 }
 

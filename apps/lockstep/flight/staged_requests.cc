@@ -8,6 +8,7 @@
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/api/watch.pb.h"
+#include "core/base/text.h"
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/watch/watch_plan.h"
@@ -79,9 +80,7 @@ class RequestStager {
     if (key == std::string_view("\0", 1)) return "!";  // before all others
     has_met_odd_key_ = has_met_odd_key_ || !std::ranges::all_of(key, is_plain) || key.front() == sim::etcd::kFillingKey;
     if (!spells_keys_in_hex_) return key;
-    std::string hex = "k";
-    for (const char letter : key) hex.append({"0123456789abcdef"[(letter >> 4) & 15], "0123456789abcdef"[letter & 15]});
-    return hex;
+    return "k" + base::to_hex(key);
   }
   std::string end_of(const std::string& end) { return end == std::string_view("\0", 1) ? end : key_of(end); }
   std::int64_t back_to(std::int64_t revision) const { return revision <= 0 ? -1 : std::max<std::int64_t>(revision_ - revision, 0); }

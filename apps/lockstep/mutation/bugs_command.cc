@@ -23,6 +23,8 @@
 #include "apps/lockstep/mutation/scoreboard.h"
 #include "apps/lockstep/mutation/source_copy.h"
 #include "apps/lockstep/mutation/switch_search.h"
+#include "core/base/format.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -66,12 +68,12 @@ class Results {
 };
 
 void print_search_result(const Search& search) {
-  std::printf("%-36s base %llu: ", search.bug.c_str(), static_cast<unsigned long long>(search.base));
+  base::print("{:36} base {}: ", search.bug, search.base);
   const std::optional<Sighting>& sighting = search.found ? search.found : search.first;
-  if (!sighting) std::printf("not found in %.1f CPU-s, %llu runs\n", search.cpu_seconds, static_cast<unsigned long long>(search.runs));
+  if (!sighting) base::println("not found in {:.1f} CPU-s, {} runs", search.cpu_seconds, search.runs);
   else
-    std::printf("found (%s, %s) with seed %llu after %.1f CPU-s\n", sighting->strategy.c_str(), sighting->oracle.c_str(),
-                static_cast<unsigned long long>(sighting->seed), std::max(sighting->cpu_seconds, sighting->joint_cpu_seconds));
+    base::println("found ({}, {}) with seed {} after {:.1f} CPU-s", sighting->strategy, sighting->oracle, sighting->seed,
+                  std::max(sighting->cpu_seconds, sighting->joint_cpu_seconds));
   std::fflush(stdout);
 }
 
@@ -100,19 +102,22 @@ base::Result<JointSearch::Rivals> build_with(const std::vector<Bug>& bugs, const
   std::string errors;
   for (std::size_t i = 0; i < bugs.size(); ++i) {
     scenarios.insert(bugs[i].scenario);
-    for (const auto& [path, hunks] : hunks_of(read_file(bugs[i].patch))) {
-      SwitchedFile& file = files.try_emplace(path, read_file(copy.tree() / path)).first->second;
-      const base::Status added = file.add(static_cast<unsigned>(i + 1), hunks);
+    const base::Result<std::string> patch = io::real::read_file(bugs[i].patch);
+    if (!patch) return base::fail(patch.error());
+    for (const auto& [path, hunks] : hunks_of(*patch)) {
+      const base::Status added = io::real::read_file(copy.tree() / path).and_then([&](const std::string& source) {
+        return files.try_emplace(path, source).first->second.add(static_cast<unsigned>(i + 1), hunks);
+      });
       if (!added) errors += "\n  " + bugs[i].name + ", " + path + ": " + added.error().detail;
     }
   }
   if (!errors.empty()) return base::fail(base::Code::invalid, "some bugs cannot be planted:" + errors);
   JointSearch::Rivals rivals;
   for (const auto& [path, file] : files) {
-    copy.write(path, file.text());
+    if (const base::Status written = copy.write(path, file.text()); !written) return base::fail(written.error());
     rivals.merge(file.rivals());
   }
-  copy.write("mutant.h", mutant_header());
+  if (const base::Status written = copy.write("mutant.h", mutant_header()); !written) return base::fail(written.error());
   const fs::path log = fs::absolute(arguments.work) / "build.log";
   std::set<std::string> programs = arguments.only_traces ? std::set<std::string>() : programs_for(scenarios);
   for (const Bug& bug : bugs) {
@@ -130,7 +135,7 @@ bool check_traces(const std::vector<Bug>& bugs, const SourceCopy& copy) {
     const std::string simulator = bugs[i].variable + " " + shell_word((copy.build() / bugs[i].simulator).string());
     const std::string replay = simulator + " replay " + shell_word((copy.tree() / bugs[i].trace).string());
     if (shell(replay, copy.log()) && !shell("LOCKSTEP_MUTANT=" + std::to_string(i + 1) + " " + replay, copy.log())) continue;
-    std::fprintf(stderr, "lockstep: %s must pass without %s, and fail with it\n", bugs[i].trace.c_str(), bugs[i].name.c_str());
+    base::println(stderr, "lockstep: {} must pass without {}, and fail with it", bugs[i].trace, bugs[i].name);
     is_good = false;
   }
   return is_good;
@@ -154,13 +159,13 @@ base::Status search_one_by_one(const std::vector<Bug>& bugs, std::uint64_t base,
       if (!arguments.json) print_search_result(suspect.search);
     });
     if (!searched) return base::fail(searched.error());
-    std::fputs(search.survey_text().c_str(), stderr);
+    base::print(stderr, "{}", search.survey_text());
   }
   return {};
 }
 
 int cannot_search(const base::Error& error) {
-  std::fprintf(stderr, "lockstep: %s\n", error.detail.c_str());
+  base::println(stderr, "lockstep: {}", error.detail);
   return 2;
 }
 
@@ -219,8 +224,8 @@ int run_bugs(const Arguments& arguments) {
   std::erase_if(
       bugs, [&](const Bug& bug) { return (arguments.without_fault && bug.fault.empty()) || (arguments.only_traces && bug.trace.empty()); });
   if (bugs.empty() || (!arguments.files.empty() && bugs.size() != arguments.files.size())) {
-    std::fprintf(stderr, "lockstep: %s/sim/bugs has no such patch%s\n", arguments.source.c_str(),
-                 arguments.without_fault ? ", or the patch names no fault kind" : "");
+    base::println(stderr, "lockstep: {}/sim/bugs has no such patch{}", arguments.source,
+                  arguments.without_fault ? ", or the patch names no fault kind" : "");
     return 2;
   }
   const SourceCopy copy(arguments.source, arguments.work);
@@ -232,14 +237,13 @@ int run_bugs(const Arguments& arguments) {
   const bool needs_oracle = arguments.without_fault || arguments.until_oracle;
   const Searched searched = needs_oracle ? search_each(bugs, arguments, copy) : search_jointly(bugs, *rivals, arguments, copy);
   const std::vector<Search>& done = searched.searches;
-  const auto found =
-      std::count_if(done.begin(), done.end(), [&](const Search& one) { return (needs_oracle ? one.found : one.first).has_value(); });
+  const auto found = std::ranges::count_if(done, [&](const Search& one) { return (needs_oracle ? one.found : one.first).has_value(); });
   if (arguments.json) {
     Json rows = Json::array();
     for (const Search& search : done) rows.push_back(Json::parse(to_line(search)));
-    std::printf("%s\n", rows.dump(1).c_str());
+    base::println("{}", rows.dump(1));
   } else {
-    std::printf("%s%lld of %zu searches found their bug\n", searched.tables.c_str(), static_cast<long long>(found), done.size());
+    base::println("{}{} of {} searches found their bug", searched.tables, found, done.size());
   }
   if (!searched.status) return cannot_search(searched.status.error());
   return has_good_traces && static_cast<std::size_t>(found) == (arguments.without_fault ? 0 : done.size()) ? 0 : 1;

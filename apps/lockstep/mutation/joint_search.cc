@@ -11,7 +11,9 @@
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/hash.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -121,7 +123,7 @@ void JointSearch::execute(Job& job, const Isolation::Switches& on, const std::st
               cpu_seconds_ += result.cpu_seconds;
               // A scenario with many bugs must not be starved by their isolation. That of a test program costs more than its batch.
               if (!job.isolation || job.strategy->scenario.empty()) progress_[job.strategy].place += result.cpu_seconds / job.weight;
-              next(result, read_file(output));
+              next(result, io::real::read_file(output).value_or(""));
             });
 }
 
@@ -226,7 +228,7 @@ void JointSearch::on_isolated(Job& job, const Isolation& isolation) {
     keep_trace(job, "without-bugs-" + std::to_string(job.seed));
     std::ofstream(traces_ / "without-bugs.log", std::ios::app) << job.replay << "\n";
     status_ = base::fail(base::Code::invalid, "a run fails without any bug; without-bugs.log and its trace are in " + traces_.string());
-    std::fprintf(stderr, "lockstep: %s\n", status_.error().detail.c_str());  // now, because the search may last for hours
+    base::println(stderr, "lockstep: {}", status_.error().detail);  // now, because the search may last for hours
     return;
   }
   if (guilty.size() > 1) {
@@ -280,13 +282,12 @@ void JointSearch::save() const {
   nlohmann::json state{{"cpu_seconds", cpu_seconds_}};
   for (const auto& [strategy, progress] : progress_)
     state[key_of(*strategy)] = {{"used_seeds", progress.used_seeds}, {"place", progress.place}};
-  const std::string part = options_.state_file.string() + ".part";
-  std::ofstream file(part, std::ios::trunc);
-  file << state.dump() << "\n";
-  for (const Search& search : searches_) file << to_line(search) << "\n";
-  file.close();
-  std::error_code ignored;  // the search then continues from an older state
-  if (file) std::filesystem::rename(part, options_.state_file, ignored);
+  std::string lines = state.dump() + "\n";
+  for (const Search& search : searches_) lines += to_line(search) + "\n";
+  // After a failure the search goes on, and a later one continues from an older state.
+  if (const base::Status saved = io::real::replace_file(options_.state_file, lines); !saved) {
+    base::println(stderr, "lockstep: warning: {}", saved.error().detail);
+  }
 }
 
 }  // namespace lockstep

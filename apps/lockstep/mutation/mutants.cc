@@ -9,6 +9,7 @@
 
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "core/base/hash.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -19,7 +20,7 @@ using Json = nlohmann::ordered_json;
 
 bool is_source(const std::string& path) {
   const std::string name = fs::path(path).filename().string();
-  const auto has = [&path](std::string_view part) { return path.find(part) != std::string::npos; };
+  const auto has = [&path](std::string_view part) { return path.contains(part); };
   return fs::path(path).extension() == ".cc" && !has("_test.cc") && !has("/testing/") && name.rfind("test_", 0) != 0;
 }
 
@@ -58,7 +59,7 @@ std::vector<Mutant> choose_mutants(const fs::path& tree, const std::vector<std::
   std::map<std::string, std::vector<std::pair<std::uint64_t, Mutant>>> folders;  // each with a random sort key
   for (const std::string& path : paths) {
     for (const std::string& source : sources_at(tree, path)) {
-      for (Mutation& mutation : find_mutations(read_file(tree / source))) {
+      for (Mutation& mutation : find_mutations(io::real::read_file(tree / source).value_or(""))) {
         Mutant mutant{source, std::move(mutation)};
         const std::uint64_t chance = base::hash64(mutant.name(), seed);
         folders[mutant.folder()].emplace_back(chance, std::move(mutant));

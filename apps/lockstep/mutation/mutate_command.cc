@@ -20,6 +20,8 @@
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/lockstep/mutation/source_copy.h"
 #include "apps/lockstep/mutation/switch_search.h"
+#include "core/base/format.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -38,7 +40,7 @@ bool is_run_by_search(std::string_view program) {
 
 // The test programs of the folder, or of its nearest parent that has any. The paths are relative to the build directory.
 std::vector<std::string> nearest_tests_of(const fs::path& build, const std::string& folder) {
-  const Json tests = Json::parse(read_file(build / "meson-info/intro-tests.json"), nullptr, false);
+  const Json tests = Json::parse(io::real::read_file(build / "meson-info/intro-tests.json").value_or(""), nullptr, false);
   for (fs::path at = folder; !at.empty(); at = at.parent_path()) {
     std::set<std::string> out;
     for (const Json& test : tests) {
@@ -104,26 +106,29 @@ class MutationRun {
 
  private:
   bool refuse(const std::string& why) const {
-    std::fprintf(stderr, "lockstep: %s; see %s\n", why.c_str(), copy_.log().c_str());
+    base::println(stderr, "lockstep: {}; see {}", why, copy_.log().string());
     return false;
   }
 
   // Drops the mutants that do not compile.
   bool build() {
     for (;;) {
-      write_sources();
+      if (const base::Status written = write_sources(); !written) {
+        base::println(stderr, "lockstep: {}", written.error().detail);
+        return false;
+      }
       std::set<std::string> targets = programs_for({""});
       for (const Numbered& one : mutants_) targets.insert(one.unit_tests.begin(), one.unit_tests.end());
       const fs::path log = work_ / "build.log";
       if (copy_.compile(targets, log)) return true;
-      const std::set<std::string> blamed = places_in(read_file(log));
-      const auto is_blamed = [&blamed](const Numbered& one) { return blamed.count(one.mutant.place()) > 0; };
+      const std::set<std::string> blamed = places_in(io::real::read_file(log).value_or(""));
+      const auto is_blamed = [&blamed](const Numbered& one) { return blamed.contains(one.mutant.place()); };
       const auto kept = std::remove_if(mutants_.begin(), mutants_.end(), is_blamed);
       if (kept == mutants_.end()) {
-        std::fprintf(stderr, "lockstep: the copy does not build; see %s\n", log.c_str());
+        base::println(stderr, "lockstep: the copy does not build; see {}", log.string());
         return false;
       }
-      std::fprintf(stderr, "%td of %zu mutants do not compile\n", mutants_.end() - kept, mutants_.size());
+      base::println(stderr, "{} of {} mutants do not compile", mutants_.end() - kept, mutants_.size());
       mutants_.erase(kept, mutants_.end());
     }
   }
@@ -135,16 +140,18 @@ class MutationRun {
     return out;
   }
 
-  void write_sources() {
+  base::Status write_sources() {
     std::map<std::string, std::vector<Planted>> files;
     for (const std::string& path : written_) files[path];
     for (const Numbered& one : mutants_) files[one.mutant.path].push_back({one.number, one.mutant.mutation});
     for (auto& [path, planted] : files) {
       written_.insert(path);
-      const std::string original = read_file(fs::path(arguments_.source) / path);
-      copy_.write(path, planted.empty() ? original : plant(original, std::move(planted)));
+      const base::Result<std::string> original = io::real::read_file(fs::path(arguments_.source) / path);
+      if (!original) return base::fail(original.error());
+      if (base::Status written = copy_.write(path, planted.empty() ? *original : plant(*original, std::move(planted))); !written)
+        return written;
     }
-    copy_.write("mutant.h", mutant_header());
+    return copy_.write("mutant.h", mutant_header());
   }
 
   // A test that fails by itself would seem to detect every mutant.
@@ -160,7 +167,7 @@ class MutationRun {
       pool.add(unit_test_command(program, 0, directory), [&have_passed, &program, directory](const ProcessPool::Result& ended) {
         if (ended.has_succeeded) return;
         have_passed = false;
-        std::fprintf(stderr, "lockstep: %s fails without any mutant; see %s\n", program.c_str(), (directory / "output").c_str());
+        base::println(stderr, "lockstep: {} fails without any mutant; see {}", program, (directory / "output").string());
       });
     }
     pool.run();
@@ -172,8 +179,8 @@ class MutationRun {
     std::error_code ignored;
     fs::create_directories(directory, ignored);
     const char* const flags = program.ends_with("_test") ? " --abort-after=1" : "";  // others are not doctest's
-    return "cd " + shell_word(directory.string()) + " && ulimit -t " + std::to_string(kUnitTestSeconds) +
-           " && LOCKSTEP_MUTANT=" + std::to_string(mutant) + " " + shell_word((copy_.build() / program).string()) + flags + " >output 2>&1";
+    return base::format("cd {} && ulimit -t {} && LOCKSTEP_MUTANT={} {}{} >output 2>&1", shell_word(directory.string()), kUnitTestSeconds,
+                        mutant, shell_word((copy_.build() / program).string()), flags);
   }
 
   bool examine_all() {
@@ -186,12 +193,11 @@ class MutationRun {
     const std::uint64_t first = arguments_.seeds.first * 100'000 + 1;
     SwitchSearch search(copy_.build(), work_, {{first, first + 99'999}, static_cast<double>(arguments_.cpu_seconds_max), arguments_.jobs});
     const base::Status searched = search.run(suspects, [&](const Suspect& suspect) {
-      const Numbered& one =
-          *std::find_if(mutants_.begin(), mutants_.end(), [&](const Numbered& any) { return any.number == suspect.number; });
+      const Numbered& one = *std::ranges::find_if(mutants_, [&](const Numbered& any) { return any.number == suspect.number; });
       test(search.pool(), one, examined(one, suspect), 0);
     });
-    std::fputs(search.survey_text().c_str(), stderr);
-    if (!searched) std::fprintf(stderr, "lockstep: %s\n", searched.error().detail.c_str());
+    base::print(stderr, "{}", search.survey_text());
+    if (!searched) base::println(stderr, "lockstep: {}", searched.error().detail);
     return searched.has_value();
   }
 
@@ -212,7 +218,7 @@ class MutationRun {
     const std::string& program = one.unit_tests[index];
     pool.add(unit_test_command(program, one.number, directory),
              [this, &pool, &one, &program, result, index, directory](const ProcessPool::Result& ended) mutable {
-               const std::string failed = failed_test(read_file(directory / "output"));
+               const std::string failed = failed_test(io::real::read_file(directory / "output").value_or(""));
                if (!ended.has_succeeded) result.unit_tests = failed.empty() ? fs::path(program).filename().string() : failed;
                if (!ended.has_succeeded && result.survivor == "equivalent") result.survivor = "needs an oracle";
                test(pool, one, result, index + 1);
@@ -223,9 +229,9 @@ class MutationRun {
     std::ofstream(work_ / "mutants.jsonl", std::ios::app) << to_line(one.mutant.name(), result) << "\n";
     done_.insert_or_assign(one.mutant.name(), result);
     if (arguments_.json) return;
-    std::printf("%s: %s: search: %s; unit tests: %s\n", result.place.c_str(), result.what.c_str(),
-                (result.simulator.empty() ? result.survivor : result.simulator).c_str(),
-                result.unit_tests.empty() ? (result.simulator.empty() ? "not detected" : "not run") : result.unit_tests.c_str());
+    base::println("{}: {}: search: {}; unit tests: {}", result.place, result.what,
+                  result.simulator.empty() ? result.survivor : result.simulator,
+                  result.unit_tests.empty() ? (result.simulator.empty() ? "not detected" : "not run") : result.unit_tests.c_str());
     std::fflush(stdout);
   }
 
@@ -246,12 +252,12 @@ int run_mutate(const Arguments& arguments) {
   if (arguments.json) {
     Json rows = Json::array();
     for (const Examined& one : results) rows.push_back(Json::parse(to_line(one.place, one)));
-    std::printf("%s\n", rows.dump(1).c_str());
+    base::println("{}", rows.dump(1));
   } else {
-    std::printf("\n%s", survey(results).c_str());
+    base::print("\n{}", survey(results));
   }
   const bool is_all_found =
-      std::none_of(results.begin(), results.end(), [](const Examined& one) { return one.simulator.empty() && one.unit_tests.empty(); });
+      std::ranges::none_of(results, [](const Examined& one) { return one.simulator.empty() && one.unit_tests.empty(); });
   return is_all_found ? 0 : 1;
 }
 

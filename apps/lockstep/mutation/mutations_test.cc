@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "apps/lockstep/mutation/planted_bugs.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -98,7 +99,7 @@ TEST_CASE("a program enables only the mutant that LOCKSTEP_MUTANT names") {
   CHECK_EQ(run(3), 4);
   // The fourth is reached, but gives the same value.
   REQUIRE(std::system(("LOCKSTEP_SURVEY=" + directory + "/survey " + directory + "/program").c_str()) == 0);
-  CHECK_EQ(read_file(directory + "/survey"), "1 2 3 \n");
+  CHECK_EQ(io::real::read_file(directory + "/survey").value(), "1 2 3 \n");
   std::filesystem::remove_all(directory);
 }
 

@@ -1,11 +1,11 @@
 #include "apps/lockstep/mutation/patch_switches.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <regex>
 #include <utility>
 
 #include "apps/lockstep/mutation/mutations.h"
+#include "core/base/number.h"
 
 namespace lockstep {
 
@@ -36,7 +36,8 @@ std::map<std::string, std::vector<Hunk>> hunks_of(std::string_view patch) {
     patch.remove_prefix(line.size());
     if (line.starts_with("diff ") || line.starts_with("--- a/")) hunks = nullptr;
     else if (line.starts_with("+++ b/")) hunks = &files[line.substr(6, line.find_first_of("\t\n") - 6)];
-    else if (hunks != nullptr && line.starts_with("@@ -")) hunks->push_back({std::strtoul(line.c_str() + 4, nullptr, 10), {}});
+    else if (hunks != nullptr && line.starts_with("@@ -"))
+      hunks->push_back({base::leading_number<std::size_t>(line.substr(4)).value_or(0), {}});
     else if (hunks != nullptr && !hunks->empty()) hunks->back().lines.push_back(line == "\n" ? " \n" : line);
   }
   return files;
@@ -98,7 +99,7 @@ base::Status SwitchedFile::add(unsigned number, const std::vector<Hunk>& hunks) 
         std::prev(next)->second.edits[number].push_back(edit);
       } else if (edit.length == 0 && (edit.at == 0 || source_[edit.at - 1] == '\n')) {
         const auto is_same = [&edit](const Edit& other) { return other.text == edit.text; };
-        if (std::none_of(declarations.begin(), declarations.end(), is_same)) declarations.push_back(edit);
+        if (std::ranges::none_of(declarations, is_same)) declarations.push_back(edit);
       } else {
         return base::fail(base::Code::invalid, "the patch changes something other than a function's body");
       }

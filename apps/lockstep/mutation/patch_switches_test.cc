@@ -10,6 +10,7 @@
 #include "apps/lockstep/mutation/mutations.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/lockstep/mutation/strategies.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -74,8 +75,8 @@ TEST_CASE("every planted bug of the tree can be switched") {
   for (const Bug& bug : bugs) {
     CAPTURE(bug.name);
     ++number;
-    for (const auto& [path, hunks] : hunks_of(read_file(bug.patch))) {
-      CHECK(files.try_emplace(path, read_file(path)).first->second.add(number, hunks));
+    for (const auto& [path, hunks] : hunks_of(io::real::read_file(bug.patch).value())) {
+      CHECK(files.try_emplace(path, io::real::read_file(path).value()).first->second.add(number, hunks));
     }
   }
 }

@@ -16,6 +16,7 @@
 #include "apps/lockstep/mutation/mutations.h"
 #include "apps/lockstep/mutation/patch_switches.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 namespace {
@@ -71,7 +72,7 @@ std::string joinable(const std::string& text, const std::vector<std::string>& so
   std::string out;
   for (std::string line; std::getline(lines, line); out += '\n') {
     const auto is_included = [&](const std::string& source) { return ('/' + source + '"').ends_with('/' + line.substr(include.size())); };
-    const bool is_joined = line.starts_with(include) && std::any_of(sources.begin(), sources.end(), is_included);
+    const bool is_joined = line.starts_with(include) && std::ranges::any_of(sources, is_included);
     if (!is_joined && line != "#pragma once") out += line;
   }
   return out;
@@ -120,19 +121,19 @@ std::string dependency_rule(const fs::path& root, const std::string& output, con
 
 int main(int argc, char** argv) {
   if (argc < 5) {
-    std::fputs("usage: plant ROOT OUTPUT DEPFILE PATH...\n", stderr);
+    base::println(stderr, "usage: plant ROOT OUTPUT DEPFILE PATH...");
     return 2;
   }
   const lockstep::Inputs inputs = lockstep::inputs_of(argv[1], {argv + 4, argv + argc});
   const base::Result<std::string> source = lockstep::planted_source(argv[1], inputs);
   if (!source) {
-    std::fprintf(stderr, "plant: %s\n", source.error().detail.c_str());
+    base::println(stderr, "plant: {}", source.error().detail);
     return 1;
   }
   // An unchanged file keeps its time, so it is not compiled again.
   const bool has_source = lockstep::read_file(argv[2]) == *source || (std::ofstream(argv[2]) << *source << std::flush).good();
   const bool has_rule = (std::ofstream(argv[3]) << lockstep::dependency_rule(argv[1], argv[2], inputs) << std::flush).good();
   if (has_source && has_rule) return 0;
-  std::fprintf(stderr, "plant: cannot write %s or %s\n", argv[2], argv[3]);
+  base::println(stderr, "plant: cannot write {} or {}", argv[2], argv[3]);
   return 1;
 }

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <limits>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
+
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -42,10 +43,8 @@ std::optional<Sighting> sighting_of(const Json& json) {
 std::string number_text(double number, int digits) {
   if (number == kInVain) return "-";
   const double least = std::pow(10.0, -digits);
-  char text[32];
-  std::snprintf(text, sizeof text, "%s%.*f", number < least / 2 ? "< " : "", number < least / 2 ? digits + 1 : digits,
-                number < least / 2 ? least / 2 : number);
-  return text;
+  if (number < least / 2) return base::format("< {:.{}f}", least / 2, digits + 1);
+  return base::format("{:.{}f}", number, digits);
 }
 
 // The lower one of two.
@@ -112,9 +111,8 @@ std::optional<Search> from_line(std::string_view line) {
 }
 
 const Search* find(const std::vector<Search>& searches, std::string_view bug, std::string_view patch, std::uint64_t base) {
-  const auto found = std::find_if(searches.begin(), searches.end(), [&](const Search& one) {
-    return one.bug == bug && one.patch == patch && one.base == base && one.trouble.empty();
-  });
+  const auto found = std::ranges::find_if(
+      searches, [&](const Search& one) { return one.bug == bug && one.patch == patch && one.base == base && one.trouble.empty(); });
   return found == searches.end() ? nullptr : &*found;
 }
 
@@ -147,7 +145,7 @@ std::string curve(const std::vector<Search>& searches, double cpu_seconds) {
   for (double limit = 60;; limit *= 2) {
     const auto is_found = [limit](const Search& one) { return one.first && one.first->joint_cpu_seconds <= limit; };
     out.append("| ").append(number_text(std::min(limit, cpu_seconds) / 60, 0));
-    out.append(" | ").append(std::to_string(std::count_if(searches.begin(), searches.end(), is_found))).append(" |\n");
+    out.append(" | ").append(std::to_string(std::ranges::count_if(searches, is_found))).append(" |\n");
     if (limit >= cpu_seconds) break;
   }
 

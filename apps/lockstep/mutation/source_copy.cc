@@ -1,11 +1,10 @@
 #include "apps/lockstep/mutation/source_copy.h"
 
 #include <cstdlib>
-#include <fstream>
 #include <utility>
 
 #include "apps/lib/runs/shell_word.h"
-#include "apps/lockstep/mutation/planted_bugs.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -37,8 +36,9 @@ bool SourceCopy::refresh() const {
                log_);
 }
 
-void SourceCopy::write(const std::string& path, std::string_view text) const {
-  if (read_file(tree_ / path) != text) std::ofstream(tree_ / path, std::ios::binary | std::ios::trunc) << text;
+base::Status SourceCopy::write(const std::string& path, std::string_view text) const {
+  if (io::real::read_file(tree_ / path) == text) return {};
+  return io::real::write_file(tree_ / path, text);
 }
 
 // With these variables and the compiler of ./test, ccache finds the unchanged files that another checkout has compiled.

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
+
 namespace lockstep {
 
 // Runs a shell command, and appends its output to `log`.
@@ -19,7 +21,7 @@ class SourceCopy {
   // Updates the copy of every file that git tracks, and configures the build. On failure it returns false, and the log has the reason.
   bool refresh() const;
   // A file that has this text already keeps its modification time, so it is not recompiled.
-  void write(const std::string& path, std::string_view text) const;
+  base::Status write(const std::string& path, std::string_view text) const;
   // Builds as much of `targets` as it can. The compiler's output goes to `output`, which it replaces.
   bool compile(const std::set<std::string>& targets, const std::filesystem::path& output) const;
 

@@ -11,6 +11,8 @@
 
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
+#include "core/base/format.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -38,7 +40,7 @@ std::string word_of(const fs::path& path) { return shell_word(path.string()); }
 std::set<std::string> programs_for(const std::set<std::string>& scenarios) {
   std::set<std::string> programs;
   for (const Strategy& strategy : kStrategies) {
-    if (std::any_of(scenarios.begin(), scenarios.end(), [&](const std::string& one) { return applies_to(strategy, one); }))
+    if (std::ranges::any_of(scenarios, [&](const std::string& one) { return applies_to(strategy, one); }))
       programs.emplace(strategy.program);
   }
   return programs;
@@ -59,13 +61,12 @@ base::Status SwitchSearch::run(std::vector<Suspect> suspects, const Done& done) 
     std::vector<const Strategy*> needed;
     for (const Strategy& strategy : kStrategies) {
       const auto needs_it = [&](const Suspect& one) { return applies_to(strategy, one.search.scenario); };
-      if (!options_.uses(strategy) || std::none_of(suspects.begin(), suspects.end(), needs_it)) continue;
+      if (!options_.uses(strategy) || std::ranges::none_of(suspects, needs_it)) continue;
       needed.push_back(&strategy);
       weights += strategy.weight;
     }
     collect_candidates(needed, std::min(seconds, (survey_max - survey_cpu_seconds_) / weights));
-    if (std::none_of(candidates_.begin(), candidates_.end(), [](const Candidate& one) { return !one.digest.empty(); }))
-      break;  // no seed is left
+    if (std::ranges::none_of(candidates_, [](const Candidate& one) { return !one.digest.empty(); })) break;  // no seed is left
     for (Suspect& suspect : suspects) try_next(suspect, 0, done);
     pool_.run();
     std::erase_if(suspects, [this](const Suspect& one) { return is_over(one); });
@@ -103,15 +104,15 @@ void SwitchSearch::collect_candidates(const std::vector<const Strategy*>& strate
 void SwitchSearch::survey_program(const Strategy& strategy, std::uint64_t seconds) {
   const std::uint64_t round = used_seeds_[&strategy]++;
   const std::uint64_t seed = options_.seeds.first + 100 * round;
-  const std::string command = std::string(strategy.variable) + " program=" + word_of(build_ / strategy.program) +
-                              " seed=" + std::to_string(seed) + " seconds=" + std::to_string(seconds) + "; " +
-                              std::string(strategy.command);
+  const std::string command = base::format("{} program={} seed={} seconds={}; {}", strategy.variable, word_of(build_ / strategy.program),
+                                           seed, seconds, strategy.command);
   const fs::path log = file_of(strategy, ".log");
   pool_.add("export LOCKSTEP_SURVEY=" + word_of(file_of(strategy, ".survey")) + "; " + command + " >" + word_of(log) + " 2>&1",
             [this, &strategy, command, seed, log](const ProcessPool::Result& result) {
               survey_cpu_seconds_ += result.cpu_seconds;
               if (!result.has_succeeded) return on_survey_failed(log);
-              candidates_.push_back({&strategy, command, seed, {}, 0, switches_in(read_file(file_of(strategy, ".survey")))});
+              candidates_.push_back(
+                  {&strategy, command, seed, {}, 0, switches_in(io::real::read_file(file_of(strategy, ".survey")).value_or(""))});
             });
 }
 
@@ -126,7 +127,7 @@ void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seco
                 word_of(file_of(strategy, "")) + " >" + word_of(file_of(strategy, ".json")) + " 2>" + word_of(log),
             [this, &strategy, program, log](const ProcessPool::Result& result) {
               survey_cpu_seconds_ += result.cpu_seconds;
-              const auto summary = nlohmann::json::parse(read_file(file_of(strategy, ".json")), nullptr, false);
+              const auto summary = nlohmann::json::parse(io::real::read_file(file_of(strategy, ".json")).value_or(""), nullptr, false);
               if (!result.has_succeeded) on_survey_failed(log);
               if (summary.is_discarded()) return;
               for (const auto& failure : summary["failures"]) {
@@ -135,7 +136,7 @@ void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seco
                 fs::copy_file(trace, traces_ / trace.filename(), fs::copy_options::overwrite_existing, ignored);
                 ++used_seeds_[&strategy];
               }
-              std::istringstream lines(read_file(file_of(strategy, ".survey")));
+              std::istringstream lines(io::real::read_file(file_of(strategy, ".survey")).value_or(""));
               double place = 0;
               for (const auto& run : summary["passed"]) {
                 std::string line;
@@ -150,7 +151,7 @@ void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seco
 
 // The search goes on with the runs that passed.
 void SwitchSearch::on_survey_failed(const fs::path& log) {
-  std::ofstream(traces_ / "failed-surveys.log", std::ios::app) << read_file(log);
+  std::ofstream(traces_ / "failed-surveys.log", std::ios::app) << io::real::read_file(log).value_or("");
   status_ = base::fail(base::Code::invalid, "a run fails without any bug; failed-surveys.log and the trace are in " + traces_.string());
 }
 
@@ -168,10 +169,10 @@ void SwitchSearch::try_next(Suspect& suspect, std::size_t first, const Done& don
   if (next == candidates_.end()) return;
   const fs::path output = scratch_ / ("switch-" + std::to_string(suspect.number));
   const double limit = kRunCpuSecondsMax + (next->digest.empty() ? 2 * options_.cpu_seconds_max : 0);
-  pool_.add("ulimit -t " + std::to_string(static_cast<std::uint64_t>(limit)) + "; export LOCKSTEP_MUTANT=" +
-                std::to_string(suspect.number) + "; " + next->command + " >" + word_of(output) + " 2>/dev/null",
+  pool_.add(base::format("ulimit -t {}; export LOCKSTEP_MUTANT={}; {} >{} 2>/dev/null", static_cast<std::uint64_t>(limit), suspect.number,
+                         next->command, word_of(output)),
             [this, &suspect, &done, next, output](const ProcessPool::Result& result) {
-              record_run_result(suspect, *next, result, read_file(output));
+              record_run_result(suspect, *next, result, io::real::read_file(output).value_or(""));
               try_next(suspect, static_cast<std::size_t>(next - candidates_.begin()) + 1, done);
             });
 }

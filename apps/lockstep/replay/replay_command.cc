@@ -16,6 +16,8 @@
 #include "apps/lockstep/replay/directory_copy.h"
 #include "apps/lockstep/replay/replay_page.h"
 #include "apps/lockstep/replay/replay_text.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
 
 namespace lockstep {
 namespace {
@@ -49,7 +51,7 @@ struct ReplayOptions {
 };
 
 int refuse_replay(const std::string& text) {
-  std::fprintf(stderr, "lockstep: %s\n", text.c_str());
+  base::println(stderr, "lockstep: {}", text);
   return kBadReplay;
 }
 
@@ -64,8 +66,8 @@ base::Result<ReplayOptions> replay_options(const runs::Flags& flags, bool is_pag
   out.page = flags.text("output");
   if (is_page && out.page.empty()) return runs::usage_error("name the output file with -o");
   if (!flags.has("until")) return out;
-  if (!runs::parse_number(flags.text("until"), out.until_turn) || out.until_turn == 0)
-    return runs::usage_error("--until takes a turn number of 1 or more, not `" + flags.text("until") + "`");
+  out.until_turn = base::parse_number<std::uint64_t>(flags.text("until")).value_or(0);
+  if (out.until_turn == 0) return runs::usage_error("--until takes a turn number of 1 or more, not `" + flags.text("until") + "`");
   if (out.is_json) return runs::usage_error("--until cannot be combined with --json");
   return out;
 }
@@ -78,21 +80,20 @@ int start_and_print(const ReplayOptions& options, const DirectoryCopy& copy, con
   if (!options.page.empty()) {
     const base::Result<std::size_t> bytes = write_replay_page(replay, options.page);
     if (!bytes) return refuse_replay(bytes.error().detail);
-    std::printf("%s\n%s: %zu bytes\n", answer_of(replay).c_str(), options.page.c_str(), *bytes);
+    base::println("{}\n{}: {} bytes", answer_of(replay), options.page, *bytes);
     return has_started ? kStarts : kDoesNotStart;
   }
   if (options.has_log && !options.is_json) {
-    for (const std::string& line : start.log) std::printf("%s\n", line.c_str());
+    for (const std::string& line : start.log) base::println("{}", line);
   }
   if (options.until_turn == 0) {
-    std::fputs((options.is_json ? json_text(replay, options.has_log ? WithLog::yes : WithLog::no) : text_of(replay)).c_str(), stdout);
+    base::print("{}", options.is_json ? json_text(replay, options.has_log ? WithLog::yes : WithLog::no) : text_of(replay));
     return has_started ? kStarts : kDoesNotStart;
   }
   if (start.turns < options.until_turn) {
-    std::printf("there is no turn %llu: the replay ends after turn %llu\n", static_cast<unsigned long long>(options.until_turn),
-                static_cast<unsigned long long>(start.turns));
+    base::println("there is no turn {}: the replay ends after turn {}", options.until_turn, start.turns);
   }
-  std::printf("%s\n%s", answer_of(replay).c_str(), sim::standing_text(start.story, {start.machine}).c_str());
+  base::print("{}\n{}", answer_of(replay), sim::standing_text(start.story, {start.machine}));
   return has_started ? kStarts : kDoesNotStart;
 }
 
@@ -104,7 +105,7 @@ int replay_directory(const ReplayOptions& options) {
   const std::optional<int> code = runs::run_up_to_crash(
       options.until_turn, [&](const runs::Attempt& attempt) { return start_and_print(options, *copy, facts, attempt); });
   if (code) return *code;
-  std::fprintf(stderr, "lockstep: the member crashed, and could not be replayed up to the turn before the crash\n");
+  base::println(stderr, "lockstep: the member crashed, and could not be replayed up to the turn before the crash");
   return kDoesNotStart;
 }
 
@@ -127,7 +128,7 @@ bool is_about_member(std::span<const std::string> arguments, std::span<const run
   if (!flags) return false;
   if (flags->has("as-committed") || flags->words().empty()) return true;
   std::error_code error;
-  return std::any_of(flags->words().begin(), flags->words().end(), [&](const std::string& word) {
+  return std::ranges::any_of(flags->words(), [&](const std::string& word) {
     return std::filesystem::is_directory(word, error) || (std::filesystem::is_regular_file(word, error) && !is_trace(word));
   });
 }

@@ -4,6 +4,7 @@
 #include "apps/lib/runs/report_data.h"
 #include "apps/lib/runs/report_page.h"
 #include "apps/lib/settings/release.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 namespace {
@@ -31,7 +32,7 @@ base::Result<std::size_t> write_replay_page(const Replay& replay, const std::str
   const runs::ReportInput input{"lockstep",         hosting::build_text(),        replay.directory, trace, outcome,
                                 replay.start.story, runs::page_assets::kGlossary, text_of(replay)};
   const std::string page = runs::report_page("lockstep: start of the member in " + replay.directory, runs::report_json(input));
-  if (const base::Status written = runs::write_file(path, page); !written) return base::fail(written.error());
+  if (const base::Status written = io::real::write_file(path, page); !written) return base::fail(written.error());
   return page.size();
 }
 

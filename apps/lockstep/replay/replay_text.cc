@@ -6,6 +6,8 @@
 
 #include "apps/lockstep/client/value_output.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 namespace {
@@ -13,12 +15,6 @@ namespace {
 // Returns a text such as `1 key` or `2 keys`.
 std::string counted(std::uint64_t count, std::string_view word) {
   return std::to_string(count).append(" ").append(word).append(count == 1 ? "" : "s");
-}
-
-std::string joined(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& text : texts) out.append(out.empty() ? "" : ", ").append(text);
-  return out;
 }
 
 // The files may contain any bytes, so replace control characters.
@@ -44,12 +40,11 @@ std::string member_label(const ReplayFacts& facts, const std::string& id) {
 }
 
 std::uint64_t count_log_voters(const LogFacts& log) {
-  return static_cast<std::uint64_t>(
-      std::count_if(log.group.begin(), log.group.end(), [](const GroupFact& one) { return !one.is_learner; }));
+  return static_cast<std::uint64_t>(std::ranges::count_if(log.group, [](const GroupFact& one) { return !one.is_learner; }));
 }
 
 bool is_learner(const LogFacts& log) {
-  return std::any_of(log.group.begin(), log.group.end(), [&](const GroupFact& one) { return one.id == log.member && one.is_learner; });
+  return std::ranges::any_of(log.group, [&](const GroupFact& one) { return one.id == log.member && one.is_learner; });
 }
 
 std::string group_lines(const ReplayFacts& facts) {
@@ -58,7 +53,7 @@ std::string group_lines(const ReplayFacts& facts) {
   std::string out = line("cluster", facts.log.cluster + ", " + counted(facts.log.group.size(), "member") +
                                         (facts.log.is_changing ? "; a membership change is in progress" : ""));
   for (const GroupFact& one : facts.log.group) {
-    out += line("", member_label(facts, one.id) + " " + joined(one.peer_urls) + (one.is_learner ? ", a learner" : "") +
+    out += line("", member_label(facts, one.id) + " " + base::joined(one.peer_urls) + (one.is_learner ? ", a learner" : "") +
                         (one.id == facts.log.member ? ", this member" : ""));
   }
   return out;
@@ -67,9 +62,9 @@ std::string group_lines(const ReplayFacts& facts) {
 std::string log_lines(const ReplayFacts& facts) {
   const LogFacts& log = facts.log;
   std::string out = line("vote", "term " + std::to_string(log.term) + ", voted for " + member_label(facts, log.voted_for));
-  const std::string entries = log.first > log.last ? "no entries after index " + std::to_string(log.last)
-                                                   : "entries " + std::to_string(log.first) + " to " + std::to_string(log.last) +
-                                                         ", the last of term " + std::to_string(log.last_term);
+  const std::string entries = log.first > log.last
+                                  ? "no entries after index " + std::to_string(log.last)
+                                  : base::format("entries {} to {}, the last of term {}", log.first, log.last, log.last_term);
   return out + line("WAL", entries + "; committed at least up to " + std::to_string(log.committed));
 }
 
@@ -87,7 +82,7 @@ std::string state_lines(const Replay& replay) {
                       (state.compacted > 0 ? ", compacted up to " + std::to_string(state.compacted) : ""));
   out += line("", counted(state.keys, "key") + ", " + counted(state.leases, "lease") + ", " + counted(state.users, "user") + ", " +
                       counted(state.roles, "role") + ", authentication is " + (state.is_auth_enabled ? "on" : "off"));
-  out += line("", state.alarms.empty() ? "no alarm" : "alarms: " + joined(state.alarms));
+  out += line("", state.alarms.empty() ? "no alarm" : "alarms: " + base::joined(state.alarms));
   out += line(
       "", as_size(static_cast<std::uint64_t>(state.bytes)) + ", " + as_size(static_cast<std::uint64_t>(state.bytes_in_use)) + " in use");
   out += line("", "cluster version " + (state.cluster_version.empty() ? "not decided" : state.cluster_version) + ", feature level " +

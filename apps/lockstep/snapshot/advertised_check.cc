@@ -3,6 +3,7 @@
 #include <string>
 
 #include "apps/lib/settings/dns/host_names.h"
+#include "core/base/text.h"
 #include "core/node/cluster/url_addresses.h"
 #include "io/real/world.h"
 
@@ -40,12 +41,6 @@ class NameSearch final : private node::AddressSearchListener {
   bool is_over_ = false;
 };
 
-std::string listed(const node::PeerUrls& urls) {
-  std::string text;
-  for (const std::string& url : urls) text += (text.empty() ? "" : ",") + url;
-  return text;
-}
-
 }  // namespace
 
 base::Status check_advertised_urls(const etcd::ServerConfig& config) {
@@ -53,8 +48,8 @@ base::Status check_advertised_urls(const etcd::ServerConfig& config) {
   if (!search.are_same() && node::own_peer_urls(config).size() == config.initial_advertise_peer_urls.size()) search.run();
   if (search.are_same()) return {};
   return base::fail(base::Code::invalid, "--initial-cluster has different URLs for \"" + config.name + "\" (" +
-                                             listed(node::own_peer_urls(config)) + ") than --initial-advertise-peer-urls (" +
-                                             listed(config.initial_advertise_peer_urls) + ")");
+                                             base::joined(node::own_peer_urls(config), ",") + ") than --initial-advertise-peer-urls (" +
+                                             base::joined(config.initial_advertise_peer_urls, ",") + ")");
 }
 
 }  // namespace lockstep

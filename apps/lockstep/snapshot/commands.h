@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "apps/lib/runs/command_table.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -22,7 +23,7 @@ inline constexpr std::string_view kAllowCorruptFlag = "allow-corrupt";
 
 // Prints the error, and returns `code`.
 inline int snapshot_error(SnapshotExit code, std::string_view text) {
-  std::fprintf(stderr, "Error: %.*s\n", static_cast<int>(text.size()), text.data());
+  base::println(stderr, "Error: {}", text);
   return code;
 }
 inline int snapshot_usage_error(std::string_view text) { return snapshot_error(kSnapshotBadArguments, text); }

@@ -5,6 +5,7 @@
 
 #include "apps/lib/client/backup_source.h"
 #include "core/api/maintenance.pb.h"
+#include "core/base/format.h"
 #include "core/base/text.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/node/parse.h"
@@ -22,8 +23,8 @@ void warn_of_alarms(BackupSource& source) {
     etcdserverpb::AlarmMember alarm;
     if (!node::parse(alarm, key) || alarm.alarm() != etcdserverpb::CORRUPT) return {};
     const std::string whom = alarm.memberid() == 0 ? "an unknown member" : "member " + base::hex(alarm.memberid());
-    std::fprintf(stderr, "Warning: the backup has a CORRUPT alarm for %s. If it is from that member, it may lack acknowledged writes\n",
-                 whom.c_str());
+    base::println(stderr, "Warning: the backup has a CORRUPT alarm for {}. If it is from that member, it may lack acknowledged writes",
+                  whom);
     return {};
   }));
 }
@@ -35,7 +36,7 @@ void warn_of_corruption(const std::string& path) {
   if (!source) return;
   if (!service::looks_like_backup(*source)) return warn_of_alarms(*source);
   if (service::is_marked_corrupt(*source)) {
-    std::fprintf(stderr, "Warning: the backup was saved during the CORRUPT alarm, and may lack acknowledged writes\n");
+    base::println(stderr, "Warning: the backup was saved during the CORRUPT alarm, and may lack acknowledged writes");
   }
 }
 

@@ -18,6 +18,7 @@
 #include "apps/lockstep/snapshot/member_copy.h"
 #include "apps/lockstep/snapshot/skipping_rows.h"
 #include "core/api/membership.pb.h"
+#include "core/base/format.h"
 #include "core/base/text.h"
 #include "core/etcd/backup/backup_writer.h"
 #include "core/etcd/command.h"
@@ -234,15 +235,13 @@ base::Result<Exported> export_member(const std::string& path, const std::string&
 void print_losses(const Exported& exported) {
   for (const std::string& path : exported.unreadable_files) {
     const char* const risk = path.starts_with("wal/") ? "; the last writes may be missing" : "";
-    std::printf("Skipped unreadable sectors of %s%s\n", path.c_str(), risk);
+    base::println("Skipped unreadable sectors of {}{}", path, risk);
   }
   for (const auto& [key, value] : exported.skipped.keys) {
-    std::printf("Skipped the damaged value of key \"%s\" at revision %s; %s\n", base::escaped(key).c_str(),
-                std::to_string(value.revision).c_str(),
-                value.is_current ? "it was the current value, so the backup lacks this key" : "it was no longer the current value");
+    base::println("Skipped the damaged value of key \"{}\" at revision {}; {}", base::escaped(key), value.revision,
+                  value.is_current ? "it was the current value, so the backup lacks this key" : "it was no longer the current value");
   }
-  if (exported.skipped.compacted > 0)
-    std::printf("The backup has no history before revision %s\n", std::to_string(exported.skipped.compacted).c_str());
+  if (exported.skipped.compacted > 0) base::println("The backup has no history before revision {}", exported.skipped.compacted);
 }
 
 int export_snapshot(const runs::Flags& flags) {
@@ -255,9 +254,8 @@ int export_snapshot(const runs::Flags& flags) {
                                                (may_skip ? ". Add --skip-damaged to save what is intact" : ""));
   }
   print_losses(*exported);
-  std::printf("Snapshot saved at %s\nRevision %s; the member's log ends at term %s, index %s\n", flags.words()[0].c_str(),
-              std::to_string(exported->revision).c_str(), base::to_text(exported->last.term).c_str(),
-              base::to_text(exported->last.index).c_str());
+  base::println("Snapshot saved at {}\nRevision {}; the member's log ends at term {}, index {}", flags.words()[0], exported->revision,
+                base::to_text(exported->last.term), base::to_text(exported->last.index));
   return kSnapshotGood;
 }
 

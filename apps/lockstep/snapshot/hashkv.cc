@@ -9,6 +9,7 @@
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/commands.h"
+#include "core/base/format.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/service/backup/backup_file.h"
 
@@ -45,12 +46,12 @@ int print_snapshot_hash(const runs::Flags& flags) {
   if (!revision || *revision < 0) return snapshot_error(kSnapshotBadArguments, "--rev takes a revision, not `" + flags.text("rev") + "`");
   const base::Result<etcd::FileHash> hash = read_hash(flags.words()[0], *revision);
   if (!hash) return snapshot_error(kSnapshotFailed, hash.error().detail);
-  std::printf("%s", write_values(form, hash_values(*hash))->c_str());
+  base::print("{}", *write_values(form, hash_values(*hash)));
   if (hash->etcd_hash) {
-    std::fprintf(stderr,
-                 "This is the hash of a lockstepd member. etcd reports %s, because it also hashes an empty record that an earlier "
-                 "--bump-revision left.\n",
-                 std::to_string(*hash->etcd_hash).c_str());
+    base::println(stderr,
+                  "This is the hash of a lockstepd member. etcd reports {}, because it also hashes an empty record that an earlier "
+                  "--bump-revision left.",
+                  *hash->etcd_hash);
   }
   return kSnapshotGood;
 }

@@ -4,38 +4,28 @@
 #include <sys/stat.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 
 #include "io/real/test_directory.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
-namespace {
-
-std::string content_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
-void write_file(const std::string& path, const std::string& text) { std::ofstream(path) << text; }
-
-}  // namespace
+namespace {}  // namespace
 
 TEST_CASE("a file gets its name when it is complete, and only its owner can read it") {
   const io::real::TestDirectory directory;
   const std::string path = directory.path("backup.db");
-  write_file(path, "before");
-  write_file(path + ".part", "what a killed process has left");
+  REQUIRE(io::real::write_file(path, "before").has_value());
+  REQUIRE(io::real::write_file(path + ".part", "what a killed process has left").has_value());
   {
     base::Result<PartFile> file = PartFile::create(path);
     REQUIRE(file.has_value());
     REQUIRE(file->write("hello ").has_value());
     REQUIRE(file->write("world").has_value());
-    CHECK(content_of(path) == "before");
+    CHECK(io::real::read_file(path).value() == "before");
     REQUIRE(file->finish().has_value());
   }
-  CHECK(content_of(path) == "hello world");
+  CHECK(io::real::read_file(path).value() == "hello world");
   CHECK_FALSE(std::filesystem::exists(path + ".part"));
   struct stat found{};
   REQUIRE(::stat(path.c_str(), &found) == 0);
@@ -45,13 +35,13 @@ TEST_CASE("a file gets its name when it is complete, and only its owner can read
 TEST_CASE("the old file remains if the new one is not finished") {
   const io::real::TestDirectory directory;
   const std::string path = directory.path("backup.db");
-  write_file(path, "before");
+  REQUIRE(io::real::write_file(path, "before").has_value());
   {
     base::Result<PartFile> file = PartFile::create(path);
     REQUIRE(file.has_value());
     REQUIRE(file->write("half").has_value());
   }
-  CHECK(content_of(path) == "before");
+  CHECK(io::real::read_file(path).value() == "before");
   CHECK_FALSE(std::filesystem::exists(path + ".part"));
 }
 

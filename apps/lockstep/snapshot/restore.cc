@@ -1,8 +1,8 @@
 // lockstep snapshot restore: creates the data directory of a new member from a backup.
+#include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
-#include <ctime>
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -10,6 +10,7 @@
 
 #include "apps/lib/client/backup_source.h"
 #include "apps/lib/runs/progress_line.h"
+#include "apps/lib/runs/time_text.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/snapshot/advertised_check.h"
 #include "apps/lockstep/snapshot/commands.h"
@@ -17,6 +18,7 @@
 #include "apps/lockstep/snapshot/new_data_directory.h"
 #include "apps/lockstep/snapshot/pending_work.h"
 #include "apps/lockstep/snapshot/restore_options.h"
+#include "core/base/format.h"
 #include "core/etcd/restore/checksum.h"
 #include "core/etcd/restore/restore.h"
 #include "core/etcd/server/options.h"
@@ -53,11 +55,8 @@ class UntilInterrupted final : public node::RestoreTimeouts {
 
 // Logs in the format of etcd's tools, because scripts wait for some of these lines.
 void log_line(std::string_view message, const Fields& fields) {
-  const std::time_t now = std::time(nullptr);
-  char time[32];
-  std::strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", std::gmtime(&now));
-  std::fprintf(stderr, "%s\tinfo\t%.*s\t%s\n", time, static_cast<int>(message.size()), message.data(),
-               fields.dump(-1, ' ', false, Fields::error_handler_t::replace).c_str());
+  base::println(stderr, "{}\tinfo\t{}\t{}", runs::rfc3339_text(std::chrono::system_clock::now()), message,
+                fields.dump(-1, ' ', false, Fields::error_handler_t::replace));
 }
 
 void log_members(const node::InitialIds& ids) {
@@ -111,8 +110,8 @@ base::Status restore_etcd(const RestoreOptions& options, base::Result<BackupSour
   };
   if (base::Status restored = restore_into(*place, options, write); !restored) return restored;
   if (missing_lease_count > 0) {
-    std::fprintf(stderr, "Warning: %llu leases are missing from the backup; their keys are attached to leases that never expire\n",
-                 static_cast<unsigned long long>(missing_lease_count));
+    base::println(stderr, "Warning: {} leases are missing from the backup; their keys are attached to leases that never expire",
+                  missing_lease_count);
   }
   return {};
 }
@@ -158,7 +157,7 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
     return Fields{{"service", summary.service}, {"version", summary.version}, {"rows", summary.row_count}};
   };
   if (base::Status restored = restore_into(*place, *options, write); !restored) return restored;
-  std::fprintf(stderr, "%s\n%s\n", printable(pending_text).c_str(), hold_notice(summary, flags.has("hold")));
+  base::println(stderr, "{}\n{}", printable(pending_text), hold_notice(summary, flags.has("hold")));
   return {};
 }
 

@@ -9,6 +9,7 @@
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/corruption_warning.h"
 #include "apps/lockstep/snapshot/fetch.h"
+#include "core/base/format.h"
 
 namespace lockstep {
 
@@ -51,7 +52,7 @@ base::Result<SaveOptions> save_options(const runs::Flags& flags) {
 // The version of the server's storage format, or an empty string if the server reports none.
 base::Result<std::string> save(const SaveOptions& options) {
   const ClientOptions& client = options.client;
-  for (const std::string& warning : client.warnings) std::fprintf(stderr, "Warning: %s\n", warning.c_str());
+  for (const std::string& warning : client.warnings) base::println(stderr, "Warning: {}", warning);
   BenchWorld world;
   if (const base::Status secured = world.secure(client.tls); !secured) return base::fail(secured.error());
   world.login().use(client.user);
@@ -72,8 +73,8 @@ int save_snapshot(const runs::Flags& flags) {
   const base::Result<std::string> version = save(*options);
   if (!version) return snapshot_error(kSnapshotInterrupted, version.error().detail);
   warn_of_corruption(options->file);
-  std::printf("Snapshot saved at %s\n", options->file.c_str());
-  if (!version->empty()) std::printf("Server version %s\n", version->c_str());
+  base::println("Snapshot saved at {}", options->file);
+  if (!version->empty()) base::println("Server version {}", *version);
   return kSnapshotGood;
 }
 

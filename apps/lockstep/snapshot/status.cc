@@ -9,6 +9,7 @@
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/corruption_warning.h"
+#include "core/base/format.h"
 #include "core/base/text.h"
 #include "core/etcd/restore/checksum.h"
 #include "core/etcd/restore/file_hash.h"
@@ -77,7 +78,7 @@ int print_snapshot_status(const runs::Flags& flags) {
   const base::Result<std::vector<NamedValue>> status = read_status(flags.words()[0], flags.has("skip-hash-check"));
   if (!status) return snapshot_error(kSnapshotFailed, status.error().detail);
   warn_of_corruption(flags.words()[0]);
-  std::printf("%s", write_values(form, *status)->c_str());
+  base::print("{}", *write_values(form, *status));
   return kSnapshotGood;
 }
 

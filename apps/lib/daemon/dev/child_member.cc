@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 
 namespace hosting::inline lockstep_internal {
 
@@ -33,7 +34,7 @@ namespace {
   std::vector<char*> arguments(command.size() + 1);
   for (std::size_t i = 0; i < command.size(); ++i) arguments[i] = command[i].data();
   ::execv(arguments.front(), arguments.data());
-  std::fprintf(stderr, "cannot run %s: %s\n", arguments.front(), std::strerror(errno));
+  base::println(stderr, "cannot run {}: {}", arguments.front(), std::strerror(errno));
   ::_exit(1);
 }
 

@@ -6,18 +6,19 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 #include <utility>
 
 #include "apps/lib/daemon/dev/local_cluster.h"
 #include "apps/lib/runs/command_table.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
+#include "io/real/whole_file.h"
 
 namespace hosting::inline lockstep_internal {
 
@@ -78,21 +79,24 @@ int find_free_ports() {
 // The members store each other's URLs, so a directory keeps its ports.
 base::Result<int> choose_ports(const runs::Flags& flags, const std::filesystem::path& directory) {
   const std::string text = flags.text("port");
-  int port = -1;
-  const char* const end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, port).ptr != end || port < 0 || port > 65536 - kDevPortCount) {
+  int port = base::parse_number<int>(text).value_or(-1);
+  if (port < 0 || port > 65536 - kDevPortCount) {
     return runs::bad_value({"port", text}, "a number from 0 to 65530");
   }
 
   std::error_code error;
   const std::filesystem::path file = directory / "dev-port";
-  if (int stored = 0; std::ifstream(file) >> stored) {
+  const base::Result<std::string> stored_text = io::real::read_file(file);
+  if (!stored_text && stored_text.error().code != base::Code::not_found) return base::fail(stored_text.error());
+  if (const int stored = base::leading_number<int>(stored_text.value_or("")).value_or(0); stored != 0) {
     if (flags.is_given("port") && port != 0 && port != stored) {
-      return runs::usage_error("the cluster in " + directory.string() + " has the port " + std::to_string(stored) + "; omit --port");
+      return runs::usage_error(base::format("the cluster in {} has the port {}; omit --port", directory.string(), stored));
     }
     if (check_ports(stored)) return stored;
-    return base::fail(base::Code::io, "the cluster in " + directory.string() + " needs the six ports from " + std::to_string(stored) +
-                                          ", and one is in use; stop the other `dev`, or the program that uses it");
+    return base::fail(
+        base::Code::io,
+        base::format("the cluster in {} needs the six ports from {}, and one is in use; stop the other `dev`, or the program that uses it",
+                     directory.string(), stored));
   }
   if (std::filesystem::exists(directory, error) && !std::filesystem::is_empty(directory, error)) {
     return runs::usage_error(directory.string() + " is not empty, and `dev` has not made it; choose another --data-dir");
@@ -101,8 +105,9 @@ base::Result<int> choose_ports(const runs::Flags& flags, const std::filesystem::
   if (port == 0) port = find_free_ports();
   if (base::Status free = check_ports(port); !free) return base::fail(free.error());
   std::filesystem::create_directories(directory, error);
-  if (!error && std::ofstream(file) << port << '\n' << std::flush) return port;
-  return base::fail(base::Code::io, "cannot write " + file.string() + ": " + (error ? error.message() : std::strerror(errno)));
+  if (error) return base::fail(base::Code::io, base::format("cannot write {}: {}", file.string(), error.message()));
+  if (const base::Status written = io::real::write_file(file, base::format("{}\n", port)); !written) return base::fail(written.error());
+  return port;
 }
 
 std::string loopback_url(int port) { return "http://127.0.0.1:" + std::to_string(port); }
@@ -133,12 +138,12 @@ void print_instructions(const Program& program, const std::list<ChildMember>& me
   for (const ChildMember& member : members) {
     const std::string endpoint = "127.0.0.1:" + std::to_string(own_port++);
     endpoints += (endpoints.empty() ? "" : ",") + endpoint;
-    text += "  " + member.name() + "  " + endpoint + "  process " + std::to_string(member.pid()) + "\n";
+    text += base::format("  {}  {}  process {}\n", member.name(), endpoint, member.pid());
   }
   text += "\nEndpoints:    " + endpoints + "\nStatus page:  " + loopback_url(port) + "/ui\n";
   text += "A first call: " + program.first_call("127.0.0.1:" + std::to_string(port)) + "\n\n";
   text += "A member that you kill restarts. Ctrl-C stops all of them, and " + about_data + ".\n\n";
-  std::fputs(text.c_str(), stdout);
+  base::print("{}", text);
   std::fflush(stdout);
 }
 
@@ -195,7 +200,7 @@ int run_dev_command(const Program& program, std::vector<std::string> arguments) 
   for (auto word = arguments.begin(); word != arguments.end() && *word != "--"; ++word) {
     const std::string flag = word->starts_with("--") ? word->substr(2, word->find('=') - 2) : "";
     if (program.find_flag(flag) == nullptr || flag == "data-dir" || flag == "port" || flag == "help") continue;
-    std::fprintf(stderr, "%s: --%s is a flag of the members, so it belongs behind `dev --`\n", program.name().c_str(), flag.c_str());
+    base::println(stderr, "{}: --{} is a flag of the members, so it belongs behind `dev --`", program.name(), flag);
     return 2;
   }
   return runs::dispatch({program.name(), "", {{"Commands", {command}}}}, std::move(arguments));

@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/format.h"
+
 namespace hosting::inline lockstep_internal {
 
 namespace {
@@ -69,12 +71,12 @@ base::Status supervise(std::list<ChildMember>& members, const std::function<void
         if (!has_announced && !member.was_ready() && WIFEXITED(*status) && WEXITSTATUS(*status) <= 2) {
           return base::fail(base::Code::io, member.name() + " " + end_text(*status) + " at its start; its last line above has the cause");
         }
-        std::fprintf(stderr, "dev | %s %s, and restarts soon\n", member.name().c_str(), end_text(*status).c_str());
+        base::println(stderr, "dev | {} {}, and restarts soon", member.name(), end_text(*status));
         starts_at[member.name()] = now + kMemberRestartDelay;
       }
       if (!member.is_running() && now >= starts_at[member.name()]) {
         if (base::Status started = member.start(); !started) return started;
-        std::fprintf(stderr, "dev | %s is process %d\n", member.name().c_str(), member.pid());
+        base::println(stderr, "dev | {} is process {}", member.name(), member.pid());
       }
       if (!member.is_running() || !member.was_ready()) unready_at = now;
     }

@@ -11,6 +11,7 @@
 
 #include "apps/lib/flight/file_calls.h"
 #include "core/base/assert.h"
+#include "core/base/number.h"
 
 namespace hosting::inline lockstep_internal {
 
@@ -24,7 +25,7 @@ constexpr const char* kHandoverVariable = "_LOCKSTEP_HANDOVER";
 std::optional<Handover> take_handover(Settings& settings) {
   const char* const variable = std::getenv(kHandoverVariable);  // NOLINT(concurrency-mt-unsafe)
   if (variable == nullptr) return std::nullopt;
-  const auto file = static_cast<int>(std::strtol(variable, nullptr, 10));
+  const int file = base::parse_number<int>(variable).value_or(-1);
   ::unsetenv(kHandoverVariable);  // NOLINT(concurrency-mt-unsafe)
   std::string bytes;
   if (!flight::read_at(file, 0, flight::size_of(file), bytes)) return std::nullopt;
@@ -61,14 +62,14 @@ base::Error execute_again(const std::vector<std::string>& arguments, const Setti
   std::string bytes;
   nlohmann::json::to_cbor(all, bytes);
   const flight::Descriptor file(::memfd_create("handover", 0));
-  if (!file.is_open() || !flight::write_at(file.get(), 0, bytes)) return flight::system_failure("write to memory").value();
+  if (!file.is_open() || !flight::write_at(file.get(), 0, bytes)) return flight::system_failure("write to memory").error();
   ::setenv(kHandoverVariable, std::to_string(file.get()).c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
   std::vector<std::string> texts = arguments;
   std::vector<char*> pointers = {program_invocation_name};
   for (std::string& text : texts) pointers.push_back(text.data());
   pointers.push_back(nullptr);
   ::execv("/proc/self/exe", pointers.data());
-  return flight::system_failure("execute /proc/self/exe").value();
+  return flight::system_failure("execute /proc/self/exe").error();
 }
 
 }  // namespace hosting

@@ -5,7 +5,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -15,6 +14,7 @@
 #include <thread>
 
 #include "apps/lib/settings/release.h"
+#include "core/base/number.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
@@ -61,8 +61,8 @@ void read_network(const std::string& path, node::ProcessStats& stats) {
   std::string name;
   std::string value;
   while (name_words >> name && value_words >> value) {
-    if (name == "InOctets") stats.received_bytes = std::strtoull(value.c_str(), nullptr, 10);
-    if (name == "OutOctets") stats.sent_bytes = std::strtoull(value.c_str(), nullptr, 10);
+    if (name == "InOctets") stats.received_bytes = base::parse_number<std::uint64_t>(value).value_or(0);
+    if (name == "OutOctets") stats.sent_bytes = base::parse_number<std::uint64_t>(value).value_or(0);
   }
 }
 
@@ -95,8 +95,7 @@ node::ProcessStats ProcessFiles::read_stats() {
   const auto page_bytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   std::string field;
   for (int number = 3; fields >> field; ++number) {  // proc_pid_stat(5)
-    if (field.find_first_not_of("0123456789") != std::string::npos) continue;
-    const std::uint64_t value = std::stoull(field);
+    const std::uint64_t value = base::parse_number<std::uint64_t>(field).value_or(0);
     if (number == 14 || number == 15) stats.cpu_seconds += static_cast<double>(value) / ticks;
     if (number == 20) stats.threads = value;
     if (number == 22) stats.began = *boot_time_ + static_cast<double>(value) / ticks;

@@ -6,6 +6,8 @@
 #include "apps/lib/runs/commands.h"
 #include "apps/lib/runs/isolated_run.h"
 #include "apps/lib/runs/shell_word.h"
+#include "core/base/format.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 namespace {
@@ -16,18 +18,18 @@ bool fails_like(const IncidentLog& incident, const sim::Verdict& verdict) {
   const bool is_crash = verdict.kind == sim::VerdictKind::crash;
   if (end.kind != flight::EndKind::crashed || incident.played.end == hosting::Played::End::early)
     return is_crash || verdict.kind == sim::VerdictKind::safety;
-  const auto mentions = [&](std::string_view text) { return verdict.message.find(text) != std::string::npos; };
+  const auto mentions = [&](std::string_view text) { return verdict.message.contains(text); };
   return is_crash && (end.text.starts_with("SIG") ? !mentions("ASSERT(") : mentions(end.text));
 }
 
 void print_staged(const std::vector<IncidentLog>& incident_logs, const Staged& staged) {
-  for (const IncidentLog& one : incident_logs) std::printf("%s: %s\n", one.recording.head.member.c_str(), one.played.words.c_str());
-  std::printf("staged: members %u, requests %zu, faults %zu\n", staged.plan.members, staged.plan.operations.size(),
-              staged.plan.actions.size());
+  for (const IncidentLog& one : incident_logs) base::println("{}: {}", one.recording.head.member, one.played.words);
+  base::println("staged: members {}, requests {}, faults {}", staged.plan.members, staged.plan.operations.size(),
+                staged.plan.actions.size());
   std::string left_out;
   for (const auto& [method, count] : staged.left_out)
     left_out.append(left_out.empty() ? "" : ", ").append(method).append(" " + std::to_string(count));
-  if (!left_out.empty()) std::printf("left out: %s\n", left_out.c_str());
+  if (!left_out.empty()) base::println("left out: {}", left_out);
   std::fflush(stdout);
 }
 
@@ -50,14 +52,15 @@ base::Result<int> stage_with(const runs::Program& program, const StageHooks& hoo
     const sim::Outcome outcome = runs::run_isolated(scenario, plan).outcome;
     const bool is_found = fails_like(incident_logs->front(), outcome.verdict);
     if (seed > 1 && !is_found) continue;
-    const base::Status written = runs::write_file(*to, sim::encode({plan, outcome.verdict, outcome.digest, runs::trace_build(program)}));
+    const base::Status written =
+        io::real::write_file(*to, sim::encode({plan, outcome.verdict, outcome.digest, runs::trace_build(program)}));
     if (!written) return base::fail(written.error());
     if (!is_found) continue;
-    std::printf("seed %s fails: %s\nshrink it with: %s shrink %s -o smaller.trace.json\n", std::to_string(seed).c_str(),
-                outcome.verdict.message.c_str(), shell_word(program.name).c_str(), shell_word(*to).c_str());
+    base::println("seed {} fails: {}\nshrink it with: {} shrink {} -o smaller.trace.json", seed, outcome.verdict.message,
+                  shell_word(program.name), shell_word(*to));
     return 0;
   }
-  std::printf("none of %s runs reproduces the failure; %s is the trace of the first run\n", std::to_string(*seeds).c_str(), to->c_str());
+  base::println("none of {} runs reproduces the failure; {} is the trace of the first run", *seeds, *to);
   return 1;
 }
 

@@ -2,13 +2,13 @@
 
 #include <unistd.h>
 
-#include <charconv>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "apps/lib/flight/recording_directory.h"
 #include "apps/lib/settings/options.h"
+#include "core/base/number.h"
 
 namespace hosting::inline lockstep_internal {
 
@@ -45,10 +45,9 @@ base::Result<flight::Recording> recording_named(const runs::Flags& flags) {
 }
 
 base::Result<std::uint64_t> positive_flag(const runs::Flags& flags, std::string_view name) {
-  std::uint64_t number = 0;
   const std::string text = flags.text(name);
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if ((flags.has(name) || !text.empty()) && (error != std::errc() || end != text.data() + text.size() || number == 0)) {
+  const std::uint64_t number = base::parse_number<std::uint64_t>(text).value_or(0);
+  if ((flags.has(name) || !text.empty()) && number == 0) {
     return runs::bad_value({std::string(name), text}, "a number of 1 or more");
   }
   return number;

@@ -7,41 +7,28 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
-#include <memory>
 #include <system_error>
 
 #include "apps/lib/runs/stderr_tap.h"
+#include "io/real/descriptor.h"
+#include "io/real/log_target.h"
+#include "io/real/whole_file.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
 
-struct CloseFile {
-  void operator()(std::FILE* file) const { static_cast<void>(std::fclose(file)); }
-};
-
-std::string all_of(std::FILE* file) {
-  std::rewind(file);
-  std::string out;
-  char piece[4096];
-  for (std::size_t count = 0; (count = std::fread(piece, 1, sizeof piece, file)) > 0;) out.append(piece, count);
-  return out;
-}
-
-std::FILE* answer_to_parent = nullptr;
+int answer_to_parent = -1;
 
 }  // namespace
 
-void end_child_with(const std::string& text) {
-  const bool is_written = std::fwrite(text.data(), 1, text.size(), answer_to_parent) == text.size() && std::fflush(answer_to_parent) == 0;
-  ::_exit(is_written ? 0 : 3);
-}
+void end_child_with(const std::string& text) { ::_exit(io::real::write_whole(answer_to_parent, text) ? 0 : 3); }
 
 base::Result<std::string> text_from_child(const std::function<std::string()>& work) {
-  const std::unique_ptr<std::FILE, CloseFile> answer(::fdopen(::memfd_create("answer", 0), "w+"));
+  const io::real::Descriptor answer(::memfd_create("answer", 0));
   const auto failed = [](const std::string& what) {
     return base::fail(base::Code::io, what + ": " + std::error_code(errno, std::generic_category()).message());
   };
-  if (answer == nullptr) return failed("cannot create a temporary file");
+  if (!answer.is_open()) return failed("cannot create a temporary file");
   std::fflush(stdout);
   runs::StderrTap said;
   said.open();
@@ -57,7 +44,10 @@ base::Result<std::string> text_from_child(const std::function<std::string()>& wo
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return all_of(answer.get());
+  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
+    if (::lseek(answer.get(), 0, SEEK_SET) != 0) return failed("cannot read a temporary file");
+    return io::real::read_to_end(answer.get());
+  }
   if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE) return base::fail(base::Code::io, "the reader of the output has closed its pipe");
   return base::fail(base::Code::io, runs::crash_text(status, said.text()));
 }

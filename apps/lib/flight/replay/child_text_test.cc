@@ -1,4 +1,5 @@
 #include "apps/lib/flight/replay/child_text.h"
+#include "core/base/format.h"
 
 #include <doctest/doctest.h>
 
@@ -13,7 +14,7 @@ TEST_CASE("a child returns its whole result, or its last output if it dies") {
   CHECK_EQ(text_from_child([&] { return large; }).value(), large);
   const base::Result<std::string> dead = text_from_child([]() -> std::string {
     std::signal(SIGABRT, SIG_DFL);  // otherwise doctest's handler reports a failed test
-    std::fprintf(stderr, "store.cc:17: ASSERT(is_whole)\n");
+    base::println(stderr, "store.cc:17: ASSERT(is_whole)");
     std::abort();
   });
   REQUIRE_FALSE(dead);

@@ -18,6 +18,7 @@
 #include "apps/lib/flight/replay/replayed_state.h"
 #include "apps/lib/flight/replay/scratch_files.h"
 #include "apps/lib/settings/options.h"
+#include "core/base/format.h"
 #include "core/base/mark.h"
 #include "core/node/server/application.h"
 #include "core/node/server/server.h"
@@ -52,7 +53,7 @@ class Player final : public flight::CrashListener,
     const Parsed<Settings> settings = settings_of(program_, recording_.head);
     const Parsed<Member> member =
         settings ? program_.make_member(*settings, host_of(recording_.head), true) : std::unexpected(settings.error());
-    if (!member) return {base::Code::invalid, recording_.path + ": " + unusable_recording(member.error()).value().detail};
+    if (!member) return {base::Code::invalid, recording_.path + ": " + unusable_recording(member.error()).error().detail};
     if (const base::Status restored = files_.restore(recording_); !restored) return restored.error();
     base::Result<flight::Descriptor> tape = flight::open_file(recording_.path + flight::kTapeFile, O_RDONLY);
     if (!tape) return tape.error();
@@ -87,7 +88,7 @@ class Player final : public flight::CrashListener,
   }
 
   [[noreturn]] void finish(Played::End end, const std::string& words) {
-    if (trap_turn_) std::printf("%s\n", words.c_str());
+    if (trap_turn_) base::println("{}", words);
     std::fflush(stdout);
     Played played{end, words, turn_, now_.count(), state_.text(), to_text(state_.state()), "", ""};
     if (trap_turn_) ::_exit(played.is_faithful() ? 0 : 1);
@@ -151,7 +152,7 @@ class Player final : public flight::CrashListener,
     const std::size_t begin = std::min(line.find(message), line.size() - 1);
     report_step(Step::logged, std::string_view(line).substr(begin, line.size() - 1 - begin));
     last_lines_.push_back(turn_text() + "\t" + line);
-    if (options_.prints_log) std::fputs(last_lines_.back().c_str(), stdout);
+    if (options_.prints_log) base::print("{}", last_lines_.back());
     if (last_lines_.size() > kLastLinesMax) last_lines_.pop_front();
   }
 

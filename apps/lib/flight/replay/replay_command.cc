@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <cstdio>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
@@ -10,6 +9,7 @@
 #include "apps/lib/flight/replay/player.h"
 #include "apps/lib/runs/executable_id.h"
 #include "apps/lib/settings/release.h"
+#include "core/base/format.h"
 #include "core/base/report_text.h"
 #include "io/real/log_line.h"
 
@@ -54,7 +54,7 @@ void print_json(const flight::Recording& recording, const Played& played) {
                                       {"at_ns", played.nanoseconds},
                                       {"state", played.state},
                                       {"message", played.words}};
-  std::puts(all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace).c_str());
+  base::println("{}", all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
 void print_played(const Program& program, const flight::Recording& recording, const PlayOptions& options, const Played& played) {
@@ -63,8 +63,8 @@ void print_played(const Program& program, const flight::Recording& recording, co
   text += recording.head.member + " at " + io::real::timestamp_text({recording.head.began.nanoseconds + played.nanoseconds}) + ", " +
           base::rounded_text(base::Duration(played.nanoseconds)) + " after its start:\n" + played.standing;
   if (!played.is_faithful() && !options.prints_log) text += "its last log lines:\n" + played.last_lines;
-  std::puts((text + played.words).c_str());
-  if (played.end == Played::End::differs) std::puts(cause_of_difference(program, recording, played).c_str());
+  base::println("{}{}", text, played.words);
+  if (played.end == Played::End::differs) base::println("{}", cause_of_difference(program, recording, played));
 }
 
 }  // namespace

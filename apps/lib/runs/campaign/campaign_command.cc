@@ -8,8 +8,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
-#include <ctime>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -23,7 +23,10 @@
 #include "apps/lib/runs/campaign/shard.h"
 #include "apps/lib/runs/campaign/summary.h"
 #include "apps/lib/runs/commands.h"
+#include "core/base/format.h"
 #include "core/base/hash.h"
+#include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -40,16 +43,21 @@ struct CampaignArguments {
 bool parse_seconds(std::string_view text, double& seconds) {
   const double unit = text.ends_with('h') ? 3600 : text.ends_with('m') ? 60 : 1;
   if (unit > 1 || text.ends_with('s')) text.remove_suffix(1);
-  std::uint64_t number = 0;
-  if (!parse_number(text, number)) return false;
-  seconds = unit * static_cast<double>(number);
+  const auto number = base::parse_number<std::uint64_t>(text);
+  if (!number) return false;
+  seconds = unit * static_cast<double>(*number);
   return true;
 }
 
 bool parse_shard(std::string_view text, CampaignArguments& out) {
   const std::size_t slash = text.find('/');
-  return slash != std::string_view::npos && parse_number(text.substr(0, slash), out.shard) &&
-         parse_number(text.substr(slash + 1), out.shards) && out.shard < out.shards && out.shards <= kShardsMax;
+  if (slash == std::string_view::npos) return false;
+  const auto shard = base::parse_number<std::uint64_t>(text.substr(0, slash));
+  const auto shards = base::parse_number<std::uint64_t>(text.substr(slash + 1));
+  if (!shard || !shards || *shard >= *shards || *shards > kShardsMax) return false;
+  out.shard = *shard;
+  out.shards = *shards;
+  return true;
 }
 
 unsigned available_cores() {
@@ -66,9 +74,13 @@ base::Status take_campaign_flag(const Program& program, const Flags::Value& valu
                           : key == "hang-limit"   ? &options.hang_seconds
                                                   : nullptr;
   if (seconds != nullptr && !parse_seconds(value.text, *seconds)) return bad_value(value, "a time such as 90s, 15m or 4h");
-  if (key == "runs" && !parse_number(value.text, options.budget.runs)) return bad_value(value, "a number");
+  if (key == "runs" || key == "seed") {
+    const auto number = base::parse_number<std::uint64_t>(value.text);
+    if (!number) return bad_value(value, "a number");
+    if (key == "runs") options.budget.runs = *number;
+    else out.seed = number;
+  }
   if (key == "jobs" && !parse_jobs(value.text, options.jobs)) return bad_value(value, "a number from 1 to 256");
-  if (key == "seed" && !parse_number(value.text, out.seed.emplace())) return bad_value(value, "a number");
   if (key == "shard" && !parse_shard(value.text, out)) return bad_value(value, "I/N with I from 0 to N-1, such as 0/8");
   if (key == "replay") {
     std::error_code ignored;
@@ -76,9 +88,10 @@ base::Status take_campaign_flag(const Program& program, const Flags::Value& valu
     options.earlier.emplace_back(value.text);
   }
   if (key == "scenario") {
-    for (const std::string& name : split_at_commas(value.text)) {
-      const sim::Scenario* const scenario = &scenario_named(program, name);
-      if (std::ranges::count(options.scenarios, scenario) == 0) options.scenarios.push_back(scenario);
+    if (value.text.empty()) return bad_value(value, "the names of scenarios");
+    for (const std::string_view name : base::split(value.text, ',')) {
+      const sim::Scenario* const scenario = &scenario_named(program, std::string(name));
+      if (!std::ranges::contains(options.scenarios, scenario)) options.scenarios.push_back(scenario);
     }
   }
   return {};
@@ -114,6 +127,10 @@ std::string hash_of_executable() {
   return std::to_string(hash);
 }
 
+std::uint64_t unix_seconds() {
+  return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1));
+}
+
 // The seed of the newest campaign of one shard that this executable has left unfinished, or else a new seed.
 std::uint64_t choose_seed(const std::filesystem::path& root, const std::string& executable) {
   std::optional<Results> newest;
@@ -124,7 +141,7 @@ std::uint64_t choose_seed(const std::filesystem::path& root, const std::string& 
   }
   if (newest) return newest->seed;
   std::uint32_t seed = 0;
-  if (getrandom(&seed, sizeof seed, 0) != sizeof seed) return static_cast<std::uint64_t>(std::time(nullptr));
+  if (getrandom(&seed, sizeof seed, 0) != sizeof seed) return unix_seconds();
   return seed;
 }
 
@@ -147,7 +164,7 @@ base::Result<Results> begin_or_continue(const Program& program, const CampaignAr
   fresh.seed = arguments.seed ? *arguments.seed : choose_seed(arguments.options.root, fresh.executable);
   fresh.shard = arguments.shard;
   fresh.shards = arguments.shards;
-  fresh.started_at = static_cast<std::uint64_t>(std::time(nullptr));
+  fresh.started_at = unix_seconds();
 
   const std::filesystem::path directory = shard_directory(arguments.options.root, fresh);
   if (const base::Status locked = lock_shard(directory); !locked) return base::fail(locked.error());
@@ -171,7 +188,7 @@ base::Result<int> run_campaign(const Program& program, const Flags& flags) {
   if (!results) return base::fail(results.error());
   const std::filesystem::path directory = shard_directory(arguments->options.root, *results);
   const std::string earlier_work = results->runs() == 0 ? "" : ", continuing after " + count_text(results->runs(), "run");
-  std::fprintf(stderr, "%s: %s%s\n", directory.c_str(), count_text(arguments->options.jobs, "job").c_str(), earlier_work.c_str());
+  base::println(stderr, "{}: {}{}", directory.string(), count_text(arguments->options.jobs, "job"), earlier_work);
 
   if (const base::Status ran = run_shard(program, arguments->options, *results); !ran) return base::fail(ran.error());
 
@@ -180,7 +197,7 @@ base::Result<int> run_campaign(const Program& program, const Flags& flags) {
   alone.results.shard = 0;
   Merged merged = merge({alone}, results->seed, 1);
   if (const base::Status written = write_merged(merged, directory); !written) return base::fail(written.error());
-  std::fputs(summary_text(merged, directory).c_str(), stdout);
+  base::print("{}", summary_text(merged, directory));
   return merged.has_passed() ? 0 : 1;
 }
 

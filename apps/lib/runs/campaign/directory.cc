@@ -1,14 +1,10 @@
 #include "apps/lib/runs/campaign/directory.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
-#include <fstream>
-#include <sstream>
 #include <system_error>
+
+#include "core/base/format.h"
+#include "io/real/whole_file.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -17,7 +13,7 @@ namespace fs = std::filesystem;
 fs::path campaign_directory(const fs::path& root, std::uint64_t seed) { return root / ("campaign-" + std::to_string(seed)); }
 
 fs::path shard_directory(const fs::path& root, const Results& results) {
-  return campaign_directory(root, results.seed) / ("shard-" + std::to_string(results.shard) + "-of-" + std::to_string(results.shards));
+  return campaign_directory(root, results.seed) / (base::format("shard-{}-of-{}", results.shard, results.shards));
 }
 
 fs::path finding_file(const fs::path& directory, const std::string& id, std::string_view suffix) {
@@ -32,7 +28,7 @@ std::vector<fs::path> files_ending_with(const fs::path& root, std::string_view s
   for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
     if (entry->path().native().ends_with(suffix)) files.push_back(entry->path());
   }
-  std::sort(files.begin(), files.end());
+  std::ranges::sort(files);
   return files;
 }
 
@@ -40,22 +36,13 @@ base::Status replace_file(const fs::path& path, std::string_view bytes) {
   std::error_code error;
   fs::create_directories(path.parent_path(), error);
   if (error) return base::fail(base::Code::io, "cannot create the directory " + path.parent_path().string() + ": " + error.message());
-  const std::string part = path.string() + ".part";
-  if (std::FILE* const file = std::fopen(part.c_str(), "we")) {
-    const bool is_durable =
-        std::fwrite(bytes.data(), 1, bytes.size(), file) == bytes.size() && std::fflush(file) == 0 && fsync(fileno(file)) == 0;
-    if (std::fclose(file) == 0 && is_durable && std::rename(part.c_str(), path.c_str()) == 0) return {};
-  }
-  const std::string reason = std::strerror(errno);
-  return base::fail(base::Code::io, "cannot write " + path.string() + ": " + reason);
+  return io::real::replace_file(path, bytes);
 }
 
 base::Result<Results> read_results(const fs::path& file) {
-  const std::ifstream stream(file, std::ios::binary);
-  if (!stream) return base::fail(base::Code::io, file.string() + " cannot be read: " + std::strerror(errno));
-  std::stringstream text;
-  text << stream.rdbuf();
-  base::Result<Results> results = decode_results(text.str());
+  const base::Result<std::string> text = io::real::read_file(file);
+  if (!text) return base::fail(text.error());
+  base::Result<Results> results = decode_results(*text);
   if (!results) return base::fail(base::Code::damaged, file.string() + " cannot be used: " + results.error().detail);
   return results;
 }

@@ -5,6 +5,7 @@
 #include "apps/lib/runs/campaign/merged.h"
 #include "apps/lib/runs/campaign/summary.h"
 #include "apps/lib/runs/report_page.h"
+#include "core/base/format.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -24,9 +25,10 @@ class JunitSuite {
   }
 
   std::string text(const std::string& name, double seconds) const {
-    return "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n  <testsuite name=\"" + as_html(name) + "\" tests=\"" +
-           std::to_string(tests_) + "\" failures=\"" + std::to_string(failures_) + "\" errors=\"0\" time=\"" + std::to_string(seconds) +
-           "\">\n" + cases_ + "  </testsuite>\n</testsuites>\n";
+    return base::format(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n  <testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"0\" "
+        "time=\"{:f}\">\n{}  </testsuite>\n</testsuites>\n",
+        as_html(name), tests_, failures_, seconds, cases_);
   }
 
  private:

@@ -1,6 +1,5 @@
 // The command `merge`: finds the shards of one campaign in some directories, and writes their common page.
 #include <algorithm>
-#include <cstdio>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +9,8 @@
 #include "apps/lib/runs/campaign/directory.h"
 #include "apps/lib/runs/campaign/merged.h"
 #include "apps/lib/runs/campaign/summary.h"
+#include "core/base/format.h"
+#include "core/base/number.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -49,9 +50,8 @@ base::Status check_one_campaign(const std::vector<ShardResults>& shards) {
 base::Result<int> run_merge(const Flags& flags) {
   if (flags.words().empty()) return usage_error("name the directories of the shards");
   if (flags.text("output").empty()) return usage_error("name a directory for the page with -o");
-  std::optional<std::uint64_t> seed;
-  if (flags.is_given("seed") && !parse_number(flags.text("seed"), seed.emplace()))
-    return bad_value({"seed", flags.text("seed")}, "a number");
+  std::optional<std::uint64_t> seed = base::parse_number<std::uint64_t>(flags.text("seed"));
+  if (flags.is_given("seed") && !seed) return bad_value({"seed", flags.text("seed")}, "a number");
 
   FoundShards found = find_shards(flags.words());
   std::vector<ShardResults>& shards = found.readable;
@@ -75,7 +75,7 @@ base::Result<int> run_merge(const Flags& flags) {
   }
   const std::filesystem::path output = flags.text("output");
   if (const base::Status written = write_merged(merged, output); !written) return base::fail(written.error());
-  std::fputs(summary_text(merged, output).c_str(), stdout);
+  base::print("{}", summary_text(merged, output));
   return merged.has_passed() ? 0 : 1;
 }
 

@@ -7,6 +7,7 @@
 
 #include "apps/lib/runs/campaign/directory.h"
 #include "apps/lib/runs/campaign/summary.h"
+#include "core/base/format.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -54,7 +55,7 @@ void add_findings(const ShardResults& shard, std::map<std::string, MergedFinding
 std::string missing_text(std::uint64_t first, std::uint64_t last, std::uint64_t all) {
   const std::string of = " of " + std::to_string(all);
   if (first == last) return "shard " + std::to_string(first) + of + " is missing: it has left no results";
-  return "shards " + std::to_string(first) + " to " + std::to_string(last) + of + " are missing: they have left no results";
+  return base::format("shards {} to {}{} are missing: they have left no results", first, last, of);
 }
 
 // Returns false if the shard has no such file.
@@ -90,7 +91,7 @@ Merged merge(const std::vector<ShardResults>& shards, std::uint64_t seed, std::u
     const Results& results = shard->results;
     if (index > next_index) merged.gaps.push_back(missing_text(next_index, index - 1, expected));
     next_index = index + 1;
-    const std::string name = "shard " + std::to_string(index) + " of " + std::to_string(expected);
+    const std::string name = base::format("shard {} of {}", index, expected);
     if (!results.is_complete) merged.gaps.push_back(name + " did not finish: its results end after " + count_text(results.runs(), "run"));
     else if (results.runs() == 0) merged.gaps.push_back(name + " completed no run");
     else ++merged.complete_shards;

@@ -1,7 +1,5 @@
 // A campaign as one HTML page, without scripts. It links to the files of the findings beside it.
-#include <array>
 #include <cstdint>
-#include <ctime>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -11,6 +9,8 @@
 #include "apps/lib/runs/campaign/merged.h"
 #include "apps/lib/runs/campaign/summary.h"
 #include "apps/lib/runs/report_page.h"
+#include "apps/lib/runs/time_text.h"
+#include "core/base/format.h"
 #include "sim/probes.h"
 
 namespace runs::campaign::inline lockstep_internal {
@@ -29,14 +29,6 @@ std::string table_row(std::string_view tag, std::initializer_list<std::string> c
   return element("tr", html, css_class);
 }
 
-std::string date_text(std::uint64_t seconds) {
-  const auto time = static_cast<std::time_t>(seconds);
-  std::tm fields{};
-  std::array<char, 64> text{};
-  if (gmtime_r(&time, &fields) != nullptr) std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M UTC", &fields);
-  return text.data();
-}
-
 std::string headline(const Merged& merged) {
   if (merged.has_passed()) return "No findings";
   std::string text = merged.findings.empty() ? "No findings" : count_text(merged.findings.size(), "finding");
@@ -46,7 +38,10 @@ std::string headline(const Merged& merged) {
 std::string header_html(const Merged& merged) {
   const Results& totals = merged.totals;
   std::string about = "Campaign " + std::to_string(totals.seed);
-  if (!totals.program.empty()) about += " of " + totals.program + " (" + totals.build + "), started " + date_text(totals.started_at);
+  if (!totals.program.empty()) {
+    about +=
+        base::format(" of {} ({}), started {}", totals.program, totals.build, minute_text(static_cast<std::int64_t>(totals.started_at)));
+  }
   if (merged.executables > 1) about += ". Its shards ran " + std::to_string(merged.executables) + " different executables";
   double simulated_seconds = 0;
   for (const auto& [name, search] : totals.searches) simulated_seconds += search.simulated_seconds;

@@ -18,6 +18,7 @@
 #include "apps/lib/runs/campaign/summary.h"
 #include "apps/lib/runs/progress_line.h"
 #include "apps/lib/runs/run_pool.h"
+#include "core/base/format.h"
 
 namespace runs::campaign::inline lockstep_internal {
 
@@ -113,7 +114,7 @@ class Shard {
     progress_.show(results_.runs(), 0, line);
     if (progress_.is_shown() || now - logged_at_ < kLogInterval) return;
     logged_at_ = now;
-    std::fprintf(stderr, "%s, %s\n", count_text(results_.runs(), "run").c_str(), line.c_str());
+    base::println(stderr, "{}, {}", count_text(results_.runs(), "run"), line);
   }
 
   void write(const std::filesystem::path& file, const std::string& bytes) {
@@ -191,8 +192,8 @@ class Shard {
     save();
     unexamined_.push_back(cause.id);
     progress_.clear();
-    std::fprintf(stderr, "%s failed (%s, %s): %s\n  trace: %s\n", origin_text(finding).c_str(), finding.verdict.c_str(),
-                 finding.oracle.c_str(), finding.message.c_str(), trace.c_str());
+    base::println(stderr, "{} failed ({}, {}): {}\n  trace: {}", origin_text(finding), finding.verdict, finding.oracle, finding.message,
+                  trace.string());
   }
 
   void start_examination() {

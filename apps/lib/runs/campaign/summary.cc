@@ -1,11 +1,9 @@
 #include "apps/lib/runs/campaign/summary.h"
 
-#include <array>
-#include <cstdio>
-
 #include "apps/lib/runs/campaign/blind_spots.h"
 #include "apps/lib/runs/campaign/directory.h"
 #include "apps/lib/runs/shell_word.h"
+#include "core/base/format.h"
 #include "sim/probes.h"
 
 namespace runs::campaign::inline lockstep_internal {
@@ -25,11 +23,9 @@ std::string count_text(std::uint64_t count, std::string_view noun) {
 }
 
 std::string duration_text(double seconds) {
-  std::array<char, 32> text{};
-  if (seconds < 120) std::snprintf(text.data(), text.size(), "%.0f s", seconds);
-  else if (seconds < 7200) std::snprintf(text.data(), text.size(), "%.1f min", seconds / 60);
-  else std::snprintf(text.data(), text.size(), "%.2f h", seconds / 3600);
-  return text.data();
+  if (seconds < 120) return base::format("{:.0f} s", seconds);
+  if (seconds < 7200) return base::format("{:.1f} min", seconds / 60);
+  return base::format("{:.2f} h", seconds / 3600);
 }
 
 std::string origin_text(const Finding& finding) {
