@@ -86,6 +86,7 @@ class ExportTest(unittest.TestCase):
         done = self.run_tool(directory, self.file)
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertIn(text, done.stderr)
+        self.assertNotIn('empty its data directory', done.stderr)
         self.assertEqual(list(self.folder.glob('export*')), [])
 
     def check_against_responses(self, directory: Path, lines: list[Line]) -> tuple[list[Line], list[int]]:

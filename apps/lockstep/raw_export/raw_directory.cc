@@ -157,7 +157,9 @@ base::Result<RawDirectory> read_raw_directory(const std::string& path, RawParts 
   if (directory) return directory;
   const base::Error& error = directory.error();
   const std::string_view problem = error.code == base::Code::damaged ? "is damaged, so export another member" : "cannot be exported";
-  return base::fail(error.code, base::format("{} {}: {}", path, problem, error.detail));
+  // The WAL advises to empty the directory and add the member again, which would only destroy data here.
+  const std::string cause = error.detail.substr(0, error.detail.find(". The WAL of this member is damaged"));
+  return base::fail(error.code, base::format("{} {}: {}", path, problem, cause));
 }
 
 }  // namespace lockstep
