@@ -213,7 +213,7 @@ class ExportTest(unittest.TestCase):
         with (directory / 'LOCK').open('rb') as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             self.assert_refused(directory, 'is running; stop it first')
-        self.assert_refused(directory / 'missing', 'No such file or directory')
+        self.assert_refused(directory / 'missing', 'no such file or directory')
         self.assert_refused(directory / 'state-2', 'is not a directory')
         self.assert_refused(directory / 'wal', 'it has no WAL')
 
