@@ -1,8 +1,6 @@
 #include "sim/etcd/history/history_text.h"
 
-#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "core/base/text.h"
 #include "sim/etcd/history/json_line.h"
@@ -30,42 +28,33 @@ void append_list(std::string_view name, const Items& items, std::string& out) {
 
 // --- reading ----------------------------------------------------------------------------------------
 
-// These return what is wrong with the member, or an empty text.
-template <typename Value>
-std::string_view read_single(const JsonMember& member, Value& out) {
-  const Value* const value = member.is_array ? nullptr : std::get_if<Value>(&member.values.front());
-  if (value == nullptr) return std::is_integral_v<Value> ? "expected an integer" : "expected a string";
-  out = *value;
-  return {};
-}
-
-std::string_view read_list(const JsonMember& member, std::vector<std::string_view>& out) {
-  if (!member.is_array) return "expected an array";
-  for (const auto& value : member.values) {
-    if (!std::holds_alternative<std::string_view>(value)) return "expected an array of strings";
-    out.push_back(std::get<std::string_view>(value));
+// False once anything was wrong; the line knows what.
+bool read_list(JsonLine& line, ByteArena& arena, std::vector<std::string_view>& out) {
+  if (!line.begin_array()) return false;
+  for (bool has_one = false; line.next_element(has_one) && has_one;) {
+    if (!line.read_bytes(arena, out.emplace_back())) return false;
   }
-  return {};
+  return line.error().empty();
 }
 
-std::string_view read_small(const JsonMember& member, std::uint32_t& out) {
+bool read_small(JsonLine& line, std::uint32_t& out) {
   std::int64_t number = 0;
-  if (const std::string_view wrong = read_single(member, number); !wrong.empty()) return wrong;
-  if (!std::in_range<std::uint32_t>(number)) return "the number is out of range";
+  if (!line.read_number(number)) return false;
+  if (number < 0 || number > std::int64_t{UINT32_MAX}) return line.fail("the number is out of range");
   out = static_cast<std::uint32_t>(number);
-  return {};
+  return true;
 }
 
-std::string_view read_error(const JsonMember& member, HistoryOperation& out) {
-  const bool is_pair = member.values.size() == 2;
-  const auto* const code = is_pair ? std::get_if<std::int64_t>(&member.values.front()) : nullptr;
-  const auto* const message = is_pair ? std::get_if<std::string_view>(&member.values.back()) : nullptr;
-  if (code == nullptr || message == nullptr) return "an error must consist of a code and a message";
-  if (*code < 1 || *code > 16) return "invalid gRPC status code";
+bool read_error(JsonLine& line, ByteArena& arena, HistoryOperation& out) {
+  std::int64_t code = 0;
+  bool has_one = false;
+  if (!line.begin_array() || !line.next_element(has_one) || !line.read_number(code)) return false;
+  if (code < 1 || code > 16) return line.fail("invalid gRPC status code");
+  if (!line.next_element(has_one) || !line.read_bytes(arena, out.answer) || !line.next_element(has_one)) return false;
+  if (has_one) return line.fail("an error must consist of a code and a message");
   out.end = HistoryEnd::failed;
-  out.code = static_cast<rpc::StatusCode>(*code);
-  out.answer = *message;
-  return {};
+  out.code = static_cast<rpc::StatusCode>(code);
+  return true;
 }
 
 // Of a line's members, those that were there.
@@ -86,38 +75,47 @@ struct Line {
   Seen seen;
 };
 
-std::string_view read_call(const JsonMember& member, HistoryCall call, Line& out) {
-  if (std::exchange(out.seen.call, true)) return "an operation must have only one of put, range and txn";
+bool read_call(JsonLine& line, ByteArena& arena, HistoryCall call, Line& out) {
+  if (std::exchange(out.seen.call, true)) return line.fail("an operation must have only one of put, range and txn");
   out.operation.call = call;
-  return read_single(member, out.operation.request);
+  return line.read_bytes(arena, out.operation.request);
 }
 
-std::string_view read_member(const JsonMember& member, Line& out) {
-  const std::string_view name = member.name;
-  const auto once = [&](bool Seen::*flag, std::string_view wrong) { return std::exchange(out.seen.*flag, true) ? "duplicate field" : wrong; };
-  if (name == "client") return once(&Seen::client, read_small(member, out.operation.client));
-  if (name == "number") return once(&Seen::number, read_small(member, out.operation.number));
-  if (name == "endpoint") return read_small(member, out.operation.endpoint);
-  if (name == "start") return once(&Seen::start, read_single(member, out.operation.start_ns));
-  if (name == "end") return once(&Seen::end, read_single(member, out.operation.end_ns));
-  if (name == "put") return read_call(member, HistoryCall::put, out);
-  if (name == "range") return read_call(member, HistoryCall::range, out);
-  if (name == "txn") return read_call(member, HistoryCall::txn, out);
+bool read_member(JsonLine& line, ByteArena& arena, std::string_view name, Line& out) {
+  const auto once = [&](bool Seen::*flag) { return !std::exchange(out.seen.*flag, true) || line.fail("duplicate field"); };
+  if (name == "client") return once(&Seen::client) && read_small(line, out.operation.client);
+  if (name == "number") return once(&Seen::number) && read_small(line, out.operation.number);
+  if (name == "endpoint") return read_small(line, out.operation.endpoint);
+  if (name == "start") return once(&Seen::start) && line.read_number(out.operation.start_ns);
+  if (name == "end") return once(&Seen::end) && line.read_number(out.operation.end_ns);
+  if (name == "put") return read_call(line, arena, HistoryCall::put, out);
+  if (name == "range") return read_call(line, arena, HistoryCall::range, out);
+  if (name == "txn") return read_call(line, arena, HistoryCall::txn, out);
   if (name == "answer") {
     out.operation.end = HistoryEnd::answered;
-    return once(&Seen::outcome, read_single(member, out.operation.answer));
+    return once(&Seen::outcome) && line.read_bytes(arena, out.operation.answer);
   }
-  if (name == "error") return once(&Seen::outcome, read_error(member, out.operation));
-  if (name == "revision") return once(&Seen::revision, read_single(member, out.revision));
-  if (name == "puts") return read_list(member, out.log.puts);
-  if (name == "deletes") return read_list(member, out.log.deletes);
-  if (name == "keys") return read_single(member, out.log.key_count);
-  if (name == "lockstep_history") return once(&Seen::header, read_single(member, out.version));
-  if (name == "endpoints") return read_list(member, out.endpoints);
-  if (name == "base") return read_list(member, out.base);
-  if (name == "operations") return once(&Seen::operations, read_single(member, out.operation_count));
-  if (name == "revisions") return once(&Seen::revisions, read_single(member, out.revision_count));
-  return "unknown field";
+  if (name == "error") return once(&Seen::outcome) && read_error(line, arena, out.operation);
+  if (name == "revision") return once(&Seen::revision) && line.read_number(out.revision);
+  if (name == "puts") return read_list(line, arena, out.log.puts);
+  if (name == "deletes") return read_list(line, arena, out.log.deletes);
+  if (name == "keys") return line.read_number(out.log.key_count);
+  if (name == "lockstep_history") return once(&Seen::header) && line.read_number(out.version);
+  if (name == "endpoints") return read_list(line, arena, out.endpoints);
+  if (name == "base") return read_list(line, arena, out.base);
+  if (name == "operations") return once(&Seen::operations) && line.read_number(out.operation_count);
+  if (name == "revisions") return once(&Seen::revisions) && line.read_number(out.revision_count);
+  return line.fail("unknown field `" + std::string(name) + "`");
+}
+
+bool read_line(JsonLine& line, ByteArena& arena, Line& out) {
+  if (!line.begin_object()) return false;
+  for (;;) {
+    const std::optional<std::string_view> name = line.next_member();
+    if (!name) return false;
+    if (name->empty()) return line.at_end();
+    if (!read_member(line, arena, *name, out)) return false;
+  }
 }
 
 // What is wrong with an operation, or empty.
@@ -185,13 +183,9 @@ base::Status HistoryReader::refuse(const std::string& why) const {
 
 base::Status HistoryReader::add_line(std::string_view text) {
   ++line_;
-  const base::Result<std::vector<JsonMember>> members = read_json_line(text, history_.arena);
-  if (!members) return refuse(members.error().detail);
   Line line;
-  for (const JsonMember& member : *members) {
-    const std::string_view wrong = read_member(member, line);
-    if (!wrong.empty()) return refuse("field `" + member.name + "`: " + std::string(wrong));
-  }
+  JsonLine json(text);
+  if (!read_line(json, history_.arena, line)) return refuse(json.error());
   if (has_end_) return refuse("unexpected line after the end line");
   if ((line_ == 1) != line.seen.header) {
     return refuse(line_ == 1 ? "not a history file: the first line has no lockstep_history field" : "a second header");

@@ -1,91 +1,128 @@
 #include "sim/etcd/history/json_line.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <nlohmann/json.hpp>
-#include <utility>
+#include <charconv>
+#include <cstring>
 
 namespace sim::etcd::inline lockstep_internal {
 
 namespace {
 
-// The handler for nlohmann::json::sax_parse(). A callback that returns false has set the error.
-class JsonLineHandler {
- public:
-  explicit JsonLineHandler(ByteArena& arena) : arena_(arena) {}
+int hex_digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
+  return -1;
+}
 
-  bool start_object(std::size_t /*size*/) { return !std::exchange(is_in_object_, true) || refuse_value(); }
-  static bool end_object() { return true; }
-  bool key(std::string& name) {
-    members_.push_back({std::move(name)});
-    return true;
-  }
-  bool start_array(std::size_t /*size*/) { return (is_in_object_ && !std::exchange(members_.back().is_array, true)) || refuse_value(); }
-  static bool end_array() { return true; }
-
-  bool number_integer(std::int64_t number) { return add(number); }
-  bool number_unsigned(std::uint64_t number) {
-    return std::in_range<std::int64_t>(number) ? add(static_cast<std::int64_t>(number)) : refuse("the number is out of range");
-  }
-  // The parser has made UTF-8 of the escapes, in which the characters U+0080 to U+00FF have two bytes and begin with 0xC2 or 0xC3.
-  bool string(std::string& text) {
-    char* const bytes = arena_.begin(text.size());
-    std::size_t size = 0;
-    for (std::size_t at = 0; at < text.size(); ++at) {
-      const auto first = static_cast<unsigned char>(text[at]);
-      if (first > 0xC3) return refuse("expected an escape of the form \\u00XX");
-      bytes[size++] = static_cast<char>(first < 0x80 ? first : first << 6U | (text[++at] & 0x3F));
-    }
-    return add(arena_.finish(size));
-  }
-
-  bool null() { return refuse_value(); }
-  bool boolean(bool /*value*/) { return refuse_value(); }
-  bool number_float(double /*number*/, const std::string& /*text*/) { return refuse_value(); }
-  bool binary(nlohmann::json::binary_t& /*bytes*/) { return refuse_value(); }
-
-  bool parse_error(std::size_t column, const std::string& /*token*/, const nlohmann::json::exception& error) {
-    // The cause follows the parser's own prefix, and precedes the token, which may be long.
-    std::string_view cause = error.what();
-    cause = cause.substr(0, cause.find("; last read"));
-    if (const std::size_t dash = cause.find(" - "); dash != std::string_view::npos) cause.remove_prefix(dash + 3);
-    error_ = "not valid JSON: " + std::string(cause) + " (column " + std::to_string(column) + ")";
-    return false;
-  }
-
-  std::vector<JsonMember> take_members() { return std::move(members_); }
-  const std::string& error() const { return error_; }
-
- private:
-  bool add(std::variant<std::int64_t, std::string_view> value) {
-    if (!is_in_object_) return refuse_value();
-    members_.back().values.push_back(value);
-    return true;
-  }
-  bool refuse_value() { return refuse("expected an integer, a string or an array of those"); }
-  bool refuse(const std::string& why) {
-    error_ = is_in_object_ ? "field `" + members_.back().name + "`: " + why : "expected an object";
-    return false;
-  }
-
-  ByteArena& arena_;
-  bool is_in_object_ = false;  // if so, each value follows a key
-  std::vector<JsonMember> members_;
-  std::string error_;
-};
+// Stands for itself in a string. Most bytes of a history do, or come as \u00XX: both are read in one loop.
+bool is_plain(char c) { return c >= 0x20 && c < 0x7f && c != '"' && c != '\\'; }
 
 }  // namespace
 
-base::Result<std::vector<JsonMember>> read_json_line(std::string_view text, ByteArena& arena) {
-  // An unescaped character could mean one byte or its UTF-8. The parser would take a zero byte for the end of the text.
-  const auto unescaped = std::ranges::find_if(text, [](char c) { return c == '\0' || static_cast<unsigned char>(c) > '~'; });
-  if (unescaped != text.end()) {
-    const std::string column = std::to_string(unescaped - text.begin() + 1);
-    return base::fail(base::Code::invalid, "this byte must be escaped as \\u00XX (column " + column + ")");
+bool JsonLine::fail(std::string what) {
+  error_ = std::move(what) + " (column " + std::to_string(at_ + 1) + ")";
+  return false;
+}
+
+void JsonLine::skip_space() {
+  while (at_ < text_.size() && (text_[at_] == ' ' || text_[at_] == '\t' || text_[at_] == '\r')) ++at_;
+}
+
+bool JsonLine::take(char c, const char* what) {
+  skip_space();
+  if (at_ >= text_.size() || text_[at_] != c) return fail(std::string("expected ") + what);
+  ++at_;
+  is_first_ = true;
+  return true;
+}
+
+std::optional<std::string_view> JsonLine::next_member() {
+  skip_space();
+  if (at_ < text_.size() && text_[at_] == '}') {
+    ++at_;
+    is_first_ = false;
+    return std::string_view();
   }
-  JsonLineHandler handler(arena);
-  if (!nlohmann::json::sax_parse(text, &handler)) return base::fail(base::Code::invalid, handler.error());
-  return handler.take_members();
+  if (!is_first_ && !take(',', "a comma or the end of the object")) return std::nullopt;
+  if (!take('"', "a field name")) return std::nullopt;
+  const std::size_t end = text_.find('"', at_);
+  if (end == std::string_view::npos || end == at_) {
+    fail("unterminated field name");
+    return std::nullopt;
+  }
+  const std::string_view name = text_.substr(at_, end - at_);
+  at_ = end + 1;
+  if (!take(':', "a colon")) return std::nullopt;
+  is_first_ = false;
+  return name;
+}
+
+bool JsonLine::next_element(bool& has_one) {
+  skip_space();
+  has_one = at_ >= text_.size() || text_[at_] != ']';
+  if (!has_one) ++at_;
+  else if (!is_first_ && !take(',', "a comma or the end of the array")) return false;
+  is_first_ = false;
+  return true;
+}
+
+bool JsonLine::read_number(std::int64_t& out) {
+  skip_space();
+  const char* const begin = text_.data() + at_;
+  const char* const limit = text_.data() + text_.size();
+  const auto [end, error] = std::from_chars(begin, limit, out);
+  if (error != std::errc()) return fail("expected an integer");
+  if (end != limit && (*end == '.' || *end == 'e' || *end == 'E')) return fail("expected an integer");
+  at_ += static_cast<std::size_t>(end - begin);
+  return true;
+}
+
+bool JsonLine::read_bytes(ByteArena& arena, std::string_view& out) {
+  if (!take('"', "a string")) return false;
+  // Never longer than what is left: an escape only shrinks.
+  char* const room = arena.begin(text_.size() - at_);
+  std::size_t used = 0;
+  for (;;) {
+    const char* from = text_.data() + at_;
+    const char* const limit = text_.data() + text_.size();
+    char* to = room + used;
+    while (from != limit && is_plain(*from)) *to++ = *from++;
+    used = static_cast<std::size_t>(to - room);
+    at_ = static_cast<std::size_t>(from - text_.data());
+    if (from == limit) return fail("unterminated string");
+    ++at_;
+    if (*from == '"') break;
+    if (*from != '\\') return fail("this byte must be escaped as \\u00XX");
+    if (!read_escape(room[used++])) return false;
+  }
+  is_first_ = false;
+  out = arena.finish(used);
+  return true;
+}
+
+bool JsonLine::read_escape(char& out) {
+  if (at_ >= text_.size()) return fail("unterminated string");
+  const char c = text_[at_++];
+  if (c == 'u') {
+    if (text_.size() - at_ < 4 || text_[at_] != '0' || text_[at_ + 1] != '0') return fail("expected an escape of the form \\u00XX");
+    const int high = hex_digit(text_[at_ + 2]);
+    const int low = hex_digit(text_[at_ + 3]);
+    if (high < 0 || low < 0) return fail("expected an escape of the form \\u00XX");
+    out = static_cast<char>(high * 16 + low);
+    at_ += 4;
+    return true;
+  }
+  constexpr std::string_view kEscapes = "\"\\/bfnrt";
+  constexpr std::string_view kMeanings = "\"\\/\b\f\n\r\t";
+  const std::size_t which = kEscapes.find(c);
+  if (which == std::string_view::npos) return fail("invalid JSON escape");
+  out = kMeanings[which];
+  return true;
+}
+
+bool JsonLine::at_end() {
+  skip_space();
+  return at_ == text_.size() || fail("unexpected text after the object");
 }
 
 }  // namespace sim::etcd
