@@ -54,18 +54,5 @@ TEST_CASE("errors keep the positions that released flight recordings store") {
   CHECK(all_errors()[79] == ErrorId::unmarshal_failed);
 }
 
-TEST_CASE("errors of the node and of etcd are labels of one switch") {
-  const auto number_of = [](ErrorId error) {
-    switch (error) {
-      case ErrorId::no_leader: return 1;
-      case ErrorId::lease_not_found: return 2;
-      default: return 0;
-    }
-  };
-  CHECK_EQ(number_of(node::ErrorId::no_leader), 1);
-  CHECK_EQ(number_of(ErrorId::lease_not_found), 2);
-  CHECK_EQ(number_of(ErrorId::lease_exist), 0);
-}
-
 }  // namespace
 }  // namespace etcd

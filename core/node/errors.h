@@ -6,7 +6,6 @@
 
 #include <array>
 #include <cstddef>
-#include <cstdint>
 #include <string_view>
 
 #include "core/rpc/status.h"
@@ -22,14 +21,6 @@ struct WireError {
 
   // The position in kNumberedErrors, or kErrorCount for an application's own error.
   constexpr std::size_t number() const;
-
-  // Lets errors be the labels of a `switch`, like enumerators. The value is the FNV-1a hash of the text.
-  enum class Label : std::uint64_t {};
-  constexpr operator Label() const {
-    std::uint64_t hash = 0xcbf29ce484222325;
-    for (const char letter : text) hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001b3;
-    return Label{hash};
-  }
 };
 
 // Holds any error, including an application's, and names those of the node and of etcd.
