@@ -6,6 +6,11 @@
 #include <utility>
 #include <variant>
 
+// Each header that a program includes reaches this one.
+#if __cplusplus < 202302L || (defined(_GLIBCXX_RELEASE) && _GLIBCXX_RELEASE < 16) || (defined(__clang__) && __clang_major__ < 22)
+#error "Lockstep needs -std=c++23 and GCC 16, or Clang 22 with the libstdc++ of GCC 16; docs/operating/install.md says how to get them."
+#endif
+
 namespace lockstep {
 
 // gRPC's status codes.

@@ -41,6 +41,12 @@ class PublicHeadersTest(unittest.TestCase):
         self.assertIn('GOOGLE_PROTOBUF_VERSION', ours)
         self.assertEqual([name for name in ours ^ theirs if not name.startswith('LOCKSTEP_')], [])
 
+    def test_an_older_standard_gets_one_error(self) -> None:
+        command = [*sys.argv[1:], '-std=c++20', f'-I{ROOT}', '-fsyntax-only', '-xc++', '-']
+        done = subprocess.run(command, input='#include <lockstep/result.h>\n', capture_output=True, text=True, check=False)
+        [error] = re.findall(r': error: .*', done.stderr)
+        self.assertIn('Lockstep needs -std=c++23 and GCC 16', error)
+
     def test_every_declaration_is_in_the_namespace(self) -> None:
         for path in HEADERS:
             code, count = re.sub(r'^#.*', '', bare_code(path.read_text(encoding='utf-8')), flags=re.MULTILINE), 1

@@ -88,7 +88,7 @@ TEST_CASE("a program enables only the mutant that LOCKSTEP_MUTANT names") {
   REQUIRE(::mkdtemp(directory.data()) != nullptr);
   std::ofstream(directory + "/mutant.h") << mutant_header();
   std::ofstream(directory + "/program.cc") << plant(kSource, planted);
-  const std::string compile = "c++ -std=c++20 -Wall -Wextra -Werror -o " + directory + "/program " + directory + "/program.cc";
+  const std::string compile = "c++ -std=c++23 -Wall -Wextra -Werror -o " + directory + "/program " + directory + "/program.cc";
   REQUIRE(std::system(compile.c_str()) == 0);
   const auto run = [&directory](int mutant) {
     return std::system(("LOCKSTEP_MUTANT=" + std::to_string(mutant) + " " + directory + "/program").c_str()) >> 8;

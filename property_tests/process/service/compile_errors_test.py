@@ -41,7 +41,7 @@ CASES = [
 
 
 def compile_source(source: str, *flags: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([*COMPILER, '-std=c++20', '-fsyntax-only', *flags, '-I', ROOT, '-x', 'c++', '-'], input=source, text=True,
+    return subprocess.run([*COMPILER, '-std=c++23', '-fsyntax-only', *flags, '-I', ROOT, '-x', 'c++', '-'], input=source, text=True,
                           capture_output=True, check=False)
 
 
