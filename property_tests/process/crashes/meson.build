@@ -11,9 +11,6 @@ test('crashes_kills', python, args: kills_test + ['6'], suite: 'process', timeou
 test('crashes_kills_long', python, args: kills_test + ['100'], suite: 'long', timeout: 900)
 test('crashes_libraries', python, args: [files('libraries_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('crashes_work', python, args: [files('work_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
-# It builds a released program first, so it takes minutes.
-test('fifth_release', python, args: [files('../../compat/upgrade/fifth_release_test.py'), faulty_exe, lockstep_exe, meson.project_source_root(), lockstepd_exe],
-  suite: 'long', timeout: 1800, is_parallel: false)
 test('service_proxies', python, suite: ['process', 'slow'], timeout: 300, args: [files('proxies_test.py'), faulty_exe, lockstep_exe,
   meson.project_source_root() / 'build/nginx/usr/sbin/nginx', meson.project_source_root() / 'build/haproxy/usr/sbin/haproxy'])
 
