@@ -1,17 +1,17 @@
 // lockstep: the command table of the tool. After a change, `ninja -C build cli-reference` regenerates docs/reference/cli.md.
 #include <algorithm>
-#include <cstdio>
 #include <string>
 #include <vector>
 
+#include "apps/lib/runs/arguments.h"
 #include "apps/lib/settings/release.h"
 #include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/snapshot/commands.h"
-#include "apps/lib/runs/arguments.h"
 #include "apps/runs/program.h"
+#include "core/base/format.h"
 #include "sim/etcd/disaster/disaster_scenario.h"
 #include "sim/etcd/disaster/lineage_scenario.h"
 #include "sim/etcd/discovery/newcomers.h"
@@ -83,8 +83,8 @@ runs::CommandTable command_table(const runs::Program& program) {
 int main(int argc, char** argv) {
   const runs::Program program = this_program();
   if (argc > 1 && std::string(argv[1]) == "--version") {
-    std::printf("%s\n", program.build.c_str());
-    return 0;
+    base::println("{}", program.build);
+    return runs::finish_output(0);
   }
   return runs::dispatch(command_table(program), {argv + std::min(argc, 1), argv + argc});
 }

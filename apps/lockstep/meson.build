@@ -42,8 +42,8 @@ lockstep_exe = executable('lockstep', 'main.cc', implicit_include_directories: f
   override_options: light_optimization, install: true)
 
 # A custom_target with this command and the paths of patches and sources writes a source file that has those planted bugs.
-plant_exe = executable('plant', 'mutation/plant_main.cc', 'mutation/mutations.cc', 'mutation/patch_switches.cc', 'mutation/planted_bugs.cc',
-  implicit_include_directories: false, dependencies: [base_dep, without_lines], override_options: 'optimization=0')
+plant_exe = executable('plant', 'mutation/plant_main.cc', 'mutation/mutations.cc', 'mutation/patch_switches.cc',
+  implicit_include_directories: false, dependencies: [io_real_dep, without_lines], override_options: 'optimization=0')
 plant = [find_program('env'), plant_exe, meson.project_source_root(), '@OUTPUT@', '@DEPFILE@']  # with `env`, a cross build can be configured
 
 test('tool', executable('tool_test',

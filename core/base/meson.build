@@ -1,9 +1,9 @@
 wide_xxh3_objects = []
 if host_machine.cpu_family() == 'x86_64'
   foreach name, instructions : {'Avx2': '-mavx2', 'Avx512': '-mavx512f'}
-    # These are optimised in every build. GCC 12 reports false positives in its own AVX-512 header.
+    # These are optimised in every build.
     wide_xxh3_objects += static_library('lockstep_xxh3_' + name.to_lower(), 'wide_xxh3.cc', dependencies: xxhash_dep,
-      cpp_args: [instructions, '-DLOCKSTEP_WIDE_XXH3=kXxh3' + name, '-O2', '-fno-sanitize=all', '-Wno-uninitialized'],
+      cpp_args: [instructions, '-DLOCKSTEP_WIDE_XXH3=kXxh3' + name, '-O2', '-fno-sanitize=all'],
       kwargs: library_settings + {'override_options': ['unity=off']}).extract_objects('wide_xxh3.cc')
   endforeach
 endif

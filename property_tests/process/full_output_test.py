@@ -24,7 +24,7 @@ class FullOutput(unittest.TestCase):
         self.assertEqual(done.stderr.count(f'{Path(command[0]).name}: cannot write the standard output'), 1, done.stderr)
 
     def test_tool(self) -> None:
-        for arguments in ('--help', 'snapshot save --help', 'check --generate 10', 'sim --seed 1 --all-traces'):
+        for arguments in ('--help', '--version', 'snapshot save --help', 'check --generate 10', 'sim --seed 1 --all-traces'):
             with self.subTest(arguments):
                 self.assert_reports_full_output(LOCKSTEP, *arguments.split())
         [trace] = self.folder.glob('*.trace.json')

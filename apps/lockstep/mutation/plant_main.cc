@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <sstream>
 #include <string>
@@ -15,8 +14,8 @@
 
 #include "apps/lockstep/mutation/mutations.h"
 #include "apps/lockstep/mutation/patch_switches.h"
-#include "apps/lockstep/mutation/planted_bugs.h"
 #include "core/base/format.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 namespace {
@@ -82,14 +81,18 @@ base::Result<std::string> planted_source(const fs::path& root, const Inputs& inp
   std::map<std::string, SwitchedFile> patched;
   for (std::size_t number = 0; number < inputs.patches.size(); ++number) {
     const std::string& patch = inputs.patches[number];
-    const std::map<std::string, std::vector<Hunk>> files = hunks_of(read_file(root / patch));
-    if (files.empty()) return base::fail(base::Code::invalid, patch + " is missing, or has no diff");
+    const base::Result<std::string> diff = io::real::read_file(root / patch);
+    if (!diff) return base::fail(diff.error());
+    const std::map<std::string, std::vector<Hunk>> files = hunks_of(*diff);
+    if (files.empty()) return base::fail(base::Code::invalid, patch + " has no diff");
     for (const auto& [path, hunks] : files) {
       const std::string place = std::string(patch).append(", ").append(path);
       if (std::count(inputs.sources.begin(), inputs.sources.end(), path) == 0) {
         return base::fail(base::Code::invalid, place + ": this program does not compile that file; add it in meson.build");
       }
-      const base::Status added = patched.try_emplace(path, read_file(root / path)).first->second.add(static_cast<unsigned>(number), hunks);
+      const base::Result<std::string> original = io::real::read_file(root / path);
+      if (!original) return base::fail(original.error());
+      const base::Status added = patched.try_emplace(path, *original).first->second.add(static_cast<unsigned>(number), hunks);
       if (!added) return base::fail(base::Code::invalid, place + ": " + added.error().detail + "; adapt the patch");
     }
   }
@@ -97,9 +100,10 @@ base::Result<std::string> planted_source(const fs::path& root, const Inputs& inp
   std::string joined = switches_of(inputs.patches);
   for (const std::string& path : inputs.sources) {
     const auto file = patched.find(path);
-    const std::string text = file != patched.end() ? file->second.text().substr(kMutantInclude.size()) : read_file(root / path);
-    if (text.empty()) return base::fail(base::Code::invalid, path + " is missing");
-    joined.append("#line 1 \"").append(path).append("\"\n").append(joinable(text, inputs.sources));
+    const base::Result<std::string> text =
+        file != patched.end() ? file->second.text().substr(kMutantInclude.size()) : io::real::read_file(root / path);
+    if (!text) return base::fail(text.error());
+    joined.append("#line 1 \"").append(path).append("\"\n").append(joinable(*text, inputs.sources));
   }
   return joined;
 }
@@ -131,9 +135,9 @@ int main(int argc, char** argv) {
     return 1;
   }
   // An unchanged file keeps its time, so it is not compiled again.
-  const bool has_source = lockstep::read_file(argv[2]) == *source || (std::ofstream(argv[2]) << *source << std::flush).good();
-  const bool has_rule = (std::ofstream(argv[3]) << lockstep::dependency_rule(argv[1], argv[2], inputs) << std::flush).good();
-  if (has_source && has_rule) return 0;
-  base::println(stderr, "plant: cannot write {} or {}", argv[2], argv[3]);
+  base::Status written = io::real::read_file(argv[2]) == *source ? base::Status() : io::real::write_file(argv[2], *source);
+  if (written) written = io::real::write_file(argv[3], lockstep::dependency_rule(argv[1], argv[2], inputs));
+  if (written) return 0;
+  base::println(stderr, "plant: {}", written.error().detail);
   return 1;
 }

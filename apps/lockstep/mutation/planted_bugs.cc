@@ -1,12 +1,11 @@
 #include "apps/lockstep/mutation/planted_bugs.h"
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
 #include "core/base/hash.h"
+#include "io/real/whole_file.h"
 
 namespace lockstep {
 
@@ -25,13 +24,6 @@ std::string field(std::string_view text, const std::string& name) {
 }
 
 }  // namespace
-
-std::string read_file(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::stringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
 
 Bug bug_of(const fs::path& patch, std::string_view text) {
   Bug bug;
@@ -59,7 +51,7 @@ std::vector<Bug> find_bugs(const fs::path& source, const std::vector<std::string
     if (entry.path().extension() != ".patch") continue;
     const std::string name = entry.path().stem().string();
     if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), name) == wanted.end()) continue;
-    bugs.push_back(bug_of(fs::absolute(entry.path()), read_file(entry.path())));
+    bugs.push_back(bug_of(fs::absolute(entry.path()), io::real::read_file(entry.path()).value_or("")));
   }
   std::sort(bugs.begin(), bugs.end(), [](const Bug& a, const Bug& b) { return a.name < b.name; });
   return bugs;

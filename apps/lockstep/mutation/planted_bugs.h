@@ -26,8 +26,6 @@ struct Bug {
   std::string variable;                      // NAME=VALUE, for a simulator that has several services; empty: none
 };
 
-// Empty when there is no such file.
-std::string read_file(const std::filesystem::path& path);
 Bug bug_of(const std::filesystem::path& patch, std::string_view text);
 // By name; all of them when none is wanted.
 std::vector<Bug> find_bugs(const std::filesystem::path& source, const std::vector<std::string>& wanted);

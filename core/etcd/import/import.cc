@@ -126,7 +126,7 @@ base::Status Import::begin_comparing() {
 
   rpc::Server& peers = peers_.emplace(world_, peer::server_options(config_.tuning.peer));
   peers.add_unary(kPeerImportPath, *this);
-  peers.add_unary(peer::kBootstrapPath, unavailable_);  // a member without data would take UNIMPLEMENTED for a confirmation
+  peers.add_unary(peer::kBootstrapPath, unavailable_);  // this member cannot respond before its import has ended
   peers.add_http("/raft/", *this);
   for (const io::Address& address : config_.listen_peer) {
     if (const base::Result<io::Address> bound = peers.listen(address); !bound) return base::fail(bound.error());

@@ -57,7 +57,7 @@ void BuildMonitor::confirm_errors(const std::vector<lockstep::CrashReport>& repo
 // `running` has the builds of the members that have responded, and `is_complete` says whether all have.
 std::optional<std::string> BuildMonitor::command_for(const CrashedHandler& handler, const std::set<std::uint64_t>& running,
                                                      bool is_complete) const {
-  const std::string enable = encode_crash_command({CommandKind::enable, {}, handler.name});
+  std::string enable = encode_crash_command({CommandKind::enable, {}, handler.name});
   const bool has_thrown = handler.builds.contains(kUnnamedBuilds);
   if (has_thrown && machine_.is_dropped(handler.name) && !machine_.schema().find_method(handler.name)) return enable;
 

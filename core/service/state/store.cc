@@ -79,6 +79,7 @@ void Store::use_schema(std::optional<StoredSchema> stored) {
     if (!stored_->is_dropped(name) && !table.is_migration()) tables_.find_or_add(name);
   }
   std::vector<std::string> names;
+  names.reserve(tables_.table_count());
   for (TableId table = 0; table < tables_.table_count(); ++table) names.push_back(tables_.name(table));
   row_check_ = RowCheck(*stored_, names, schema_.definition().version > stored_->version);
 }

@@ -150,7 +150,7 @@ class ReplayTest(unittest.TestCase):
     def test_wrong_paths(self) -> None:
         os.makedirs(self.data)
         for path, words in ((self.data, 'no member has started there'), (self.folder, "not a member's data directory"),
-                            (LOCKSTEP, 'neither a trace'), (self.data + '/x', 'No such file')):
+                            (LOCKSTEP, 'neither a trace'), (self.data + '/x', 'no such file')):
             done = lockstep('replay', path)
             self.assertEqual((done.returncode, done.stdout), (2, ''), path)
             self.assertIn(words, done.stderr)

@@ -1,7 +1,9 @@
 #include "sim/etcd/history/json_line.h"
 
-#include <charconv>
 #include <cstring>
+#include <optional>
+
+#include "core/base/number.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -68,12 +70,11 @@ bool JsonLine::next_element(bool& has_one) {
 
 bool JsonLine::read_number(std::int64_t& out) {
   skip_space();
-  const char* const begin = text_.data() + at_;
-  const char* const limit = text_.data() + text_.size();
-  const auto [end, error] = std::from_chars(begin, limit, out);
-  if (error != std::errc()) return fail("expected an integer");
-  if (end != limit && (*end == '.' || *end == 'e' || *end == 'E')) return fail("expected an integer");
-  at_ += static_cast<std::size_t>(end - begin);
+  std::string_view rest = text_.substr(at_);
+  const std::optional<std::int64_t> number = base::take_number<std::int64_t>(rest);
+  if (!number || rest.starts_with('.') || rest.starts_with('e') || rest.starts_with('E')) return fail("expected an integer");
+  out = *number;
+  at_ = text_.size() - rest.size();
   return true;
 }
 
