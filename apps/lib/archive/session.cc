@@ -45,7 +45,7 @@ base::Result<std::optional<std::uint64_t>> number_flag(const runs::Flags& flags,
   if (!flags.is_given(name) && flags.text(name).empty()) return std::optional<std::uint64_t>();
   const std::string text = flags.text(name);
   const std::optional<std::uint64_t> number = base::parse_number<std::uint64_t>(text);
-  if (!number || *number > std::uint64_t{1} << 62U) return runs::bad_value({std::string(name), text}, "a positive number");
+  if (!number || *number == 0 || *number > std::uint64_t{1} << 62U) return runs::bad_value({std::string(name), text}, "a positive number");
   return number;
 }
 

@@ -148,6 +148,7 @@ class ServiceTest(unittest.TestCase):
         self.assertEqual([(one['caller'], one['method'], one['request']) for one in requests_of(FAULTY, self.archive)],
                          [('ann', 'Put', '(11 bytes)')])
         self.assertIn('called by ann', command(FAULTY, 'simulator', 'archive', 'bisect', self.archive, code=3))
+        self.assertIn('a positive number', command(FAULTY, 'simulator', 'archive', 'bisect', self.archive, '--step', '0', code=2))
 
     @slow
     def test_rehearse_and_bisect_name_the_request(self) -> None:
