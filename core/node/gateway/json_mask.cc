@@ -1,15 +1,14 @@
 #include "core/node/gateway/json_mask.h"
 
+#include <ranges>
 #include <utility>
-
-#include "core/base/text.h"
 
 namespace node::inline lockstep_internal {
 
 std::optional<std::vector<std::string>> parse_json_mask(std::string_view text) {
   if (text.find_first_of("()\"") != std::string_view::npos) return std::nullopt;
   std::vector<std::string> paths;
-  for (const std::string_view written : base::split(text, ',')) {
+  for (const auto written : std::views::split(text, ',')) {
     std::string path;
     for (const char c : written) {
       const bool is_capital = c >= 'A' && c <= 'Z';
