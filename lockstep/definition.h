@@ -133,9 +133,6 @@ struct Drop {
   std::vector<std::string> unrelated_tasks = {};
 };
 
-// Below feature level 17, a timer or a task that reads an index that is being filled runs again this much later.
-inline constexpr Duration kTimerRetryDelay = std::chrono::milliseconds(100);
-
 struct IndexDefinition {
   TableId table = 0;
   TableId entries = 0;  // the prefix and the key of each row of `table`
@@ -236,7 +233,7 @@ struct Definition {
   std::size_t condition_count = 0;
   Rows* rows = nullptr;                            // while a handler runs
   FieldOrder field_order = FieldOrder::by_number;  // applies to rows, and to the responses to writes
-  bool fills_whole_indexes = true;                 // see service::Rules
+  bool fills_whole_indexes = true;                 // see service::EarlierRules
 };
 
 Definition& definition_of(Service& service);

@@ -106,12 +106,10 @@ enum class Exemption : std::uint8_t {
   archive_without_sound_member,
   import_refused,
   import_retried,
-  promotion_without_level,
   alarm_without_member,
 
   // Services
   no_new_id_with_membership,
-  work_dropped_by_old_rules,
   restored_archive_refused,
   hash_of_damaged_store,
   no_crash_in_index_start,

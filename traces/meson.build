@@ -26,7 +26,6 @@ regression_traces = {
   'repair/seed-3083801485400-pending-record-misread': {},
   'repair/seed-55500020-damage-found-by-the-replay': {},
   'service/seed-102200067-hash-between-the-notice-and-the-fence': {'simulator': features_sim_exe},
-  'service/seed-9177314289715-damaged-request-founds-at-level-1': {'simulator': people_sim_exe},
   'single/seed-2-volume-truncated-after-a-commit': {},
   'single/seed-25-newest-range-called-compacted': {},
   'single/seed-2580-stale-page-under-a-reader': {},

@@ -146,7 +146,8 @@ This page lists the commands of `lockstep`. `lockstep COMMAND --help` and `man l
 
 Flags and arguments come in any order. A value follows a space or `=`. Sizes accept a unit: `K`, `M` and `G` are powers of 1000,
 and `KiB`, `MiB` and `GiB` are powers of 1024. `replay` and `report` detect whether their argument is a trace, a flight recording or a
-data directory. A simulator that you build with `runs::Program` has the commands under [Simulate](#simulate).
+data directory. A simulator that you build with `runs::Program` has the commands under [Simulate](#simulate). A command that cannot
+write its standard output exits with 2.
 {groups}
 ## lockstepd
 

@@ -3,51 +3,13 @@
 #include <algorithm>
 #include <array>
 
-#include "core/node/level_list.h"
-
 namespace etcd::inline lockstep_internal {
-
-namespace {
-
-// nullopt: this version knows no such kind.
-std::optional<node::Level> find_level(CommandKind kind) {
-  switch (kind) {
-    case CommandKind::put:
-    case CommandKind::delete_range:
-    case CommandKind::publish_member:
-    case CommandKind::txn:
-    case CommandKind::compact:
-    case CommandKind::set_cluster_version:
-    case CommandKind::lease_grant:
-    case CommandKind::lease_revoke:
-    case CommandKind::lease_checkpoint: return node::Level::first;
-    case CommandKind::raise_level:
-    case CommandKind::alarm: return node::Level::alarms;
-    case CommandKind::auth_enable:
-    case CommandKind::auth_disable:
-    case CommandKind::user_add:
-    case CommandKind::user_delete:
-    case CommandKind::user_change_password:
-    case CommandKind::user_grant_role:
-    case CommandKind::user_revoke_role:
-    case CommandKind::role_add:
-    case CommandKind::role_delete:
-    case CommandKind::role_grant_permission:
-    case CommandKind::role_revoke_permission:
-    case CommandKind::login: return node::Level::users;
-    case CommandKind::downgrade: return node::Level::downgrades;
-    case CommandKind::standby_step:
-    case CommandKind::standby_control: return node::Level::standby;
-  }
-  return std::nullopt;
-}
-
-}  // namespace
 
 std::optional<CommandView> decode_command(std::string_view bytes) {
   if (bytes.empty()) return std::nullopt;
   const auto kind = static_cast<CommandKind>(bytes.front());
-  return find_level(kind) ? std::optional(CommandView{kind, bytes.substr(1)}) : std::nullopt;
+  const bool is_known = kind >= CommandKind::put && kind <= kLastCommandKind;
+  return is_known ? std::optional(CommandView{kind, bytes.substr(1)}) : std::nullopt;
 }
 
 std::string_view name_of(CommandKind kind) {
@@ -88,7 +50,5 @@ bool changes_data(CommandKind kind) {
                                   CommandKind::standby_step,   CommandKind::standby_control};
   return std::find(kOthers.begin(), kOthers.end(), kind) == kOthers.end();
 }
-
-node::Level level_of(CommandKind kind) { return find_level(kind).value_or(node::Level::first); }
 
 }  // namespace etcd

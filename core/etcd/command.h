@@ -44,12 +44,11 @@ enum class CommandKind : std::uint8_t {
   standby_step = 25,     // lockstep.standby.Step, from a leader
   standby_control = 26,  // lockstep.standby.ControlRequest
 };
+inline constexpr CommandKind kLastCommandKind = CommandKind::standby_control;
 
 // Metrics count reads like commands.
 enum class TimedRead : std::uint8_t { range = 0, txn = 255 };  // no kind of command has these numbers
 
-// What the cluster must have agreed on before such a command may be proposed.
-node::Level level_of(CommandKind kind);
 // Whether it changes keys, leases or users, which a standby takes only from its source.
 bool changes_data(CommandKind kind);
 

@@ -98,8 +98,9 @@ struct Config {
   bool finalizes_manually = false;                          // --upgrade-finalization (cluster/upgrade_service.h)
   std::string build;  // identifies the executable; a divergence between different builds is not repaired
 
-  // No flag says so: a lower one makes this member take part as an earlier version would, for tests of upgrades.
+  // These have no flags. Tests of upgrades lower them, so that a member takes part as the previous release would.
   Level understood_level = newest_level();
+  Level lowest_served_level = floor_level();  // invariant: lowest_served_level <= understood_level
 
   // Behaviour reference §9: how long a request may wait for its answer.
   base::Duration request_timeout() const { return std::chrono::seconds(5) + 2 * election_timeout; }

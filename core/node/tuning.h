@@ -53,7 +53,6 @@ struct Tuning {
   std::uint64_t repairs_per_day = 2;                              // a disk that needs more is bad
   std::int64_t quota_bytes_default = kQuotaBytesDefault;
   bool limits_key_memory = false;                         // it suits only a store that frees a key's memory when the key is erased
-  bool ignores_silent_founders = false;                   // see cluster/founding.h
   std::uint64_t large_answer_bytes = 4U << 20U;           // a larger response to a write is sent in parts
   std::uint64_t large_answer_part_bytes = 1U << 20U;      // the size of those parts
   std::uint64_t held_call_bytes = 64U << 20U;             // the limit for calls whose login is not applied yet

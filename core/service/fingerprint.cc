@@ -39,7 +39,7 @@ void add_fields_hash(Command& command, const google::protobuf::Message& prototyp
   const std::string canonical = with_canonical_any(prototype, payload);
   if (canonical == payload) return;
   command.fields_hash = static_cast<std::uint32_t>(payload_hash(command.name, canonical) >> 32U);
-  // A retry may reach a member that lacks the type or the feature level. Only the fingerprints are equal then.
+  // A retry may reach a member that lacks the type. Only the fingerprints are equal then.
   *command.fingerprint |= kResizedBit;
 }
 

@@ -18,7 +18,7 @@ service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', c
   input: ui_shared_files + files('ui/page.html', 'ui/page.css', 'ui/metrics.js', 'ui/health.js', 'ui/methods.js', 'ui/tables.js', 'ui/main.js'))
 service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_dep, absl_hash_map_dep]
 service_lib = static_library('lockstep_service',
-  'canonical_any.cc', 'command.cc', 'fingerprint.cc', 'rules.cc', 'schema.cc', 'validation.cc',
+  'canonical_any.cc', 'command.cc', 'fingerprint.cc', 'schema.cc', 'validation.cc',
   'backup/backup.cc', 'backup/backup_file.cc',
   'crash/applied_note.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc', 'crash/running_note.cc',
   'evolution/client_changes.cc', 'evolution/comparison.cc', 'evolution/declared_schema.cc', 'evolution/merge.cc',
@@ -38,7 +38,7 @@ service_lib = static_library('lockstep_service',
   'state/idempotency_keys.cc', 'state/index_comparison.cc', 'state/invariants.cc', 'state/machine.cc', 'state/migrations.cc', 'state/read_set.cc',
   'state/row_cache.cc', 'state/row_format.cc',
   'state/scheduler.cc', 'state/sessions.cc', 'state/state.cc', 'state/store.cc', 'state/tables.cc', 'state/transaction.cc', 'state/version_keeper.cc',
-  'state/earlier/earlier_work.cc', 'state/earlier/failed_list.cc',
+  'state/earlier/earlier_rules.cc', 'state/earlier/earlier_work.cc', 'state/earlier/failed_list.cc',
   'ui/rows_endpoint.cc', 'ui/ui.cc',
   service_ui_assets, kwargs: library_settings + {'override_options': library_options + small_units}, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)

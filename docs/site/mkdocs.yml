@@ -60,6 +60,7 @@ nav:
       - docs/operating/maintenance.md
       - docs/operating/archive.md
       - docs/operating/upgrading.md
+      - CHANGELOG.md
       - docs/operating/monitoring.md
       - docs/operating/troubleshooting.md
       - docs/operating/repair.md

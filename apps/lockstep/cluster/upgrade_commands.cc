@@ -14,6 +14,7 @@
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/text.h"
+#include "core/node/level.h"
 
 namespace lockstep {
 
@@ -63,11 +64,20 @@ const UpgradeStatus* newest_status(const std::vector<MemberUpgrade>& all) {
   return newest;
 }
 
+// A cluster below the floor (core/node/level.h) serves nothing, so it cannot remove a lost member. A majority may therefore raise it.
+bool can_rise_to_floor(const std::vector<MemberUpgrade>& all) {
+  const auto is_voter = [](const MemberUpgrade& one) { return !one.listed.is_learner; };
+  const auto has_voted = [&](const MemberUpgrade& one) { return is_voter(one) && one.has_responded(); };
+  const bool has_majority = 2 * std::ranges::count_if(all, has_voted) > std::ranges::count_if(all, is_voter);
+  return has_majority && newest_status(all)->level() < node::to_number(node::floor_level());
+}
+
 // Why the members cannot be finalized now, or an empty string.
 std::string obstacle_to_finalizing(const std::vector<MemberUpgrade>& all) {
   const UpgradeStatus* const newest = newest_status(all);
   for (const MemberUpgrade& member : all) {
     const std::string name = name_of(member.listed);
+    if (!member.status && can_rise_to_floor(all)) continue;
     if (!member.status && member.listed.client_urls.empty()) return name + " has not started, or has no client port";
     if (!member.status) return name + " does not respond, or is not in --endpoints";
     if (member.status->supported_level() != newest->supported_level() || member.status->schema_hash() != newest->schema_hash())
@@ -106,6 +116,7 @@ std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
   const std::string rollback = newest->is_under_way() ? "It has begun, so members refuse a build that lacks its tables or methods"
                                                       : "Until then you can roll back to " + rollback_text(*newest);
   std::string text = "The upgrade will raise " + base::joined(rises, " and ") + ". " + rollback + ".\n";
+  if (newest->level() < node::to_number(node::floor_level())) text += "The members serve no clients until the level has risen.\n";
   if (!obstacle.empty()) text += "It cannot be finalized yet: " + obstacle + ".\n";
   if (newest->awaits_work()) text += "The version waits for unfinished work; see `lockstep crashes list`.\n";
   return text +
@@ -158,8 +169,13 @@ base::Result<std::string> finalize_upgrade(AdminClient& client) {
   const auto has_risen = [](const MemberUpgrade& one) {
     return one.status && one.status->level() >= one.status->supported_level() && (!one.status->lacks_schema() || one.status->awaits_work());
   };
+  const bool lacks_member = !std::ranges::all_of(*before, &MemberUpgrade::has_responded);
   do {
     const base::Result<std::vector<MemberUpgrade>> all = visit_upgrades(client, &request);
+    if (all && lacks_member && newest_status(*all)->level() >= node::to_number(node::floor_level())) {
+      return "Finalized: only " + rollback_text(*newest_status(*all)) +
+             " can run in this cluster. Start or remove the members that do not respond, and check `lockstep upgrade status`.";
+    }
     if (!all || !std::ranges::all_of(*all, has_risen)) continue;
     const UpgradeStatus& status = *newest_status(*all);
     const std::string done = "Finalized: only " + rollback_text(status) + " can run in this cluster.";
@@ -167,7 +183,8 @@ base::Result<std::string> finalize_upgrade(AdminClient& client) {
     return done + " Version " + std::to_string(status.supported_version()) +
            " follows the work that `lockstep crashes list` shows. If a member restarts before that, check `lockstep upgrade status`.";
   } while (client.pause_before_retry());
-  return base::fail(base::Code::outcome_unknown, "the cluster has not risen yet, but may still; see `lockstep upgrade status`");
+  const std::string advice = lacks_member ? "add each running member to --endpoints" : "see `lockstep upgrade status`";
+  return base::fail(base::Code::outcome_unknown, "the cluster has not risen yet, but may still; " + advice);
 }
 
 base::Result<int> run_upgrade_finalize(const runs::Flags& flags) {
@@ -198,7 +215,8 @@ runs::Command upgrade_finalize_command() {
           .summary = "make an upgrade irreversible, and turn on its features",
           .description =
               "Lets members with --upgrade-finalization=manual raise the feature level and the service's version. Earlier builds cannot "
-              "run in the cluster afterwards. It is refused unless all members are in --endpoints, respond, and run the same build.",
+              "run in the cluster afterwards. It is refused unless all members are in --endpoints, respond, and run the same build. "
+              "A cluster of release 0.5.0 or earlier needs only its running members, if they are a majority.",
           .flags = admin_flags(),
           .example = "upgrade finalize --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
           .exit_codes = kChangeExitCodes,

@@ -26,6 +26,7 @@ class AuthService {
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::AuthenticateRequest& request) override;
+    bool is_for_old_clusters() const override { return true; }
     AuthContext& auth_;
     std::uint64_t count_ = 0;
     node::Pool<Login> logins_;

@@ -22,7 +22,7 @@ namespace etcd::inline lockstep_internal {
 namespace {
 
 // The highest level whose rules are all etcd's. The members raise it after they have applied etcd's entries.
-constexpr node::Level kImportLevel = node::Level::downgrades;
+constexpr node::Level kImportLevel = node::Level::release_0_2;
 
 std::uint64_t import_bytes(const node::RowTotals& totals, const ServerConfig& config) {
   return node::bytes_needed(totals, node::store_options(config.tuning), node::log_options(config.tuning));

@@ -13,7 +13,6 @@
 #include "core/base/hash.h"
 #include "core/etcd/import/commands.h"
 #include "core/etcd/state/leases.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "storage/mvcc/record.h"
 
@@ -92,7 +91,7 @@ bool may_change_keys(CommandKind kind) {
   return kind == CommandKind::put || kind == CommandKind::delete_range || kind == CommandKind::txn || kind == CommandKind::lease_revoke;
 }
 
-bool changes_auth(CommandKind kind) { return level_of(kind) == node::Level::users; }
+bool changes_auth(CommandKind kind) { return kind >= CommandKind::auth_enable && kind <= CommandKind::login; }
 
 // Only an alarm or a missing permission can make such a request fail.
 bool is_plain_put(const EtcdRequest& request) {

@@ -57,8 +57,14 @@ Lessor::~Lessor() {
 
 void Lessor::on_empty_applied(base::EntryId id) {
   if (machine_.standby().is_active()) return demote();  // its leases expire at the source
+  // No client can renew a lease in an old cluster (node::Context), so the TTLs begin when its level has risen.
+  if (machine_.members().level() < config_.lowest_served_level && machine_.members().is_founded()) return;
   const replica::Status status = replica_.status();
   if (!is_stopped_ && status.role == raft::Role::leader && status.term == id.term) promote(id.term);
+}
+
+void Lessor::on_level_set(base::EntryId id) {
+  if (!is_primary()) on_empty_applied(id);
 }
 
 void Lessor::on_leader(base::MemberId /*leader*/) {

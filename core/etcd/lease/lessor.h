@@ -134,6 +134,7 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
   void on_empty_applied(base::EntryId id) override;
   void on_leases_replaced() override;
   void on_standby_changed(base::EntryId id) override { on_empty_applied(id); }
+  void on_level_set(base::EntryId id) override;
   void on_lease_granted(LeaseId id, const Lease& lease) override;
   void on_lease_checkpointed(LeaseId id, const Lease& lease) override;
   void on_lease_revoked(LeaseId id) override;

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "core/etcd/testing/test_cluster.h"
-#include "core/node/level_list.h"
 
 namespace etcd {
 namespace {
@@ -79,25 +78,6 @@ TEST_CASE("a downgrade is validated, enabled, seen by every member, and cancelle
   cluster.sim.run_for(10s);
   for (std::size_t member = 0; member < 3; ++member) CHECK_EQ(versions_at(cluster, member), "3.7.0, ");
   CHECK_EQ(downgrade(cluster, 0, DowngradeRequest::VALIDATE, "3.6"), "3.7");
-}
-
-TEST_CASE("a downgrade needs the feature level on all members, and an earlier version cannot start after one") {
-  TestCluster cluster(1);
-  cluster[0].config.understood_level = node::Level::users;
-  cluster.start();
-  cluster.sim.run_for(10s);
-  CHECK_EQ(downgrade(cluster, 0, DowngradeRequest::ENABLE, "3.6"), "etcdserver: not capable");
-  for (const node::Level level : {node::kNewestLevel, node::Level::users}) {
-    cluster[0].crash(io::sim::CrashKind::power_loss);
-    cluster[0].config.understood_level = level;
-    cluster[0].restart();
-    REQUIRE(cluster.sim.run_until([&] { return cluster[0].ready || cluster[0].failure; }, 30s));
-    if (level != node::kNewestLevel) break;
-    cluster.sim.run_for(10s);
-    CHECK_EQ(downgrade(cluster, 0, DowngradeRequest::ENABLE, "3.6"), "3.7");
-  }
-  REQUIRE(cluster[0].failure.has_value());
-  CHECK(cluster[0].failure->detail.find("use the version that wrote it") != std::string::npos);
 }
 
 }  // namespace

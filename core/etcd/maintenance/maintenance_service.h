@@ -52,6 +52,7 @@ class MaintenanceService {
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::HashKVRequest& request) override;
     node::For who_may_call(const etcdserverpb::HashKVRequest& /*request*/) const override { return node::For::admins; }
+    bool is_for_old_clusters() const override { return true; }
     node::SliceQueue& slices_;
     node::Pool<HashOperation> operations_;
   };

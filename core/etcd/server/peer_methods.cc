@@ -4,16 +4,15 @@
 
 #include "core/etcd/errors.h"
 #include "core/etcd/peer_paths.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/version.h"
 #include "core/peer/sealed.h"
 
 namespace etcd::inline lockstep_internal {
 
-void PeerMethods::add_to(node::PeerService& peers, node::Level understood) {
+void PeerMethods::add_to(node::PeerService& peers) {
   peers.add_constant(kPeerVersionPath, node::kEtcdVersion);
-  if (understood >= node::Level::downgrades) peers.add(kPeerHashPath, std::bind_front(&PeerMethods::hash_keys, this));
+  peers.add(kPeerHashPath, std::bind_front(&PeerMethods::hash_keys, this));
   peers.add(kPeerRenewPath, std::bind_front(&PeerMethods::serve_lease_request, this, LeaseCall::Kind::renew, kPeerRenewPath));
   peers.add(kPeerTimeToLivePath,
             std::bind_front(&PeerMethods::serve_lease_request, this, LeaseCall::Kind::time_to_live, kPeerTimeToLivePath));

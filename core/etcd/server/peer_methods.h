@@ -20,7 +20,7 @@ namespace etcd::inline lockstep_internal {
 
 class PeerMethods {
  public:
-  void add_to(node::PeerService& peers, node::Level understood);
+  void add_to(node::PeerService& peers);
   // The member has opened its files.
   void begin(LeaseContext& leases);
 

@@ -37,7 +37,7 @@ class Etcd final : public node::Application {
   }
 
   void add_to(node::PeerService& peers) override {
-    peer_methods_.add_to(peers, config_.understood_level);
+    peer_methods_.add_to(peers);
     peers.server().add_unary(kPeerImportPath, import_record_);
   }
 

@@ -6,7 +6,6 @@
 #include "core/base/assert.h"
 #include "core/etcd/standby/own_rows.h"
 #include "core/etcd/standby/status.h"
-#include "core/node/level_list.h"
 
 namespace etcd::inline lockstep_internal {
 namespace {
@@ -105,7 +104,7 @@ void Follower::open_port() {
 void Follower::lead() {
   const base::Instant now = context_.world.clock.now();
   context_.standby_lag = {std::max<std::int64_t>(memory_.source_revision - state().revision(), 0), now - memory_.current_at};
-  if (context_.machine.members().level() < node::Level::standby) return;
+  if (context_.is_below_floor()) return;
   if (link_.is_free(now) && (state().report().stopped().empty() || phase_ == standby::FORCING || may_have_fence())) follow();
   if (link_.part) link_.part->wake();
   // A snapshot that is being loaded is newer than the standby's data, so a forced promotion waits for it.

@@ -31,6 +31,7 @@ struct Entry {
   const Header& header;  // the header of the response, except for its revision
   std::string* answer;
   EntryRun& run;
+  const node::Level understood;
 
   bool is_answered() const { return answer != nullptr; }
   base::Result<bool> refuse(ErrorId why) const {
@@ -46,7 +47,7 @@ using Application = base::Result<bool> (*)(OpenStore& store, const Entry& entry)
 Access access_of(const OpenStore& store, const Entry& entry) { return {store.users(), store.leases(), entry.author}; }
 
 ResponseLimit response_limit_of(const OpenStore& store, const Entry& entry) {
-  return {entry.run.limits().write_response_bytes, store.members().level() >= node::Level::response_limit};
+  return {entry.run.limits().write_response_bytes, store.members().level() >= node::Level::release_0_3};
 }
 
 // Applies a command of the KV or Lease service, whose message is the client's request.
@@ -138,7 +139,8 @@ base::Result<bool> apply_for_node(OpenStore& store, const Entry& entry) {
   header.set_member_id(entry.header.member.value());
   header.set_revision(to_signed(store.store().current()));
   header.set_raft_term(entry.header.term.value());
-  return node::apply_node_command(store, static_cast<std::uint8_t>(entry.command.kind), entry.command.message, header, entry.answer);
+  return node::apply_node_command(store, static_cast<std::uint8_t>(entry.command.kind), entry.command.message, entry.understood, header,
+                                  entry.answer);
 }
 
 // Applies a command of the Auth service. The author's permission is checked first.
@@ -244,7 +246,7 @@ bool is_message(std::string_view bytes, const Test& test) {
 
 bool is_applicable(std::string_view command, node::Level understood, const Limits& limits) {
   const std::optional<CommandView> view = decode_command(command);
-  if (!view || level_of(view->kind) > understood) return false;
+  if (!view) return false;
   const std::string_view bytes = view->message;
   switch (view->kind) {
     case CommandKind::put: return is_message<etcdserverpb::PutRequest>(bytes);
@@ -284,10 +286,11 @@ bool is_applicable(std::string_view command, node::Level understood, const Limit
 base::Status apply_command(OpenStore& store, const replica::Command& command, node::Level understood, const Header& header,
                            std::string* answer, EntryRun& run) {
   const std::optional<CommandView> view = decode_command(command.bytes);
-  Application application = view && level_of(view->kind) <= understood ? application_of(view->kind) : nullptr;
+  Application application = view ? application_of(view->kind) : nullptr;
   if (application != nullptr && store.standby().is_active() && changes_data(view->kind)) application = refuse_on_standby;
-  base::Result<bool> applied =
-      application != nullptr ? application(store, {*view, command.id, author_of(command.requester), header, answer, run}) : false;
+  base::Result<bool> applied = application != nullptr
+                                   ? application(store, {*view, command.id, author_of(command.requester), header, answer, run, understood})
+                                   : false;
   if (!applied) return base::fail(applied.error());
   if (*applied) return {};
   // A newer version wrote this entry. Every member of this version stops at it.

@@ -14,7 +14,7 @@
 namespace etcd::inline lockstep_internal {
 
 // Applies one entry to `store`; apply_kv.h describes `answer` and `header`. An error stops the member. It is a disk error, or `invalid` for
-// an unknown command, which includes those above the level `understood`. A command that may change any number of keys has only started when
+// an unknown command, or one that raises the level above `understood`. A command that may change any number of keys has only started when
 // this returns, and `run` is then open.
 base::Status apply_command(OpenStore& store, const replica::Command& command, node::Level understood, const Header& header,
                            std::string* answer, EntryRun& run);

@@ -44,7 +44,9 @@ TEST_CASE("a command that would stop a member is not applicable") {
   CHECK_FALSE(is_applicable(kLatin1Publication, node::kNewestLevel, {}));
   CHECK_FALSE(is_applicable("", node::kNewestLevel, {}));
   CHECK(is_applicable(encode_command(CommandKind::put, testing::put_of("a", "b")), node::Level::first, {}));
-  CHECK_FALSE(is_applicable("\x0c", node::Level::first, {}));  // auth_enable
+  lockstep::FeatureLevel raise;
+  raise.set_level(node::to_number(node::kNewestLevel));
+  CHECK_FALSE(is_applicable(encode_command(CommandKind::raise_level, raise), node::Level::first, {}));
   testing::MachineFixture test;
   for (char kind = 0; kind < 30; ++kind) {
     for (const std::string_view message : {"", "\xff", "\x08\x01", "\x0a\x01\xfc", "\x12\x01\xfc", "\x0a\x01x", "\x78\x63"}) {

@@ -12,7 +12,7 @@ namespace etcd::inline lockstep_internal {
 
 struct ResponseLimit {
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
-  // If this is true, a request above the limit is refused and has no effect. It is false for entries below Level::response_limit, where the
+  // If this is true, a request above the limit is refused and has no effect. It is false for entries below feature level 10, where the
   // request takes effect and only its response is dropped.
   bool is_enforced = false;
 };

@@ -34,9 +34,9 @@ class LimitedMachine {
 
 // Applies the command on a proposer, and on followers with and without slices. It changes the store unless it is refused.
 void check_limited_write(const std::string& command, bool is_above_limit, bool has_large_response) {
-  for (const node::Level level : {node::Level::downgrades, node::Level::response_limit}) {
+  for (const node::Level level : {node::Level::release_0_2, node::Level::release_0_3}) {
     CAPTURE(node::to_number(level));
-    const bool is_refused = is_above_limit && level == node::Level::response_limit;
+    const bool is_refused = is_above_limit && level == node::Level::release_0_3;
     LimitedMachine proposer(level, 1);
     const base::Hash128 before = proposer.test.machine().state_hash();
     std::string response;

@@ -107,6 +107,8 @@ base::Result<replica::Effect> StateMachine::apply(const replica::Command& comman
   if (changes && !run_.refusal()) changes->log_command(*decode_command(command.bytes));
   if (was_standby || standby().is_active()) notify_standby_listener();
   if (was_standby != standby().is_active() && lease_listener_ != nullptr) lease_listener_->on_standby_changed(command.id);
+  const bool sets_level = CommandKind(command.bytes.front()) == CommandKind::raise_level;
+  if (sets_level && lease_listener_ != nullptr) lease_listener_->on_level_set(command.id);
   return run_.is_open() ? go_on(response) : finish_run();
 }
 

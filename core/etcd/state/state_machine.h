@@ -46,6 +46,7 @@ class AppliedLeaseListener : public LeaseListener {
   virtual void on_empty_applied(base::EntryId id) = 0;      // the entry with which a leader begins its term
   virtual void on_leases_replaced() = 0;                    // by a snapshot's
   virtual void on_standby_changed(base::EntryId /*id*/) {}  // this entry made the cluster a standby, or promoted it
+  virtual void on_level_set(base::EntryId /*id*/) {}        // this entry has set the feature level
 
  protected:
   ~AppliedLeaseListener() = default;
@@ -53,7 +54,7 @@ class AppliedLeaseListener : public LeaseListener {
 
 class StateMachine final : public node::Machine, private mvcc::ChangeListener {
  public:
-  // `understood`: commands of a higher level end the member, as they end one of an earlier version. For tests of upgrades.
+  // An entry that raises the feature level above `understood` ends the member.
   // `slice_steps_max`: of an entry, in one turn (io/slice.h).
   StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace = {},
                node::Level understood = node::newest_level(), std::uint64_t slice_steps_max = io::Slice::kNoLimit,
@@ -93,7 +94,6 @@ class StateMachine final : public node::Machine, private mvcc::ChangeListener {
   std::optional<mvcc::Revision> cleared() { return open_store().compactor().cleared(); }
 
   // node::Machine
-  node::Level level_of_command(std::uint8_t kind) const override { return level_of(CommandKind{kind}); }
   std::string_view name_of_command(std::uint8_t kind) const override;
   std::uint64_t key_count() const override { return open_store().store().key_count(); }
   std::uint64_t key_memory_bytes() const override { return open_store().store().key_memory_bytes(); }

@@ -44,6 +44,7 @@ class ClusterService {
     void serve(rpc::UnaryCall& call, etcdserverpb::MemberListRequest& request) override;
     // Who wants the newest list is looked at when this member has applied what he must see.
     For who_may_call(const etcdserverpb::MemberListRequest& request) const override { return request.linearizable() ? For::any_client : For::users; }
+    bool is_for_old_clusters() const override { return true; }
     Pool<MemberListOperation> operations_;
   };
 

@@ -2,6 +2,10 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
+
+#include "core/node/cluster/level_monitor.h"
+#include "core/node/forwarding/paths.h"
 
 namespace node::inline lockstep_internal {
 
@@ -10,19 +14,23 @@ namespace {
 // The n-th round waits n times as long.
 constexpr base::Duration kFoundingRoundTimeout = std::chrono::seconds(1);
 constexpr std::uint32_t kFoundingRoundsMax = 3;
-// The leader waits this long for a founder that has connected, and then does not respond. This is a time and not a number of
-// rounds, because a round fails at once while a founder restarts.
+// The leader waits this long for a member that has connected, and then does not respond. This is a time and not a number of
+// rounds, because a round fails at once while a member restarts.
 constexpr base::Duration kFounderWaitMax = std::chrono::seconds(6);
-// An earlier release responds with UNIMPLEMENTED, but so does any member if the request's path was damaged on the way.
-constexpr std::uint32_t kUnimplementedRoundsMin = 3;
 
 }  // namespace
 
-bool is_founded(const Members& members) {
-  return std::any_of(members.all().begin(), members.all().end(), [](const auto& one) { return one.second.has_member_attributes(); });
+AgreedLevel feature_level(const Context& context) {
+  return {.path = kPeerLevelPath,
+          .supported = to_number(context.config.understood_level),
+          .current = [&context] { return to_number(context.machine.members().level()); },
+          .raise_command = [](std::uint32_t level, std::uint32_t /*target*/) { return raise_level_command(level); },
+          .log_raised = [&context] { log_raised_level(context); },
+          .floor = to_number(context.config.lowest_served_level)};
 }
 
 void Founding::on_leader() {
+  round_count_ = 0;  // each leader gives the silent members the whole wait
   if (!is_over_) context_.world.clock.arm(*this, context_.world.clock.now());
 }
 
@@ -44,39 +52,56 @@ void Founding::finish() {
   listener_.on_founded();
 }
 
+void Founding::watch_old_cluster(const replica::Status& status) {
+  const base::Instant now = context_.world.clock.now();
+  // A member that lags or joins passes through the old levels too.
+  if (status.leader != base::MemberId::none && status.applied_term != status.term) old_since_.reset();
+  else if (!old_since_) old_since_ = now;
+  if (old_since_ && now >= *old_since_ + 3 * context_.config.election_timeout && !std::exchange(is_reported_, true))
+    listener_.on_held_below_floor();
+}
+
 void Founding::on_timer() {
   cancel();
-  if (is_founded(context_.machine.members())) return finish();
+  const bool is_new = !context_.machine.members().is_founded();
+  if (!is_new && level_.current() >= level_.floor) return finish();
   const replica::Status status = context_.replica.status();
-  if (status.leader == base::MemberId::none) return;
+  if (is_new && status.leader == base::MemberId::none) return;
+  if (!is_new) watch_old_cluster(status);
   // Until a leader has applied an entry of its own term, its state may lack a publication that is committed.
   if (status.role != raft::Role::leader || status.applied_term != status.term) return poll_later();
-  if (status.term == target_term_) return advance();
+  if (!is_new && context_.awaits_finalization()) return poll_later();
+  if (is_new && status.term == target_term_) return advance();
   round_.follow(peers_of(context_.replica.configuration(), context_.replica.identity().member));
   if (round_count_ == 0) first_round_at_ = context_.world.clock.now();
   round_count_ = std::min(round_count_ + 1, kFoundingRoundsMax);
-  round_.ask(level_.path, kFoundingRequest, round_count_ * kFoundingRoundTimeout);
+  round_.ask(level_.path, is_new ? kFoundingRequest : "", round_count_ * kFoundingRoundTimeout);
 }
 
 void Founding::on_round_over(std::vector<PeerResponse> responses) {
-  const bool has_unimplemented = std::ranges::any_of(responses, &PeerResponse::is_unimplemented);
-  if (has_unimplemented && ++unimplemented_count_ < kUnimplementedRoundsMin) return poll_later();
-
-  std::uint32_t lowest = level_.supported;
+  const base::Instant now = context_.world.clock.now();
   const raft::Configuration& configuration = context_.replica.configuration();
   const auto is_voter = [&configuration](const PeerResponse& response) { return configuration.is_voter(response.member); };
-  const auto has_voted = [&](const PeerResponse& response) { return is_voter(response) && (response.answer || response.is_unimplemented); };
+  const auto has_voted = [&](const PeerResponse& response) { return is_voter(response) && response.answer; };
   const bool has_majority = 2 * (std::ranges::count_if(responses, has_voted) + 1) > std::ranges::count_if(responses, is_voter) + 1;
+  std::uint32_t lowest = level_.supported;
+  bool awaits_member = false;
   for (const PeerResponse& response : responses) {
-    if (!response.answer && !response.is_unimplemented) {
-      if (!member_.has_seen(response.member)) continue;
-      if (context_.world.clock.now() < first_round_at_ + kFounderWaitMax) return poll_later();
-      if (context_.tuning.ignores_silent_founders && !has_majority) return poll_later();
-      if (context_.tuning.ignores_silent_founders) continue;
-    }
-    lowest = std::min(lowest, understood_level(response.answer));
+    if (response.answer) lowest = std::min(lowest, understood_level(response.answer));
+    else awaits_member = awaits_member || member_.has_seen(response.member);
   }
-  target_ = lowest;
+  if (lowest < level_.floor) {
+    // That member may be silent in the next round because it restarts, and then gets the whole wait.
+    round_count_ = 0;
+    // Members of an earlier release may still serve clients, and their timers and leases need a leader of that release.
+    const auto holds = [&](const PeerResponse& one) { return has_voted(one) && understood_level(one.answer) < level_.floor; };
+    const auto holder = std::ranges::find_if(responses, holds);
+    if (holder != responses.end() && context_.machine.members().is_founded()) context_.replica.transfer_leadership(holder->member);
+    return context_.world.clock.arm(*this, now + 2 * context_.config.election_timeout);
+  }
+  if (awaits_member && (!has_majority || now < first_round_at_ + kFounderWaitMax)) return poll_later();
+
+  target_ = context_.machine.members().is_founded() ? level_.floor : lowest;
   target_term_ = context_.replica.status().term;
   round_count_ = 0;
   advance();

@@ -8,7 +8,6 @@
 #include "core/base/assert.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
-#include "core/node/level_list.h"
 
 namespace node::inline lockstep_internal {
 
@@ -45,15 +44,6 @@ std::vector<std::string> context_urls(const raft::Member& member) {
   const base::Result<membershippb::Member> context = context_of(member);
   if (!context) return {};
   return {context->raft_attributes().peer_urls().begin(), context->raft_attributes().peer_urls().end()};
-}
-
-// What all members have to understand before it: earlier ones could not dial a URL of https.
-Level level_of(const MemberChange& change) {
-  const bool is_secure = std::any_of(change.peer_urls.begin(), change.peer_urls.end(), [](const std::string& url) {
-    const base::Result<io::Address> address = peer_address(url);
-    return address && address->security != io::Security::none;
-  });
-  return is_secure ? Level::secure_members : Level::first;
 }
 
 bool is_url_taken(const MemberChange& change, const raft::Configuration& configuration) {
@@ -157,7 +147,6 @@ std::optional<ErrorId> objection(const MemberChange& change, const GroupFacts& f
   const raft::Configuration& configuration = facts.configuration;
   ASSERT(!configuration.is_joint());
   const raft::Member* const member = configuration.find(change.id);
-  if (level_of(change) > facts.level) return ErrorId::not_capable;
   switch (change.kind) {
     case ChangeKind::add: {
       if (const auto why = risk(change, facts)) return why;

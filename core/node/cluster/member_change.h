@@ -52,7 +52,6 @@ struct GroupFacts {
   std::map<base::MemberId, MemberFacts> members;
   bool is_strict = true;          // --strict-reconfig-check
   std::uint64_t learners_max = 1;  // --max-learners
-  Level level = kFirstLevel;      // of the cluster
 };
 
 // What of it could cost the cluster its quorum, asked of strict members alone. Every member can tell, also while nobody leads.

@@ -7,7 +7,6 @@
 
 #include "core/node/cluster/cluster_service.h"
 #include "core/node/group.h"
-#include "core/node/level_list.h"
 
 namespace node {
 
@@ -134,17 +133,6 @@ TEST_CASE("only MemberAdd wants URLs that can be read, and reached") {
   CHECK_EQ(text_of(validate(with(Kind::update, {std::string(4097, 'a')}))), kBad);
   CHECK_EQ(text_of(validate(with(Kind::update, std::vector<std::string>(257)))), kBad);
   CHECK_EQ(text_of(validate(with(Kind::remove, {}))), "-");
-}
-
-TEST_CASE("a URL of https waits until every member can dial it") {
-  GroupFacts facts = group("v1 v2 v3");
-  const MemberChange update{Kind::update, base::MemberId(2), {"http://a:1", "https://a:1"}, false};
-  for (const MemberChange& change : {add("https://a:1"), update}) {
-    facts.level = Level::alarms;
-    CHECK_EQ(text_of(objection(change, facts)), "etcdserver: not capable");
-    facts.level = Level::secure_members;
-    CHECK_EQ(text_of(objection(change, facts)), "-");
-  }
 }
 
 TEST_CASE("MemberAdd tidies its URLs and sorts them, and MemberUpdate takes them as they are") {

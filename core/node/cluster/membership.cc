@@ -122,7 +122,6 @@ GroupFacts Membership::facts(const raft::Configuration& configuration) const {
   facts.self = replica_.identity().member;
   facts.is_strict = config_.strict_reconfig_check;
   facts.learners_max = config_.max_learners;
-  facts.level = machine_.members().level();
   const base::Instant now = world_.clock.now();
   for (const raft::Member& one : facts.configuration.members) {
     MemberFacts& member = facts.members[one.id];

@@ -1,8 +1,9 @@
 // core/node/cluster/upgrade_service.h: the gRPC service lockstep.Upgrades, with which an operator finalizes an upgrade.
 //
 // A member with Config::finalizes_manually claims to support no more than the cluster has, until an operator has finalized its process. Any
-// leader waits for every member, so one such member keeps the cluster where it is, even under a leader of an earlier release. Nothing about
-// this is stored: after a restart the member waits again, unless the cluster has risen by then.
+// leader waits for every member, so one such member keeps the cluster where it is. Below the floor, the leader waits only for the
+// members that respond (founding.h). Nothing about this is stored: after a restart the member waits again, unless the cluster has risen
+// by then.
 #pragma once
 
 #include "core/api/upgrade.pb.h"
@@ -25,6 +26,7 @@ class UpgradeService {
    private:
     void serve(rpc::UnaryCall& call, Request& request) override { respond(this->context_, call, request); }
     bool is_for_learners(const Request& /*request*/) const override { return true; }
+    bool is_for_old_clusters() const override { return true; }
     For who_may_call(const Request& /*request*/) const override { return For::admins; }
   };
 

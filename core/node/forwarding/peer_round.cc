@@ -51,8 +51,7 @@ void PeerRound::on_end_of_turn() {
   std::vector<PeerResponse> answers;
   answers.reserve(asked_.size());
   for (Asked& one : asked_) {
-    const bool is_unimplemented = one.question != nullptr && one.question->last_status().code == rpc::StatusCode::unimplemented;
-    answers.push_back({one.member, std::exchange(one.answer, std::nullopt), is_unimplemented});
+    answers.push_back({one.member, std::exchange(one.answer, std::nullopt)});
   }
   listener_.on_round_over(std::move(answers));
 }

@@ -17,8 +17,7 @@ namespace node::inline lockstep_internal {
 
 struct PeerResponse {
   base::MemberId member;
-  std::optional<std::string> answer;  // nullopt: timed out, failed, or unimplemented
-  bool is_unimplemented = false;      // the member does not know the method
+  std::optional<std::string> answer;  // nullopt: the request has failed or timed out
 };
 
 class PeerRoundListener {

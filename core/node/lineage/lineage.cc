@@ -8,7 +8,6 @@
 #include "core/base/text.h"
 #include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
-#include "core/node/level_list.h"
 
 namespace node::inline lockstep_internal {
 
@@ -42,8 +41,6 @@ std::uint64_t draw_descendant(io::Random& random, std::uint64_t ancestor) {
 
 // --- what this member knows ---------------------------------------------------------------------------
 
-bool Lineage::is_on() const { return config_.understood_level >= Level::lineage; }
-
 const Members* Lineage::members() const { return member_ != nullptr && machine_.is_open() ? &machine_.members() : nullptr; }
 
 base::MemberId Lineage::self() const { return member_ != nullptr ? member_->replica().identity().member : base::MemberId::none; }
@@ -74,7 +71,7 @@ LineageClaim Lineage::own_claim(base::MemberId other) const {
 // A crash during the first start can cost a member its origin. Then only a log from the first entry on proves that the cluster began empty.
 bool Lineage::is_restored() const {
   const std::uint64_t origin = own_claim(base::MemberId::none).origin;
-  if (origin != 0 || !is_on()) return origin > kEmptyOrigin;
+  if (origin != 0) return origin > kEmptyOrigin;
   return member_->replica().log().last_dropped().index != base::LogIndex();
 }
 
@@ -82,7 +79,6 @@ bool Lineage::is_restored() const {
 
 base::Status Lineage::load(const LineageRecord& record) {
   ASSERT(!writer_);
-  if (!is_on()) return {};
   if (record.is_superseded && !config_.force_new_cluster) return base::fail(superseded_by("another member"));
   writer_.emplace(world_, record, [this] { advance(); });
   return {};
@@ -91,7 +87,6 @@ base::Status Lineage::load(const LineageRecord& record) {
 void Lineage::start(peer::Member& member, Leadership& leadership) {
   ASSERT(member_ == nullptr);
   member_ = &member;
-  if (!is_on()) return;
   is_running_ = true;
   writer_->jobs().report_to(member.replica().disk_watch());
   reconciler_.emplace(world_.clock, config_, member.replica(), leadership, [this](const Reconciler::Result& result) {
@@ -123,7 +118,6 @@ LineageRecord Lineage::first_record() const {
 }
 
 void Lineage::prepare_publication() {
-  if (!is_on()) return listener_.on_publication_allowed();
   is_publication_due_ = true;
   // The members of a new cluster wait for their leader's publication, and that waits for its record.
   writer_->jobs().set_awaited(true);
@@ -149,7 +143,7 @@ void Lineage::on_timer() {
 }
 
 bool Lineage::is_drawing_due() const {
-  if (members() == nullptr || members()->level() < Level::lineage) return false;
+  if (members() == nullptr || members()->level() < config_.lowest_served_level) return false;
   const std::uint64_t committed = members()->lineage().id();
   return committed == 0 || (forced_id_ != 0 && committed != forced_id_);
 }
@@ -169,7 +163,7 @@ void Lineage::advance() {
     world_.observer.log(io::Level::info, "adopted the cluster's lineage", {{"lineage", base::hex(record.id)}});
   }
   if (record.stage == LineageStage::is_new && (is_publication_due_ || !is_new())) record.stage = LineageStage::published;
-  // A founder that is down can keep the feature level too low for a lineage. Until there is one, only the records have the origin.
+  // Until there is a lineage, only the records have the origin.
   if (record.stage == LineageStage::published && record.id != 0) record.origin = 0;
   writer_->write(record);
 
@@ -198,7 +192,7 @@ void Lineage::draw_if_leader() {
 
 // --- peers --------------------------------------------------------------------------------------------
 
-std::string Lineage::claim(base::MemberId callee) const { return is_on() ? encode_claim(own_claim(callee)) : std::string(); }
+std::string Lineage::claim(base::MemberId callee) const { return encode_claim(own_claim(callee)); }
 
 std::optional<std::string> Lineage::mismatch(const LineageClaim& caller) const {
   return lineage_mismatch(own_claim(caller.member), caller);
@@ -208,7 +202,7 @@ std::optional<std::string> Lineage::refusal(const peer::Hello& hello, const rpc:
   const bool is_for_this_member = hello.to == self();
   if (is_for_this_member) note_caller(hello, call);
   const std::optional<std::string_view> text = call.metadata(peer::kLineageName);
-  if (!is_on() || !text) return std::nullopt;  // released versions send no claim
+  if (!text) return std::nullopt;
   std::optional<LineageClaim> caller = decode_claim(*text);
   if (!caller) return kCorruptClaim;
   caller->knows_other = caller->knows_other && is_for_this_member;
@@ -217,7 +211,7 @@ std::optional<std::string> Lineage::refusal(const peer::Hello& hello, const rpc:
 
 std::optional<std::string> Lineage::refusal(std::string_view path, const rpc::CallContext& call) const {
   const std::optional<std::string_view> text = call.metadata(peer::kLineageName);
-  if (!is_on() || !text || path == kPeerLineagePath) return std::nullopt;
+  if (!text || path == kPeerLineagePath) return std::nullopt;
   const std::optional<LineageClaim> caller = decode_claim(*text);
   if (!caller) return kCorruptClaim;
   // The members that --force-new-cluster has dropped may learn that they are removed.

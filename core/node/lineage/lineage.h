@@ -7,8 +7,8 @@
 //
 // new         The data directory was restored, imported or created empty, and the member has never proposed its publication. It may have
 //             no lineage yet, so its peers go by its origin and by whether they know an earlier publication of it.
-// published   The member has the lineage, if the feature level allows one, and otherwise still claims its origin. A member that has run
-//             without a record counts as published.
+// published   The member has the lineage, or claims its origin until there is one. A member that has run without a record counts as
+//             published.
 // superseded  The member founded a cluster alone, and members of another history call it. It refuses to run.
 //
 // Invariant: a member proposes its publication only after its record (record.h) durably says that it is no longer new. So if a peer knows
@@ -82,7 +82,6 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
  private:
   void on_timer() override;
 
-  bool is_on() const;
   // Returns null while the member has no state to read: before it has started, and while its store is fenced.
   const Members* members() const;
   base::MemberId self() const;

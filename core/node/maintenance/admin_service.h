@@ -43,6 +43,7 @@ class AdminService {
     void serve(rpc::UnaryCall& call, etcdserverpb::StatusRequest& request) override;
     For who_may_call(const etcdserverpb::StatusRequest& /*request*/) const override { return For::users; }
     bool is_for_learners(const etcdserverpb::StatusRequest& /*request*/) const override { return true; }
+    bool is_for_old_clusters() const override { return true; }
   };
 
   class MoveLeader final : public TypedHandler<etcdserverpb::MoveLeaderRequest> {

@@ -1,7 +1,7 @@
 // core/node/maintenance/alarm_list.h: Maintenance/Alarm with the action GET (behaviour reference §8.1).
 //   idle -> waiting for a read index -> idle: answered, refused, or the client disconnected
 //
-// etcd sends this request through the log. A read index gives the same result, and works at every feature level.
+// etcd sends this request through the log. A read index gives the same result.
 #pragma once
 
 #include "core/api/maintenance.pb.h"

@@ -5,7 +5,6 @@
 #include "core/api/log.pb.h"
 #include "core/api/maintenance.pb.h"
 #include "core/node/command.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 
 namespace node::inline lockstep_internal {
@@ -56,7 +55,6 @@ void CorruptAlarm::announce_repair(base::MemberId member, base::StoreGeneration 
 
 void CorruptAlarm::raise(base::MemberId member, base::LogIndex agreed) {
   if (context_.is_stopped || has_corrupt_alarm(context_.machine, member)) return;
-  if (context_.machine.members().level() < Level::alarms) return;
   wanted_.emplace(member, agreed);
   propose_next();
 }

@@ -35,7 +35,7 @@ class CorruptAlarm {
   CorruptAlarm& operator=(const CorruptAlarm&) = delete;
 
   // Raises the alarm for `member`, or with MemberId::none for the cluster if the faulty member is unknown. Does nothing if the alarm is
-  // already active, or if the feature level is too low for alarms.
+  // already active.
   // `agreed` is the last entry after which the members' states were equal, if that is known.
   void raise(base::MemberId member, base::LogIndex agreed = {});
   // Notes in the log that `member` has a diverged store and repairs it, so that archivers stop trusting what it has served. The notice

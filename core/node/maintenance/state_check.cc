@@ -6,7 +6,6 @@
 
 #include "core/api/checks.pb.h"
 #include "core/node/forwarding/paths.h"
-#include "core/node/level_list.h"
 #include "core/node/maintenance/state_comparison.h"
 #include "core/node/parse.h"
 #include "core/node/request/running_application.h"
@@ -123,7 +122,7 @@ void StateCheck::hand_over(const MemberStates& states) {
 bool StateCheck::repair(const StateDifference& difference, const Reports& reports, base::LogIndex agreed) {
   const auto named = reports.find(difference.member);
   if (named == reports.end() || !named->second.may_repair() || context_.config.self_repair == RepairMode::off) return false;
-  if (context_.machine.members().level() < Level::self_repair) return false;
+  if (context_.is_below_floor()) return false;
   // A fenced member does not respond, so this leader remembers it.
   const base::Instant now = context_.world.clock.now();
   if (repaired_ != base::MemberId::none && now - repaired_at_ < std::chrono::hours(24)) return false;

@@ -6,7 +6,7 @@
 // no alarm, so the leader announces it in the log: before the fence, which may end this leader, and again after it, because the member has
 // served until then.
 //
-// A missing response is not a difference, because the member may be down or run an earlier version. Members with an alarm are skipped.
+// A missing response is not a difference, because the member may be down. Members with an alarm are skipped.
 // A leader that has one hands over, because repairs wait for a sound leader.
 #pragma once
 

@@ -253,7 +253,7 @@ SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairRe
   result.obstacle = obstacle_for(census, result, has_leader);
   if (!has_leader) return result;
   if (!newest->has_feature_level()) {
-    result.refusal = kLevelTooLow;
+    result.obstacle = "the cluster's feature level must rise first; see `lockstep upgrade status`";
     return result;
   }
 

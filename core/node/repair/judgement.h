@@ -1,7 +1,7 @@
 // core/node/repair/judgement.h: decides from the other members' reports whether a repair may proceed, must wait, or is refused.
 //
 // A sound quorum is a majority of the voters whose stores are in use and have one state hash at a common index. While members are
-// unreachable, the repair waits. It is refused only on evidence: too many voters are damaged, or the feature level is too low.
+// unreachable, the repair waits. It is refused only on evidence that too many voters are damaged.
 #pragma once
 
 #include <chrono>
@@ -18,8 +18,6 @@
 namespace node::inline lockstep_internal {
 
 using lockstep::records::RepairReport;
-
-inline constexpr std::string_view kLevelTooLow = "it needs feature level 7, which the cluster reaches when all members are upgraded";
 
 // The member that polls.
 struct DamagedMember {

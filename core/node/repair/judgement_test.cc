@@ -69,7 +69,7 @@ TEST_CASE("a repair needs a majority of the voters with the leader's state, and 
       {"the other voters disagree", {report_of(2), report_of(3, 8)}, false, ""},
       {"another voter is damaged", {report_of(2), damage_report_of(3)}, false, "2 of 3 voters are damaged"},
       {"an unreachable voter has an alarm", {alarm}, false, "2 of 3 voters are damaged"},
-      {"the level is too low", {old_level, report_of(3)}, false, "feature level 7"},
+      {"the level has yet to rise", {old_level, report_of(3)}, false, ""},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);

@@ -7,7 +7,6 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/base/text.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/repair/files.h"
 #include "core/peer/bootstrap_check.h"
@@ -56,7 +55,7 @@ SelfRepair::SelfRepair(const io::World& world, const Config& config, const Tunin
 
 bool SelfRepair::is_on() const {
   const Config& config = context_.config;
-  return config.self_repair != RepairMode::off && config.understood_level >= Level::self_repair && !config.force_new_cluster;
+  return config.self_repair != RepairMode::off && !config.force_new_cluster;
 }
 
 bool SelfRepair::has_diverged_recently() const {
@@ -209,8 +208,6 @@ bool SelfRepair::on_store_damaged(const base::Error& error) {
   if (!self || !can_spare(self->group, self->identity.member)) return false;
   // A store that opens and is then rejected has rows that match their checksums but are invalid. Those come from a bug.
   if (machine_.is_open() && !has_booted()) return false;
-  // A member that does not serve yet may not know the current level. It leaves that check to its survey.
-  if (running_ != nullptr && running_->is_serving && !has_level()) return false;
   if (!is_fence_durable_ && context_.is_limit_reached()) {
     refusal_ = RepairContext::kLimitText;
     return false;
@@ -239,7 +236,7 @@ void SelfRepair::fence(RepairCause cause, const base::Error& error) {
   context_.world.observer.log(io::Level::error, "the store is fenced; this member serves no clients until it has a new one",
                               {{"error", std::string_view(error.detail)}});
   on_step(RepairStep::store_damaged);
-  // Every start finds this damage, so the record can wait until the cluster has confirmed the repair and its feature level.
+  // Every start finds this damage, so the record can wait until the cluster has confirmed the repair.
   if (!has_booted()) return;
   const replica::Replica& replica = member_.replica();
   const RepairRecord record = context_.begin(cause, replica.identity().member, replica.store_generation().value(), error.detail);

@@ -30,11 +30,11 @@
 #include <optional>
 #include <string>
 
-#include "core/node/level_list.h"
 #include "core/node/repair/repair_context.h"
 #include "core/node/repair/replacement.h"
 #include "core/node/repair/store_repair.h"
 #include "core/node/repair/successors.h"
+#include "core/node/repair/survey.h"
 #include "core/replica/repair.h"
 
 namespace node::inline lockstep_internal {
@@ -100,7 +100,7 @@ class SelfRepair final : public Repairs, private replica::RepairListener, privat
   void complete(base::Status status) override;  // the repair's receiver is closed
 
   bool is_on() const;
-  bool has_level() const { return running_->machine.members().level() >= Level::self_repair; }
+  bool has_level() const { return allows_repairs(running_->machine.members()); }
   void fence(RepairCause cause, const base::Error& error);
   bool has_booted() const;
   void salvage_log(const base::Error& error);

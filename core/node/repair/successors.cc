@@ -9,9 +9,9 @@
 #include "core/node/cluster/member_change.h"
 #include "core/node/cluster/published_members.h"
 #include "core/node/forwarding/paths.h"
-#include "core/node/level_list.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
+#include "core/node/repair/survey.h"
 
 namespace node::inline lockstep_internal {
 
@@ -26,7 +26,7 @@ constexpr base::Duration kPromotionInterval = std::chrono::milliseconds(250);
 bool Successors::may_change() const {
   const replica::Replica& replica = context_.replica;
   return !context_.is_stopping && replica.status().role == raft::Role::leader && !replica.configuration().is_joint() &&
-         replica.has_applied_configuration() && context_.machine.members().level() >= Level::self_repair;
+         replica.has_applied_configuration() && allows_repairs(context_.machine.members());
 }
 
 // Each request is one look at the member's progress.

@@ -20,11 +20,13 @@ constexpr int kRefusalRounds = 4;  // meanwhile other damaged members learn of t
 
 }  // namespace
 
+bool allows_repairs(const Members& members) { return members.level() >= Level::release_0_3; }
+
 RepairReport sound_report(const Context& context) {
   RepairReport report;
   const Machine& machine = context.machine;
   *report.mutable_state() = state_hashes(context);
-  report.set_has_feature_level(machine.members().level() >= Level::self_repair);
+  report.set_has_feature_level(allows_repairs(machine.members()));
   const replica::Status status = context.replica.status();
   report.set_is_leader(status.role == raft::Role::leader && status.applied_term == status.term);
   const raft::Configuration& configuration = context.replica.settled_configuration();
@@ -66,9 +68,7 @@ void Survey::on_round_over(std::vector<PeerResponse> responses) {
   world_.clock.arm(*this, world_.clock.now() + kSurveyInterval);
   std::vector<RepairReport> reports;
   std::set<std::uint64_t> senders = {self_.member.value()};
-  bool has_earlier_version = false;
   for (const PeerResponse& response : responses) {
-    has_earlier_version = has_earlier_version || response.is_unimplemented;
     RepairReport report;
     if (!response.answer || !parse(report, *response.answer)) {
       if (const auto last = damaged_.find(response.member); last != damaged_.end()) reports.push_back(last->second);
@@ -83,10 +83,6 @@ void Survey::on_round_over(std::vector<PeerResponse> responses) {
     reports.push_back(std::move(report));
   }
   SurveyResult result = judge_reports(self_, reports, responses.size() - reports.size());
-  if (has_earlier_version) {
-    result.refusal = kLevelTooLow;
-    result.leader = {};
-  }
   confirmation_.review(result, world_.clock.now());
   refusal_count_ = result.refusal.empty() ? 0 : refusal_count_ + 1;
   if (refusal_count_ < kRefusalRounds) result.refusal.clear();

@@ -14,6 +14,10 @@
 
 namespace node::inline lockstep_internal {
 
+// Members repair themselves below the floor too (level.h), because the rise may need the damaged one. Releases before 0.3.0 could not
+// read what a repair writes.
+bool allows_repairs(const Members& members);
+
 // What a running member responds.
 RepairReport sound_report(const Context& context);
 

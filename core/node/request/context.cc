@@ -10,11 +10,15 @@ namespace node::inline lockstep_internal {
 
 namespace {
 
-std::optional<ErrorId> check(const Context& context, const rpc::CallContext& call, std::string_view type) {
+constexpr WireError kOldCluster{rpc::StatusCode::unavailable,
+                                "lockstep: the cluster serves no clients until its feature level has risen; see `lockstep upgrade status`"};
+
+std::optional<ErrorId> check(const Context& context, const rpc::CallContext& call, std::string_view type, bool is_for_old_clusters) {
   const std::optional<std::string_view> version = call.metadata("client-api-version");
   if (version && !base::is_utf8(*version)) return ErrorId::invalid_client_api_version;
   if (call.is_of_client()) context.world.observer.measures().add(io::Tallied::client_requests, {type, version.value_or("unknown")});
   if (context.is_stopped) return ErrorId::stopped;
+  if (!is_for_old_clusters && context.is_in_old_cluster()) return kOldCluster;
   const std::optional<std::string_view> has_leader = call.metadata("hasleader");
   if (has_leader == "true" && context.leadership.leader() == base::MemberId::none) return ErrorId::no_leader;
   return std::nullopt;
@@ -37,8 +41,10 @@ bool is_connected_to_quorum_since(const Context& context, base::Instant began) {
 
 }  // namespace
 
-std::optional<ErrorId> check_gates(const Context& context, const rpc::UnaryCall& call) { return check(context, call, "unary"); }
-std::optional<ErrorId> check_gates(const Context& context, const rpc::StreamCall& call) { return check(context, call, "stream"); }
+std::optional<ErrorId> check_gates(const Context& context, const rpc::UnaryCall& call, bool is_for_old_clusters) {
+  return check(context, call, "unary", is_for_old_clusters);
+}
+std::optional<ErrorId> check_gates(const Context& context, const rpc::StreamCall& call) { return check(context, call, "stream", false); }
 
 ErrorId write_timeout(const Context& context, base::Instant began) {
   if (context.leadership.may_have_lost(began, context.config.election_timeout)) return ErrorId::timeout_due_to_leader_fail;

@@ -40,6 +40,11 @@ struct MemberParts {
   const peer::Transport* links;  // to the other members; null where there can be none
   ReadFailure& failure;
   io::Loop& loop;
+
+  // By this member's state, the cluster has not reached the floor (level.h).
+  bool is_below_floor() const { return machine.members().level() < config.lowest_served_level; }
+  // It has served before, with an earlier release. It refuses clients and background work until its level has risen to the floor.
+  bool is_in_old_cluster() const { return is_below_floor() && machine.members().is_founded(); }
 };
 
 struct Context : MemberParts {
@@ -62,7 +67,8 @@ struct Context : MemberParts {
 
 // The gates before a request is looked at (behaviour reference §2.1, gate 2), and whether there is a member to
 // serve it at all. nullopt: come in. Either way it is counted among the requests of clients.
-std::optional<ErrorId> check_gates(const Context& context, const rpc::UnaryCall& call);
+// An old cluster admits only the calls with which an operator raises it to the floor.
+std::optional<ErrorId> check_gates(const Context& context, const rpc::UnaryCall& call, bool is_for_old_clusters = false);
 std::optional<ErrorId> check_gates(const Context& context, const rpc::StreamCall& call);
 
 // What a write becomes that began then and was not applied in time (behaviour reference §1.2, §1.4).

@@ -23,9 +23,6 @@ bool is_old_auth_revision_error(std::string_view answer) {
 void LogWrite::propose(rpc::UnaryCall& call, std::string_view command, std::uint64_t quota_cost) {
   ASSERT(call_ == nullptr);
   call_ = &call;
-  // A command must not reach the log until every member supports it.
-  if (context_.machine.level_of_command(static_cast<std::uint8_t>(command.front())) > context_.machine.members().level())
-    return refuse(ErrorId::not_capable);
   if (context_.application != nullptr) {
     if (const auto refused = context_.application->refused_command(static_cast<std::uint8_t>(command.front()))) return refuse(*refused);
   }

@@ -61,7 +61,7 @@ void Quota::choose_quota() {
     world.observer.log(io::Level::info, "enabled backend quota", {in_force});
   }
 
-  const bool was_limited = context_.machine.members().level() >= Level::precise_limits && has_key_reserve();
+  const bool was_limited = context_.machine.members().level() >= Level::release_0_5 && has_key_reserve();
   limits_keys_ = context_.machine.key_memory_bytes() < key_memory_max() || was_limited || is_alarm_active();
   if (!limits_keys_) {
     world.observer.log(io::Level::warn,
@@ -139,7 +139,7 @@ bool Quota::raise_alarm(QuotaWait& wait) {
 bool Quota::begin_alarm() {
   if (is_alarm_active() || (!alarm_.is_pending() && is_full_for_a_while())) return false;
   if (!alarm_.is_pending()) {
-    if (Level::alarms > context_.machine.members().level() || !propose_alarm()) return false;
+    if (!propose_alarm()) return false;
     context_.world.observer.log(io::Level::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", bytes_}});
   }
   return true;

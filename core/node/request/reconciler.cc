@@ -4,12 +4,15 @@
 #include <chrono>
 
 #include "core/base/assert.h"
+#include "core/node/command.h"
 #include "core/node/request/context.h"
 
 namespace node::inline lockstep_internal {
 
 Reconciler::Reconciler(const MemberParts& parts, OnEnd on_end)
-    : Reconciler(parts.world.clock, parts.config, parts.replica, parts.leadership, std::move(on_end)) {}
+    : Reconciler(parts.world.clock, parts.config, parts.replica, parts.leadership, std::move(on_end)) {
+  member_ = &parts;
+}
 
 void Reconciler::propose_until_applied(std::string command) {
   ASSERT(!command.empty());
@@ -20,7 +23,11 @@ void Reconciler::propose_until_applied(std::string command) {
 }
 
 base::Status Reconciler::propose_in_term(std::string_view command) {
+  ASSERT(!command.empty());
   cancel();
+  const bool is_raise = static_cast<std::uint8_t>(command.front()) == kRaiseLevelCommand;
+  if (!is_raise && member_ != nullptr && member_->is_in_old_cluster())
+    return base::fail(base::Code::unavailable, "the cluster is below the lowest feature level that this build serves");
   base::Status proposed = replica_.propose(command, {}, 0, attempts_.front());
   if (proposed) begin_waiting(config_.request_timeout());
   return proposed;

@@ -41,6 +41,7 @@ class Reconciler final : private io::Timer, private LeaderWait {
   void propose_until_applied(std::string command);
   // Proposes a command that is based on a poll or on the current state, which the caller must check again if the command is lost. It ends
   // with the term, a refusal or the request timeout, and never waits for the next leader. After an error here, nothing is pending.
+  // An old cluster (context.h) refuses every command here but the one that raises its level.
   base::Status propose_in_term(std::string_view command);
 
   bool is_pending() const { return is_pending_; }
@@ -66,6 +67,7 @@ class Reconciler final : private io::Timer, private LeaderWait {
   const Config& config_;
   replica::Replica& replica_;
   Leadership& leadership_;
+  const MemberParts* member_ = nullptr;  // null: the first constructor has made it
   const OnEnd on_end_;
   std::array<Attempt, 3> attempts_{Attempt(*this), Attempt(*this), Attempt(*this)};
   std::size_t attempt_count_ = 0;

@@ -30,7 +30,7 @@ class RunningApplication {
   virtual Context& context() = 0;
   // The node adds its own tasks after these.
   virtual std::vector<std::unique_ptr<BackgroundTask>> make_tasks() = 0;
-  // A level of the application's own, which the cluster sets and raises like the feature level; null if it has none.
+  // A level of the application's own, which a new cluster sets after the feature level; null if it has none.
   virtual const AgreedLevel* own_level() const { return nullptr; }
   // This member may still refuse its build, so it must not propose a level that would forbid the previous one.
   virtual bool may_refuse_build() const { return false; }

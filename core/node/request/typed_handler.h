@@ -43,7 +43,7 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
   bool admit_call(rpc::UnaryCall& call, const Request& request) {
     std::optional<ErrorId> refused;
     if (context_.is_learner && !is_for_learners(request)) refused = ErrorId::not_supported_for_learner;
-    if (!refused) refused = check_gates(context_, call);
+    if (!refused) refused = check_gates(context_, call, is_for_old_clusters());
     if (!refused) refused = check_caller(call, request);
     if (refused) call.fail(to_status(*refused));
     return !refused;
@@ -53,6 +53,9 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
     static_cast<void>(request);
     return false;
   }
+
+  // Whether an operator needs this method to raise an old cluster to the floor (level.h), or to check it before that.
+  virtual bool is_for_old_clusters() const { return false; }
 
   virtual For who_may_call(const Request& request) const {
     static_cast<void>(request);

@@ -8,7 +8,6 @@
 #include "core/base/mark.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 
 namespace node::inline lockstep_internal {
@@ -90,7 +89,6 @@ void PlannedRestart::on_round_over(std::vector<PeerResponse> responses) {
   if (const std::string refusal = leads() ? leader_refusal(request_) : ""; !refusal.empty()) return retry(refusal);
   for (const PeerResponse& one : responses) {
     const std::string member = "member " + to_text(one.member);
-    if (one.is_unimplemented) return retry(member + " runs an earlier version; upgrade it");
     lockstep::records::RestartResponse response;
     const bool has_responded = one.answer && parse(response, *one.answer) && response.member_id() == one.member.value();
     if (!has_responded) return retry(member + " is unreachable or not serving");
@@ -156,7 +154,6 @@ std::string PlannedRestart::leader_refusal(const Request& request) const {
   const replica::Replica& replica = context_.replica;
   const raft::Configuration& group = replica.configuration();
   const base::MemberId member(request.member_id());
-  if (context_.machine.members().level() < Level::planned_restarts) return "the cluster's feature level is too low; upgrade all members";
   if (group.is_joint() || !replica.has_applied_configuration() || request.configuration() != raft::encode(group))
     return "the membership is changing";
   if (group.is_voter(member) && group.voter_count() < 3 && !request.accepts_no_quorum())

@@ -15,7 +15,7 @@
 //
 // No state is durable. A crash in any state leaves the member's files as any other crash does, and the next process begins in `idle`.
 //
-// The member asks all other voters, and each must agree. The leader also checks the feature level, the quorum and the voters' logs.
+// The member asks all other voters, and each must agree. The leader also checks the quorum and the voters' logs.
 // A voter refuses from the moment that it asks for itself until its next process serves clients. Of two members that ask, at least one
 // therefore refuses the other. This needs no clock and no state on the leader, so it holds across elections and crashes.
 #pragma once

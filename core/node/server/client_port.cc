@@ -101,6 +101,12 @@ base::Status ClientPort::listen() {
   return listen_on(*server_, config.listen_http, rpc::Traffic::pages, http_addresses_);
 }
 
+void ClientPort::serve_administrators() {
+  if (context_.is_serving) return;
+  health_.set_serving(false);
+  static_cast<void>(listen());  // the addresses are bound already
+}
+
 base::Status ClientPort::listen_on_deferred() {
   const Config& config = context_.config;
   const auto bound = static_cast<std::ptrdiff_t>(addresses_.size() - config.listen_interim.size());

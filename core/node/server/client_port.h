@@ -35,7 +35,9 @@ class ClientPort {
   base::Status listen_for_metrics();
   // Listens on all other addresses, unless it does already.
   base::Status listen();
-  // Then listens on those that Config::listen_interim has kept closed. May be called again, also after an error.
+  // Listens before the member serves clients, so that its operator can reach it. Health checks fail until then.
+  void serve_administrators();
+  // After listen(), listens on the addresses that Config::listen_interim has kept closed. May be called again, also after an error.
   base::Status listen_on_deferred();
   // The gRPC addresses, with the ports that were actually bound.
   const std::vector<io::Address>& addresses() const { return addresses_; }

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/api/checks.pb.h"
+#include "core/node/cluster/founding.h"
 #include "core/node/cluster/member_list.h"
 #include "core/node/forwarding/paths.h"
-#include "core/node/level_list.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
 #include "core/node/state/response_header.h"
@@ -16,12 +16,10 @@ namespace node::inline lockstep_internal {
 
 void PeerService::add_to(rpc::Server& server) {
   server_ = &server;
-  if (understood_ > Level::first) add_level(kPeerLevelPath, to_number(understood_), feature_level);
-  if (understood_ >= Level::downgrades) {  // no earlier version knows these
-    add(kPeerDamagedPath, std::bind_front(&PeerService::report_damage, this));
-    add(kPeerStatePath, std::bind_front(&PeerService::respond_with_state_hashes, this));
-  }
-  if (understood_ >= Level::lineage) add_ungated(kPeerLineagePath, [this](std::string_view /*request*/) { return lineage_.report(); });
+  add_handler(kPeerLevelPath, kPeerLevelPath, std::bind_front(&PeerService::respond_with_level, this));
+  add(kPeerDamagedPath, std::bind_front(&PeerService::report_damage, this));
+  add(kPeerStatePath, std::bind_front(&PeerService::respond_with_state_hashes, this));
+  add_ungated(kPeerLineagePath, [this](std::string_view /*request*/) { return lineage_.report(); });
   add(kPeerMembersPath, std::bind_front(&PeerService::list_members, this));
   add(kPeerRemovedPath, std::bind_front(&PeerService::list_removed, this));
   add(kPeerChangeMemberPath, std::bind_front(&PeerService::change_member, this));
@@ -50,27 +48,22 @@ void PeerService::add_constant(std::string_view path, std::string_view text) {
               [sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view /*request*/) { call.respond(sealed); });
 }
 
-void PeerService::add_level(std::string_view path, std::uint32_t supported, std::function<AgreedLevel(Context& context)> level_of) {
-  if (!finalizes_manually_) return add_constant(path, std::to_string(supported));
-  add_handler(path, kPeerLevelPath,
-              [this, path, supported, describe = std::move(level_of)](rpc::UnaryCall& call, std::string_view request) {
-                std::uint32_t allowed = supported;
-                if (peer::unseal(request, path) != kFoundingRequest) {
-                  if (context_ == nullptr)
-                    return call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
-                  const AgreedLevel level = describe(*context_);
-                  if (level.is_held()) allowed = std::min(supported, level.current());
-                }
-                call.respond(peer::seal(std::to_string(allowed), path));
-              });
-}
-
 void PeerService::add_ungated(std::string_view path, UngatedMethod method) {
   add_handler(path, path, [path, ungated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
     const std::optional<std::string_view> bytes = request.empty() ? request : peer::unseal(request, path);
     const std::optional<std::string> response = bytes ? ungated(*bytes) : std::nullopt;
     response ? call.respond(peer::seal(*response, path)) : call.fail({rpc::StatusCode::unavailable, "the member cannot respond now"});
   });
+}
+
+void PeerService::respond_with_level(rpc::UnaryCall& call, std::string_view request) {
+  Level allowed = understood_;
+  if (finalizes_manually_ && peer::unseal(request, kPeerLevelPath) != kFoundingRequest) {
+    // No operator could finalize a member that repairs itself, so it must count as silent.
+    if (context_ == nullptr) return call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
+    if (context_->awaits_finalization()) allowed = std::min(allowed, context_->machine.members().level());
+  }
+  call.respond(peer::seal(std::to_string(to_number(allowed)), kPeerLevelPath));
 }
 
 void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*/) {

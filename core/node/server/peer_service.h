@@ -23,7 +23,6 @@
 #include <string>
 #include <string_view>
 
-#include "core/node/cluster/level_monitor.h"
 #include "core/node/cluster/member_operation.h"
 #include "core/node/cluster/members_page.h"
 #include "core/node/level.h"
@@ -39,7 +38,6 @@ class PeerService {
  public:
   using Method = std::function<void(rpc::UnaryCall& call, std::string_view request)>;
 
-  // A member that supports only the first level does not serve Level, like the release of that level.
   PeerService(const Config& config, const Lineage& lineage)
       : understood_(config.understood_level), finalizes_manually_(config.finalizes_manually), lineage_(lineage) {}
   // Registers the node's methods. `server` is where add() registers the application's.
@@ -49,8 +47,6 @@ class PeerService {
   void add(std::string_view path, Method method);
   // A method that always responds with this text.
   void add_constant(std::string_view path, std::string_view text);
-  // A method that responds with the highest level that this member allows. `level_of` describes that level once the member has opened its files.
-  void add_level(std::string_view path, std::uint32_t supported, std::function<AgreedLevel(Context& context)> level_of);
   // A method that is called at any time, with the unsealed request. If it returns nullopt, the call fails as unavailable.
   using UngatedMethod = std::function<std::optional<std::string>(std::string_view request)>;
   void add_ungated(std::string_view path, UngatedMethod method);
@@ -71,6 +67,7 @@ class PeerService {
   };
 
   void add_handler(std::string_view path, std::string_view like, Method method);
+  void respond_with_level(rpc::UnaryCall& call, std::string_view request);
   void list_members(rpc::UnaryCall& call, std::string_view request);
   void report_damage(rpc::UnaryCall& call, std::string_view request);
   void respond_with_state_hashes(rpc::UnaryCall& call, std::string_view request);

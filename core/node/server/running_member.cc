@@ -35,10 +35,7 @@ RunningMember::RunningMember(const MemberParts& parts, Application& application,
   context_.application = application_.get();
   context_.is_learner = is_learner(replica_.configuration(), replica_.identity().member);
   context_.quota = &quota_;
-  auto features = std::make_unique<LevelMonitor>(context_, feature_level(context_));
-  if (const AgreedLevel* const own = application_->own_level())
-    tasks_.push_back(std::make_unique<LevelMonitor>(context_, *own, features.get()));
-  tasks_.push_back(std::move(features));
+  tasks_.push_back(std::make_unique<LevelMonitor>(context_));
   tasks_.push_back(std::make_unique<StateCheck>(context_));
   tasks_.push_back(make_descriptor_watch(context_));
   peer_group_.begin(parts.config.initial_election_tick_advance);  // behaviour reference §9

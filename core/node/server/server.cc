@@ -11,7 +11,6 @@
 #include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
-#include "core/node/level_list.h"
 #include "core/node/lineage/lineage.h"
 #include "core/node/maintenance/damage_notice.h"
 #include "core/node/repair/self_repair.h"
@@ -101,6 +100,7 @@ class Server::Impl final : private io::EndOfTurn,
   void on_damage_reported(bool is_confirmed) override;
   void complete(base::Status status) override;  // the initial check has ended
   void on_founded() override;
+  void on_held_below_floor() override;
   void on_publication_allowed() override;
   void on_foreign_history(const base::Error& why) override { fail(why); }
   void on_repair_step(RepairStep step) override;
@@ -226,16 +226,11 @@ base::Status Server::Impl::on_flags_checked() {
   if (config_.listen_peer.empty()) return {};
   rpc::Server& peers = member_.server();
   peer_service_.add_to(peers);
-  if (config_.understood_level >= Level::self_repair) {
-    peer_service_.add_ungated(kPeerReportPath, [this](std::string_view /*request*/) { return repair_.report(); });
-    peer_service_.add_ungated(kPeerRepairPath, [this](std::string_view request) { return repair_.on_repair_request(request); });
-    peer_service_.add_ungated(kPeerFencePath, [this](std::string_view request) { return repair_.on_fence_request(request); });
-  }
-  if (config_.understood_level >= Level::planned_restarts) {
-    peer_service_.add_ungated(kPeerRestartPath, [this](std::string_view request) {
-      return planned_restart_ ? planned_restart_->respond(request) : std::nullopt;
-    });
-  }
+  peer_service_.add_ungated(kPeerReportPath, [this](std::string_view /*request*/) { return repair_.report(); });
+  peer_service_.add_ungated(kPeerRepairPath, [this](std::string_view request) { return repair_.on_repair_request(request); });
+  peer_service_.add_ungated(kPeerFencePath, [this](std::string_view request) { return repair_.on_fence_request(request); });
+  peer_service_.add_ungated(
+      kPeerRestartPath, [this](std::string_view request) { return planned_restart_ ? planned_restart_->respond(request) : std::nullopt; });
   application_->add_to(peer_service_);
   for (const io::Address& address : config_.listen_peer) {
     const base::Result<io::Address> bound = peers.listen(address);
@@ -318,6 +313,15 @@ void Server::Impl::on_founded() {
   lineage_.prepare_publication();
 }
 
+void Server::Impl::on_held_below_floor() {
+  world_.observer.log(io::Level::warn,
+                      "the cluster serves no clients until its feature level has risen: run this build on a majority of the members, stop "
+                      "those that run an earlier release, and with --upgrade-finalization=manual run `lockstep upgrade finalize`",
+                      {{"feature-level", std::int64_t{to_number(machine_.members().level())}},
+                       {"needed-level", std::int64_t{to_number(config_.lowest_served_level)}}});
+  clients_->serve_administrators();
+}
+
 // A member publishes its name and its URLs through the log.
 void Server::Impl::on_publication_allowed() {
   membershippb::Member member;
@@ -376,6 +380,8 @@ void Server::Impl::on_published() {
                        {"cluster-id", std::string_view(cluster)}});
   if (base::Status listening = clients_->listen(); !listening) return fail(listening.error());
   if (base::Status serving = running_->application().on_serving(); !serving) return fail(serving.error());
+  ASSERT(!running_->context().is_below_floor());
+  clients_->health().set_serving(true);
   stage_ = Stage::serving;
   running_->context().is_serving = true;
   log_ready();

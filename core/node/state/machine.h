@@ -91,9 +91,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   // snapshot has replaced the store.
   bool wait_for_commit(CommitWait& wait);
 
-  // The feature level that the cluster needs before a command of this kind may be proposed.
-  virtual Level level_of_command(std::uint8_t kind) const = 0;
-  // The name of such a command in metrics.
+  // The name of a command of this kind in metrics.
   virtual std::string_view name_of_command(std::uint8_t kind) const = 0;
   // The keys that the store holds in memory.
   virtual std::uint64_t key_count() const = 0;

@@ -1,5 +1,6 @@
 #include "core/node/state/members.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -122,16 +123,24 @@ void Members::raise_level(Level level) {
   if (level <= level_) return;
   const bool is_stored = level_ > Level::first;
   level_ = level;
-  if (level_ >= Level::volumes) backend_.use_volumes();
-  if (level_ >= Level::packs) backend_.use_packs();
+  allow_formats();
   write_level_row(is_stored);
 }
 
+void Members::allow_formats() {
+  if (level_ >= Level::release_0_3) backend_.use_volumes();
+  if (level_ >= Level::release_0_6) backend_.use_packs();
+}
+
 void Members::set_lineage(const lockstep::Lineage& lineage) {
-  if (level_ < Level::lineage || lineage.id() == 0 || lineage.previous() != lineage_.id()) return;
+  if (lineage.id() == 0 || lineage.previous() != lineage_.id()) return;
   lineage_ = lineage;
   lineage_.DiscardUnknownFields();
   write_level_row(true);
+}
+
+bool Members::is_founded() const {
+  return std::ranges::any_of(members_, [](const auto& one) { return one.second.has_member_attributes(); });
 }
 
 bool Members::is_published(base::MemberId member) const {

@@ -59,13 +59,17 @@ class Members {
   // Nothing above it may be proposed.
   Level level() const { return level_; }
 
-  // Within an entry. Ignored below its feature level, and unless `previous` is the current ID: two leaders may have proposed.
+  // Lets the store use the formats that every release with this level can open. Call it once the rows are loaded.
+  void allow_formats();
+  // Within an entry. Ignored unless `previous` is the current ID: two leaders may have proposed.
   void set_lineage(const lockstep::Lineage& lineage);
   // Its ID is 0 until one is set.
   const lockstep::Lineage& lineage() const { return lineage_; }
 
   // Whether this member has announced its name and client URLs, as each one does before it serves.
   bool is_published(base::MemberId member) const;
+  // Whether any member has published itself. Until then the cluster is *new*.
+  bool is_founded() const;
 
   // By id, ascending. One without a name has not published itself yet.
   const std::map<base::MemberId, membershippb::Member>& all() const { return members_; }

@@ -5,7 +5,6 @@
 #include "core/api/membership.pb.h"
 #include "core/node/answer.h"
 #include "core/node/command.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 
 namespace node::inline lockstep_internal {
@@ -20,9 +19,9 @@ bool apply_publication(Members& members, std::string_view message) {
   return true;
 }
 
-bool apply_level(Members& members, std::string_view message) {
+bool apply_level(Members& members, std::string_view message, Level understood) {
   lockstep::FeatureLevel request;
-  if (!parse(request, message) || Level{request.level()} > kNewestLevel) return false;
+  if (!parse(request, message) || Level{request.level()} > understood) return false;
   members.raise_level(Level{request.level()});
   members.set_lineage(request.lineage());
   return true;
@@ -42,12 +41,12 @@ bool apply_alarm(Alarms& alarms, std::string_view message, etcdserverpb::AlarmRe
 
 }  // namespace
 
-bool apply_node_command(Store& store, std::uint8_t kind, std::string_view message, const etcdserverpb::ResponseHeader& header,
-                        std::string* answer) {
+bool apply_node_command(Store& store, std::uint8_t kind, std::string_view message, Level understood,
+                        const etcdserverpb::ResponseHeader& header, std::string* answer) {
   etcdserverpb::AlarmResponse response;  // the other commands have an empty response
   if (kind == kAlarmCommand) *response.mutable_header() = header;
   const bool is_applied = kind == kPublishCommand      ? apply_publication(store.members(), message)
-                          : kind == kRaiseLevelCommand ? apply_level(store.members(), message)
+                          : kind == kRaiseLevelCommand ? apply_level(store.members(), message, understood)
                                                        : kind == kAlarmCommand && apply_alarm(store.alarms(), message, response);
   if (!is_applied || answer == nullptr) return is_applied;
   begin_ok(*answer);

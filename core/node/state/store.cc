@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/node/level_list.h"
 
 namespace node::inline lockstep_internal {
 
@@ -25,8 +24,7 @@ void Store::complete(base::Status status) {
 void Store::on_row(const sqlite::RowView& row) { row.bucket == sqlite::Bucket::alarm ? alarms_.on_row(row) : members_.on_row(row); }
 
 base::Status Store::adopt() {
-  if (members_.level() >= Level::volumes) backend_.use_volumes();
-  if (members_.level() >= Level::packs) backend_.use_packs();
+  members_.allow_formats();
   if (base::Status alarms = alarms_.loaded(); !alarms) return alarms;
   return members_.loaded();
 }

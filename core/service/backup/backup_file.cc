@@ -16,8 +16,8 @@
 #include "core/node/restore/checksum.h"
 #include "core/node/state/members.h"
 #include "core/service/backup/backup.h"
-#include "core/service/rules.h"
 #include "core/service/state/crash_tables.h"
+#include "core/service/state/earlier/earlier_rules.h"
 #include "core/service/state/header.h"
 #include "core/service/state/tables.h"
 #include "storage/sqlite/snapshot_format.h"
@@ -117,7 +117,8 @@ class StoreCheck {
     const node::Level level = header_->level != 0 ? node::Level{header_->level} : level_;
     if (level > node::newest_level())
       return later_backup("has feature level " + std::to_string(header_->level) + ", which this release lacks");
-    if (Rules::at(level).stores_level != (header_->level != 0)) return damaged_backup("has a header row with an impossible feature level");
+    if (header_->level != 0 && EarlierRules::at(level) != nullptr)
+      return damaged_backup("has a header row with an impossible feature level");
     return BackupSummary{.service = header_->name,
                          .version = header_->version,
                          .row_count = row_count_,

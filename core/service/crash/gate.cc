@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/hash.h"
-#include "core/service/rules.h"
+#include "core/node/level_list.h"
 
 namespace service::inline lockstep_internal {
 
@@ -190,8 +190,8 @@ bool CrashGate::is_released(const CrashRecord& record, const Request& request) {
   if (std::any_of(skips_.begin(), skips_.end(), [&](const CrashCommand& skip) { return skip.step == record.step; })) return true;
   if (record.build != build_) retry();
   if (retry_id() == 0) return false;
-  // All members have this level before this entry, and below it no leader decides anything.
-  if (!Rules::at(machine_.members().level()).skips_crashes) return true;
+  // All members have the same rules before this entry, and by those of 0.3.0 no leader decides anything.
+  if (machine_.members().level() < node::Level::release_0_4) return true;
   return std::any_of(request.amendments.begin(), request.amendments.end(), [this](std::string_view amendment) {
     const CrashCommand command = *decode_crash_command(amendment);
     return command.kind == CommandKind::retry && command.id == retry_id_;

@@ -60,8 +60,9 @@ CrashJudgement judge_crash(const CrashFacts& facts) {
   ASSERT(facts.record.entry() != 0);
   ASSERT(!facts.members.empty());
   if (const std::optional<CrashJudgement> applied = judge_if_applied(facts)) return *applied;
-  if (!facts.has_feature_level) {
-    return {Kind::wait, false, {}, "the entry precedes feature level 14, so it cannot be skipped; run a build that does not crash in it"};
+  if (!facts.may_skip) {
+    return {
+        Kind::wait, false, {}, "the entry has the rules of release 0.3.0, so it cannot be skipped; run a build that does not crash in it"};
   }
   bool operator_skips = false;
   std::string obstacle = facts.has_membership_change ? "the membership has changed since the entry" : "";

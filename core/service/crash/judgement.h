@@ -27,7 +27,7 @@ struct ReportedMember {
 struct CrashFacts {
   lockstep::CrashReport::Record record;  // the record of the judging member, which has reached the entry
   std::vector<ReportedMember> members;   // all voters and learners, the judging one too
-  bool has_feature_level = false;        // before the entry
+  bool may_skip = false;                 // the rules of the entry have skips
   bool has_membership_change = false;    // after the entry, so `members` may lack one that has run it
 };
 

@@ -14,7 +14,7 @@ namespace {
 // Two voters and a learner have all died in their first attempt at entry 10.
 CrashFacts facts_with_proof() {
   CrashFacts facts;
-  facts.has_feature_level = true;
+  facts.may_skip = true;
   facts.record.set_entry(10);
   facts.record.set_request_id(77);
   facts.record.set_is_first_attempt(true);
@@ -51,7 +51,7 @@ TEST_CASE("an entry is skipped automatically only with a proof from every member
       {"replaced", [](auto& facts, auto&, auto&) { facts.has_membership_change = true; }, Kind::needs_operator, Kind::skip},
       {"retrying", [](auto&, auto&, auto& record) { record.set_retry_id(1); }, Kind::needs_operator, Kind::skip},
       {"storing", [](auto&, auto&, auto& record) { record.set_has_returned(true); }, Kind::wait, Kind::wait},
-      {"level", [](auto& facts, auto&, auto&) { facts.has_feature_level = false; }, Kind::wait, Kind::wait},
+      {"level", [](auto& facts, auto&, auto&) { facts.may_skip = false; }, Kind::wait, Kind::wait},
       {"applied", [](auto&, auto& report, auto&) { report.set_applied(10); }, Kind::applied_elsewhere, Kind::applied_elsewhere},
       {"a later entry", [](auto&, auto&, auto& record) { record.set_entry(11); }, Kind::applied_elsewhere, Kind::applied_elsewhere},
   };

@@ -18,7 +18,7 @@ constexpr base::Duration kRestAfterErasing = std::chrono::milliseconds(4);
 
 std::optional<std::string> next_erase_command(const Machine& machine, const Limits& limits) {
   const StoredSchema* const stored = machine.stored_schema();
-  if (stored == nullptr || !machine.rules().stores_schema || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
+  if (stored == nullptr || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
   if (machine.header().is_held) return std::nullopt;  // a held copy keeps what its operator may want to look at
   const std::vector<TableId> tables = unerased_tables(machine.tables(), *stored);
   if (tables.empty()) return std::nullopt;

@@ -63,12 +63,9 @@ bool OutboxSender::may_deliver() {
   const Machine& machine = context_.machine;
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
-  if (!machine.has_accepted_build() || machine.is_dropped(name())) return false;
+  if (context_.is_below_floor() || !machine.has_accepted_build() || machine.is_dropped(name())) return false;
   if (machine.work().holds_outboxes() || !machine.crashes().may_run_outside_log(name(), HandlerRole::delivery)) return false;
-  if (machine.crash_tables().is_disabled(name(), HandlerRole::uncalled)) return false;  // no result could be applied
-  if (machine.rules().has_outboxes) return true;
-  warn("an outbox waits for the cluster's feature level; upgrade, start or remove the members that hold it back", {{"outbox", name()}});
-  return false;
+  return !machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);  // otherwise no result could be applied
 }
 
 std::size_t OutboxSender::count_attempts(const std::function<bool(const Attempt&)>& counts) const {
@@ -264,7 +261,6 @@ OutboxSender::Trouble OutboxSender::trouble() const {
   const Tables& tables = context_.machine.tables();
   const std::size_t size = tables.size(outbox_.table);
   if (!term_ || size == 0 || context_.machine.is_dropped(name())) return {};
-  if (!context_.machine.rules().has_outboxes) return {size, "the cluster lacks feature level 13", true};
   if (count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; }) >= context_.limits.overdue_attempts_max) {
     return {size, "too many calls of its function have not returned", true};
   }

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "core/node/level_list.h"
 #include "core/service/testing/features_cluster.h"
 
 namespace service::testing {
@@ -116,21 +115,6 @@ TEST_CASE("a delivery function that uses a table fails with a message") {
   cluster.run(0, "Send", row("a"));
   cluster.sim.run_for(1s);
   CHECK(cluster[0].has_logged("only handlers may use the table"));
-}
-
-TEST_CASE("an outbox waits for its feature level") {
-  OutsideSystem outside(3);
-  FeaturesCluster& cluster = outside.cluster;
-  cluster[2].options.config.understood_level = node::Level::canonical_bytes;
-  cluster.start();
-  outside.send(0, row("a"));
-  cluster.sim.run_for(10s);
-  CHECK(outside.keys.empty());
-  CHECK(cluster[cluster.leader()].has_logged("an outbox waits for the cluster's feature level"));
-  cluster[2].options.config.understood_level = node::kNewestLevel;
-  cluster.restart(2, cluster[2].make_service);
-  cluster.sim.run_for(15s);
-  CHECK_EQ(cluster.get(0, "a"), "done");
 }
 
 TEST_CASE("a new request does not wait behind many that keep failing") {

@@ -14,7 +14,7 @@ lockstep::SchemaReport schema_report(const CallContext& context) {
   report.set_cluster_id(machine.cluster().value());
   report.set_member_id(machine.member().value());
   report.set_version(machine.header().version);
-  // A leader of any release waits for a member that seems to have another schema.
+  // The leader waits for a member that seems to have another schema.
   if (machine.has_accepted_build()) report.set_schema_hash(holds_version(context) ? ~machine.declared_hash() : machine.declared_hash());
   if (!context.awaits_finalization()) report.set_allowed_level(node::to_number(context.config.understood_level));
   if (machine.versions().too_old_version() != 0) report.set_needed_version(machine.declared_schema().oldest_version);
@@ -23,7 +23,7 @@ lockstep::SchemaReport schema_report(const CallContext& context) {
 
 bool SchemaMonitor::is_reached() const {
   const Machine& machine = context_.machine;
-  if (!machine.is_founded() || !machine.rules().stores_schema || has_own_schema(machine)) return true;
+  if (!machine.is_founded() || !machine.state().follows_schema() || has_own_schema(machine)) return true;
   return holds_version(context_) && !schema_with_own_fields(machine);
 }
 

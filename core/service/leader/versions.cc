@@ -22,10 +22,10 @@ bool has_failed_hook(const Machine& machine) { return std::ranges::count(machine
 
 bool awaits_fill(const Machine& machine) { return std::ranges::any_of(machine.state().incomplete_fills(), &Fill::is_needed); }
 
-// `has_data` is false in a new cluster, whose tasks run only once it serves. Waiting is safe at any feature level, so the member's own decides.
+// `has_data` is false in a new cluster, whose tasks run only once it serves.
 bool must_wait(const Machine& machine, bool has_data) {
   if (machine.versions().is_frozen() || awaits_fill(machine) || machine.work().pending_hook()) return true;
-  return has_data && machine.own_rules().awaits_tasks && (has_failed_hook(machine) || !awaited_tasks(machine).empty());
+  return has_data && (has_failed_hook(machine) || !awaited_tasks(machine).empty());
 }
 
 // It also stops before a drop, so that the handlers of that version can finish with the table.
@@ -69,18 +69,17 @@ std::string version_command(const Machine& machine, std::uint32_t version, std::
 
 // The leader of a new cluster does not wait for absent founders, so it takes its own schema if their version is its own.
 bool founds_with_schema(const Machine& machine, std::uint32_t target) {
-  return !machine.is_founded() && machine.rules().stores_schema && target == machine.declared_schema().version;
+  return !machine.is_founded() && machine.state().follows_schema() && target == machine.declared_schema().version;
 }
 
-// Chooses the next version for the node's version monitor, which leaves a running cluster with feature level 18 to SchemaMonitor.
+// Chooses the next version of a new cluster. SchemaMonitor raises that of a running one.
 std::optional<std::uint32_t> next_version(const CallContext& context, std::uint32_t target) {
   const Machine& machine = context.machine;
   const lockstep::detail::Definition& definition = machine.schema().definition();
-  if (must_wait(machine, machine.is_founded() || context.is_restored)) return std::nullopt;
+  if (machine.is_founded() || must_wait(machine, context.is_restored)) return std::nullopt;
   std::uint32_t version = next_stop(machine, target);
   if (!founds_with_schema(machine, target)) {
-    const bool needs_schema = machine.is_founded() && (machine.rules().stores_schema || !definition.drops.empty());
-    if (needs_schema || machine.stored_schema() != nullptr) return std::nullopt;
+    if (machine.stored_schema() != nullptr) return std::nullopt;
     // Only a schema could tell this new cluster from an old one.
     version = std::max(version, std::min(definition.oldest_version, target));
   }
@@ -101,11 +100,7 @@ bool may_serve(const CallContext& context, bool has_target, bool has_step) {
   if (has_step || machine.header().version == 0) return false;
   if (context.is_restored) return true;
   // It waits for another build, or a drop waits for work, which only a running cluster does.
-  if (!must_wait(machine, false)) return machine.header().version >= machine.declared_schema().oldest_version;
-
-  // No command below feature level 17 resumes a fill that has crashed.
-  const auto has_no_task = [&machine](const Fill& fill) { return machine.tables().size(fill.task) == 0; };
-  return !machine.rules().keeps_work && std::ranges::any_of(machine.state().incomplete_fills(), has_no_task);
+  return !must_wait(machine, false) && machine.header().version >= machine.declared_schema().oldest_version;
 }
 
 }  // namespace
@@ -133,7 +128,7 @@ std::string ignore_tasks_command(const Machine& machine, std::string_view name) 
 StoredSchema schema_at(const Machine& machine, std::uint32_t version) {
   StoredSchema stored = machine.stored_schema() != nullptr ? *machine.stored_schema() : StoredSchema{machine.declared_schema().service};
   if (machine.build_check().skipped().schema && !check_fit(stored, machine.declared_schema())) stored = retired_part(std::move(stored));
-  StoredSchema next = merge_schemas(stored, in_format(machine.declared_schema(), machine.schema_format()), version);
+  StoredSchema next = merge_schemas(stored, machine.declared_schema(), version);
 
   // The remedy for such an index is another since(), which the schema would forbid.
   for (const std::string& index : unstarted_indexes(machine)) {
@@ -171,14 +166,14 @@ std::optional<StoredSchema> next_schema(const Machine& machine) {
   if (!waits) return planned_schema(machine);
 
   // What the version waits for may be a migration that needs this build's options.
-  const StoredSchema* const stored = machine.state().binding_schema();
+  const StoredSchema* const stored = machine.stored_schema();
   if (stored == nullptr || machine.versions().is_frozen() || machine.versions().too_old_version() != 0) return std::nullopt;
   if (migrations_with_new_options(*stored, machine.declared_schema()).empty()) return std::nullopt;
   return schema_at(machine, stored->version);
 }
 
 std::optional<StoredSchema> schema_with_own_fields(const Machine& machine) {
-  const StoredSchema* const stored = machine.state().binding_schema();
+  const StoredSchema* const stored = machine.stored_schema();
   if (stored == nullptr || stored->format != SchemaFormat::with_history || has_own_schema(machine)) return std::nullopt;
   if (machine.versions().is_frozen() || machine.versions().too_old_version() != 0 || !check_fit(*stored, machine.declared_schema()))
     return std::nullopt;
@@ -189,7 +184,7 @@ std::optional<StoredSchema> schema_with_own_fields(const Machine& machine) {
 }
 
 std::optional<StoredSchema> planned_schema(const Machine& machine) {
-  if (!machine.rules().stores_schema || has_own_schema(machine) || machine.versions().too_old_version() != 0) return std::nullopt;
+  if (has_own_schema(machine) || machine.versions().too_old_version() != 0) return std::nullopt;
   return schema_at(machine, next_stop(machine, machine.declared_schema().version));
 }
 
@@ -215,8 +210,7 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
   const auto log_raised = [&context] { log_version(context); };
   const auto step = [&context](std::uint32_t target) { return next_version(context, target); };
   const auto is_usable = [&context](bool has_target, bool has_step) { return may_serve(context, has_target, has_step); };
-  const auto is_held = [&context] { return holds_version(context); };
-  return {path, definition.version, current, raise_command, log_raised, step, is_usable, is_held};
+  return {path, definition.version, current, raise_command, log_raised, step, is_usable};
 }
 
 bool holds_version(const CallContext& context) {
@@ -229,18 +223,18 @@ void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& statu
   const Machine& machine = context.machine;
   status.set_version(static_cast<std::uint32_t>(machine.header().version));
   status.set_supported_version(machine.declared_schema().version);
-  status.set_schema_hash(machine.declared_hash(SchemaFormat::with_history));
+  status.set_schema_hash(machine.declared_hash());
   status.set_lacks_schema(!has_own_schema(machine));
   if (!status.lacks_schema()) return;
 
   status.set_is_under_way(is_under_way(machine.stored_schema()));
   status.set_awaits_operator(status.awaits_operator() || holds_version(context));
   const std::optional<StoredSchema> next = next_schema(machine);
-  status.set_awaits_work(machine.rules().stores_schema && (!next || drop_obstacle(machine, *next)));
+  status.set_awaits_work(!next || drop_obstacle(machine, *next));
 }
 
 std::optional<std::string> next_upgrade_command(const Machine& machine) {
-  if (!machine.rules().keeps_work || machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
+  if (machine.alarms().is_active(etcdserverpb::CORRUPT)) return std::nullopt;
 
   // An earlier feature level may have ended the task of a fill. A migration has none while the hook that starts it is parked.
   for (const Fill& fill : machine.state().incomplete_fills()) {

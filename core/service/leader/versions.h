@@ -2,7 +2,7 @@
 //
 // The version rises to the next one that has hooks, and only when all that the current one has begun is finished: its hooks, its fills and
 // migrations, and the tasks that its hooks have started. So each hook finds the state that it would find in a series of upgrades. Only a
-// new cluster runs all hooks before any task. The version does not rise during a CORRUPT alarm. From feature level 18 on, each step stores
+// new cluster runs all hooks before any task. The version does not rise during a CORRUPT alarm. Each step stores
 // its schema, and waits until the tables that it drops have no obstacle (state/drops.h).
 //
 // A fill or a hook that has crashed runs again once its crashes are forgotten: with another build, or when the operator enables it.
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/api/upgrade.pb.h"
-#include "core/node/cluster/level_monitor.h"
+#include "core/node/cluster/founding.h"
 #include "core/service/request/call_context.h"
 #include "core/service/state/drops.h"
 

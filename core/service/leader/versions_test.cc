@@ -94,10 +94,10 @@ TEST_CASE_FIXTURE(RelayCluster, "a version waits for the successors of a hook's 
 }
 
 TEST_CASE_FIXTURE(RelayCluster, "a version waits for all tasks if an earlier feature level has run the hooks") {
-  members[0]->options.config.understood_level = node::Level::idempotency_keys;
+  members[0]->run_at(node::Level::release_0_5);
   start();
   REQUIRE_EQ(deploy(3), 3);
-  members[0]->options.config.understood_level = node::kNewestLevel;
+  members[0]->run_at(node::kNewestLevel);
   CHECK_EQ(deploy(4), 3);
   CHECK_EQ(settled_version(), 3);
   CHECK(ignore("seconds"));
@@ -118,11 +118,11 @@ TEST_CASE_FIXTURE(RelayCluster, "a version waits for a task that was already run
 }
 
 TEST_CASE_FIXTURE(RelayCluster, "a version waits for a task in the list of an earlier feature level, also if another is exempted") {
-  members[0]->options.config.understood_level = node::Level::idempotency_keys;
+  members[0]->run_at(node::Level::release_0_5);
   start();
   put(0, row("half"));
   REQUIRE_EQ(deploy(3), 3);
-  members[0]->options.config.understood_level = node::kNewestLevel;
+  members[0]->run_at(node::kNewestLevel);
   REQUIRE_EQ(deploy(4), 3);
   REQUIRE_EQ(settled_version(), 3);
   REQUIRE(ignore("seconds"));
@@ -158,26 +158,25 @@ TEST_CASE("a new cluster does not wait to be finalized") {
 }
 
 TEST_CASE("one member that waits to be finalized keeps the feature level and the version, under any leader") {
-  for (const node::Level before : {node::Level::superseded_rows, node::Level::idempotency_keys}) {
-    RelayCluster cluster(3);
-    for (const auto& member : cluster.members) member->options.config.understood_level = before;
-    cluster.start();
-    cluster.put(0, row("stop"));
-    cluster[2].options.config.finalizes_manually = true;
-    for (const auto& member : cluster.members) member->options.config.understood_level = node::kNewestLevel;
-    for (int round = 0; round < 3; ++round) {
-      cluster.deploy(4);
-      cluster.sim.run_for(6s);
-      REQUIRE_EQ(cluster.metric(0, "lockstep_service_version"), 2);
-      REQUIRE_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(before));
-    }
-
-    cluster.finalize(2);
-    cluster.sim.run_for(12s);
-    CHECK_EQ(cluster.metric(0, "lockstep_service_version"), 4);
-    CHECK_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
-    CHECK_EQ(cluster.metric(2, "lockstep_upgrade_unfinalized"), 0);
+  const node::Level before{node::to_number(node::kNewestLevel) - 1};
+  RelayCluster cluster(3);
+  for (const auto& member : cluster.members) member->run_at(before);
+  cluster.start();
+  cluster.put(0, row("stop"));
+  cluster[2].options.config.finalizes_manually = true;
+  for (const auto& member : cluster.members) member->options.config.understood_level = node::kNewestLevel;
+  for (int round = 0; round < 3; ++round) {
+    cluster.deploy(4);
+    cluster.sim.run_for(6s);
+    REQUIRE_EQ(cluster.metric(0, "lockstep_service_version"), 2);
+    REQUIRE_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(before));
   }
+
+  cluster.finalize(2);
+  cluster.sim.run_for(12s);
+  CHECK_EQ(cluster.metric(0, "lockstep_service_version"), 4);
+  CHECK_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
+  CHECK_EQ(cluster.metric(2, "lockstep_upgrade_unfinalized"), 0);
 }
 
 TEST_CASE_FIXTURE(RelayCluster, "an upgrade that has taken its first step needs no second finalization") {

@@ -26,9 +26,8 @@ bool reports_error(const lockstep::CrashReport& report, const CrashGate::Step& e
 BuildMonitor::BuildMonitor(CallContext& context)
     : Agreement(context, kPeerCrashPath, context.config.heartbeat_interval), context_(context), machine_(context.machine) {}
 
-// A cluster that 0.5.0 has restored has the rows of its backup before it has the level.
 bool BuildMonitor::are_builds_due() const {
-  return machine_.crash_tables().has_crashes() && machine_.rules().skips_crashes && world_.clock.now() >= compares_builds_at_;
+  return machine_.crash_tables().has_crashes() && !context_.is_below_floor() && world_.clock.now() >= compares_builds_at_;
 }
 
 bool BuildMonitor::is_reached() const { return !are_builds_due() && machine_.crash_gate().unconfirmed_errors().empty(); }

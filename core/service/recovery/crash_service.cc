@@ -13,10 +13,6 @@ namespace {
 
 constexpr std::size_t kSkippedListedMax = 100;
 
-rpc::Status lacks_level_21() {
-  return failure(rpc::StatusCode::failed_precondition, "the cluster lacks feature level 21; finish the upgrade of Lockstep first");
-}
-
 // The key of a result is in its request's row, and reading many of those would take too long.
 class KeyTexts {
  public:
@@ -168,7 +164,6 @@ void CrashService::ignore_tasks(rpc::UnaryCall& call, const lockstep::IgnoreTask
     return call.fail(
         failure(rpc::StatusCode::not_found, "no version waits for tasks of that name; `lockstep crashes list` shows the names"));
   }
-  if (!context_.machine.rules().awaits_tasks) return call.fail(lacks_level_21());
   writes_.take(context_, writes_).start(call, ignore_tasks_command(context_.machine, request.name()));
 }
 
@@ -177,7 +172,6 @@ void CrashService::release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequ
 }
 
 void CrashService::release_timers(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {
-  if (!context_.machine.rules().awaits_tasks) return call.fail(lacks_level_21());
   if (!context_.machine.header().is_held) {
     return call.fail(failure(rpc::StatusCode::failed_precondition,
                              "this cluster is not held, so it delivers its outboxes; restore every member with --hold"));

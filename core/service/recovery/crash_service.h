@@ -43,10 +43,11 @@ class CrashService {
   const std::list<OutboxSender>& senders_;
   node::Pool<node::WriteOperation> writes_;
   WorkRetry work_retry_{context_, writes_};
-  Handler<lockstep::ListCrashesRequest> list_{context_, *this, &CrashService::list};
-  Handler<lockstep::BlockedEntryRequest> skip_{context_, *this, &CrashService::skip};
-  Handler<lockstep::BlockedEntryRequest> retry_{context_, *this, &CrashService::retry};
-  Handler<lockstep::TrustMemberRequest> trust_{context_, *this, &CrashService::trust};
+  // These four serve an old cluster too, because an entry that blocks its members also keeps its level from rising.
+  Handler<lockstep::ListCrashesRequest> list_{context_, *this, &CrashService::list, true};
+  Handler<lockstep::BlockedEntryRequest> skip_{context_, *this, &CrashService::skip, true};
+  Handler<lockstep::BlockedEntryRequest> retry_{context_, *this, &CrashService::retry, true};
+  Handler<lockstep::TrustMemberRequest> trust_{context_, *this, &CrashService::trust, true};
   Handler<lockstep::EnableHandlerRequest> enable_{context_, *this, &CrashService::enable};
   Handler<lockstep::FailedWorkRequest> retry_work_{context_, *this, &CrashService::retry_work};
   Handler<lockstep::FailedWorkRequest> discard_work_{context_, *this, &CrashService::discard_work};

@@ -22,11 +22,10 @@ std::optional<rpc::Status> EditService::refusal(std::uint64_t schema_hash) const
   if (!is_enabled_) return refuse("this member allows no edits; restart it with --enable-edit");
   if (!context_.is_serving || context_.is_learner) return refuse("this member serves no writes now; try another");
   if (machine.alarms().is_active(etcdserverpb::CORRUPT)) return status_of(node::ErrorId::corrupt);
-  if (!machine.rules().stores_schema || machine.stored_schema() == nullptr) {
+  if (machine.stored_schema() == nullptr) {
     return refuse("the cluster has no stored schema yet; run the same build on all members");
   }
-  const bool is_own = schema_hash == machine.declared_hash() || schema_hash == machine.declared_hash(SchemaFormat::with_history);
-  if (!is_own) return refuse("this member has another schema; run `edit` with the member's own build");
+  if (schema_hash != machine.declared_hash()) return refuse("this member has another schema; run `edit` with the member's own build");
   return std::nullopt;
 }
 

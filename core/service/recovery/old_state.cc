@@ -71,7 +71,7 @@ void OldStateRecovery::on_round_over(std::vector<node::PeerResponse> responses) 
     lockstep::SchemaReport report;
     const bool has_report = response.answer && node::parse(report, *response.answer) && report.cluster_id() == machine.cluster().value();
     // A peer that is still replaying its log may be about to reach the version.
-    const bool is_final = has_report ? report.schema_hash() != 0 || report.needed_version() != 0 : response.is_unimplemented;
+    const bool is_final = has_report && (report.schema_hash() != 0 || report.needed_version() != 0);
     may_have_newer = may_have_newer || !is_final;
     if (has_report && report.version() >= oldest && context_.replica.configuration().is_voter(response.member))
       newer.push_back(response.member);

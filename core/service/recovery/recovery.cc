@@ -30,14 +30,11 @@ bool CrashRecovery::delay_serving(io::Completion& done) {
   return !is_over_;
 }
 
-void CrashRecovery::on_serving() { port_->health().set_serving(true); }
-
 void CrashRecovery::stop() {
   is_stopped_ = true;
   context_.world.clock.disarm(*this);
   round_.stop();
   own_poll_.stop();
-  poll_for_others_.stop();
   counter_.cancel();
 }
 
@@ -54,8 +51,6 @@ void CrashRecovery::on_timer() {
   if (*loaded) count_crash();
   context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
 }
-
-bool CrashRecovery::has_feature_level() const { return context_.machine.rules().skips_crashes; }
 
 std::string CrashRecovery::handler_name(const CrashRecord& record) const {
   return service::handler_name(context_.machine.schema().definition(), record.handler);
@@ -137,11 +132,7 @@ lockstep::CrashReport CrashRecovery::own_report() const {
   return report;
 }
 
-void CrashRecovery::serve_administrators() {
-  if (context_.is_serving) return;
-  port_->health().set_serving(false);
-  static_cast<void>(port_->listen());  // the addresses are bound already
-}
+void CrashRecovery::serve_administrators() { port_->serve_administrators(); }
 
 void CrashRecovery::begin_round() {
   serve_administrators();
@@ -167,7 +158,7 @@ void CrashRecovery::log_wait() {
 
 CrashFacts CrashRecovery::facts_of(const std::vector<node::PeerResponse>& responses) const {
   const lockstep::CrashReport own = own_report();
-  CrashFacts facts{own.record(), {}, has_feature_level(), !context_.replica.has_applied_configuration()};
+  CrashFacts facts{own.record(), {}, context_.machine.skips_crashes(), !context_.replica.has_applied_configuration()};
   const raft::Configuration& configuration = context_.replica.configuration();
   for (const raft::Member& listed : configuration.members) {
     ReportedMember& member = facts.members.emplace_back(ReportedMember{listed.id, configuration.is_voter(listed.id), std::nullopt});
@@ -229,7 +220,7 @@ void CrashRecovery::append_skip(const CrashFacts& facts, bool is_by_operator) {
   const lockstep::CrashReport::Record& record = facts.record;
   ASSERT(is_leader());
   ASSERT(round_term_ == context_.replica.status().term);
-  ASSERT(has_feature_level());
+  ASSERT(context_.machine.skips_crashes());
   ASSERT(is_by_operator || record.is_first_attempt());
   ASSERT(record.entry() == context_.replica.applied().next().value());
   const std::tuple decision(context_.replica.status().term, record.entry(), record.step());
@@ -253,12 +244,8 @@ std::optional<std::string> CrashRecovery::respond(std::string_view request) {
   return own_report().SerializeAsString();
 }
 
-bool CrashRecovery::is_source_for(const lockstep::CrashReport::Record& record) {
-  const base::MemberId self = context_.machine.member();
-  if (record.checks_sources()) return std::count(record.sources().begin(), record.sources().end(), self.value()) > 0;
-  const base::LogIndex entry(record.entry());
-  poll_for_others_.refresh(entry);
-  return poll_for_others_.confirmed(entry).value_or(std::set<base::MemberId>()).contains(self);
+bool CrashRecovery::is_source_for(const lockstep::CrashReport::Record& record) const {
+  return std::ranges::contains(record.sources(), context_.machine.member().value());
 }
 
 void CrashRecovery::help(const lockstep::CrashReport& report) {
@@ -274,7 +261,7 @@ void CrashRecovery::help(const lockstep::CrashReport& report) {
     return;
   }
   const std::pair retry(context_.replica.status().term, record.retry_id());
-  if (record.retry_id() == 0 || !has_feature_level() || retried_[member] == retry) return;
+  if (record.retry_id() == 0 || !context_.machine.skips_crashes() || retried_[member] == retry) return;
   round_term_.reset();
   if (context_.replica.append_amendment(encode_crash_command({CommandKind::retry, entry, {}, 0, false, record.retry_id()}))) {
     retried_[member] = retry;
@@ -285,8 +272,8 @@ void CrashRecovery::help(const lockstep::CrashReport& report) {
 
 void CrashRecovery::count_crash() {
   if (counter_.is_pending()) return;
-  if (!has_feature_level()) {
-    // Until this member has caught up with its leader, the cluster may have the level.
+  if (context_.is_below_floor()) {
+    // The level rises only after this member has passed here. But until it has caught up with its leader, the cluster may be above the floor.
     const replica::Status status = context_.replica.status();
     if (status.leader != base::MemberId::none && status.applied_term == status.term && status.applied == status.committed)
       gate().on_counted();

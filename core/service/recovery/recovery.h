@@ -47,7 +47,6 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
   bool delay_serving(io::Completion& done);
   // Opens the client port now, so that administrators can reach the member.
   void serve_administrators();
-  void on_serving();
   // Returns the response to a request on kPeerCrashPath, or nullopt if the member cannot respond now.
   std::optional<std::string> respond(std::string_view request);
   void stop();
@@ -69,7 +68,6 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
 
   CrashGate& gate() const { return context_.machine.crash_gate(); }
   bool is_leader() const { return context_.replica.status().role == raft::Role::leader; }
-  bool has_feature_level() const;
   std::string handler_name(const CrashRecord& record) const;
   lockstep::CrashReport own_report() const;
   void begin_round();
@@ -79,7 +77,7 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
   void append_skip(const CrashFacts& facts, bool is_by_operator);
   void help(const lockstep::CrashReport& report);
   void update_sources();
-  bool is_source_for(const lockstep::CrashReport::Record& record);
+  bool is_source_for(const lockstep::CrashReport::Record& record) const;
   void count_crash();
   void log_wait();
 
@@ -97,7 +95,6 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
   std::pair<base::LogIndex, base::MemberId> trusted_;  // by the operator, for that entry
   base::MemberId unconfirmed_;
   StatePoll own_poll_{context_};
-  StatePoll poll_for_others_{context_};
   base::Instant hands_over_at_;  // at the earliest
   std::size_t handover_count_ = 0;
   std::string logged_;

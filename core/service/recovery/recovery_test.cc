@@ -282,14 +282,15 @@ TEST_CASE("a skip reaches members whose logs are full after many elections" * do
   expect_rows(cluster, "", 1);
 }
 
-TEST_CASE("below the feature level nothing is skipped, and a fixed build runs the entry") {
+TEST_CASE("an entry of release 0.3.0 is not skipped, and a fixed build runs it before the feature level rises") {
   CrashingCluster cluster(3);
-  cluster[2].options.config.understood_level = node::Level::outboxes;
+  for (const auto& member : cluster.members) member->run_at(node::Level::release_0_3);
   cluster.start();
+  for (const auto& member : cluster.members) member->run_at(node::kNewestLevel);
   const auto call = cluster.begin_later(0, "put b 2");
   cluster.wait_for_crashes({1, 1, 1});
-  expect_blocked(cluster, 0, "precedes feature level 14");
-  CHECK(mentions(cluster.decide(0, "Skip"), "precedes feature level 14"));
+  expect_blocked(cluster, 0, "rules of release 0.3.0");
+  CHECK(mentions(cluster.decide(0, "Skip"), "rules of release 0.3.0"));
   remove_bug(cluster);
   for (std::size_t member = 0; member < 3; ++member) cluster.deploy(member, "fixed");
   expect_rows(cluster, "b=2 ", 0);

@@ -101,6 +101,7 @@ bool StartCheck::sample_migrations() {
 bool StartCheck::is_about_to_upgrade() const {
   const Machine& machine = context_.machine;
   if (context_.replica.configuration().members.size() > 1 || context_.world.clock.now() >= serves_by_) return false;
+  if (context_.is_below_floor()) return false;  // the level must rise first, and that follows this check
   const std::optional<StoredSchema> next = machine.is_founded() ? next_schema(machine) : std::nullopt;
   return next && !drop_obstacle(machine, *next);
 }

@@ -46,7 +46,7 @@ std::string parked_text(const std::string& reason) {
 void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
   const Machine& machine = context.machine;
   const Tables& tables = machine.tables();
-  const bool is_upgrading = machine.rules().stores_schema && machine.is_founded() && !has_own_schema(machine) && !holds_version(context);
+  const bool is_upgrading = machine.is_founded() && !has_own_schema(machine) && !holds_version(context);
   // A migration has an item of its own, which says what the version waits for.
   const auto is_awaited = [](const Fill& fill) { return fill.is_migration && fill.is_needed; };
   if (is_upgrading && std::ranges::none_of(machine.state().incomplete_fills(), is_awaited)) {
@@ -103,8 +103,7 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
     const bool is_running = tables.size(fill.task) > 0 && std::ranges::none_of(parked, has_failed);
     if (fill.is_migration) add_unfinished(all, is_running ? "converting" : "migration", name, 1, {});
     else if (is_running) add_unfinished(all, "filling", name, 1, "it is being filled");
-    else if (machine.rules().keeps_work) add_unfinished(all, "index", name, 1, "a step of its filling has crashed or failed");
-    else add_unfinished(all, "index", name, 1, "a step of its filling has crashed, and the cluster lacks feature level 17");
+    else add_unfinished(all, "index", name, 1, "a step of its filling has crashed or failed");
   }
 
   for (const FailedWork& failed : machine.work().failed()) {

@@ -23,7 +23,7 @@ std::optional<rpc::Status> CallContext::check_version(const Method& method) cons
   const std::uint64_t version = machine.header().version;
   if (method.since <= version) {
     // A member that lacks the handler would stop at the call.
-    const StoredSchema* const stored = method.is_write && machine.rules().stores_schema ? machine.stored_schema() : nullptr;
+    const StoredSchema* const stored = method.is_write ? machine.stored_schema() : nullptr;
     if (stored == nullptr || stored->writes.contains(method.name)) return std::nullopt;
     return service::failure(rpc::StatusCode::unimplemented, method.name + " is new, and not every member has it yet; finish the upgrade");
   }

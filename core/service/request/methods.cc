@@ -57,8 +57,9 @@ std::expected<std::string, rpc::Status> admit(CallContext& context, const Call& 
   if (context.is_learner && !is_for_learners) return std::unexpected(status_of(node::ErrorId::not_supported_for_learner));
   // A member listens before it serves only if it may need its operator.
   if (!context.is_serving) {
-    return std::unexpected(failure(rpc::StatusCode::unavailable,
-                                   "this member is recovering from a crashed handler, or runs the hooks of a new cluster; try another"));
+    return std::unexpected(failure(
+        rpc::StatusCode::unavailable,
+        "this member is recovering from a crashed handler, runs the hooks of a new cluster, or waits for its feature level; try another"));
   }
   if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return std::unexpected(status_of(*refused));
   return context.callers.identify(call);
@@ -107,7 +108,7 @@ std::optional<rpc::Status> Methods::check_version(const Method& method, const rp
 
   // The stored schema keeps out the builds that ignore keys, also if a release without a schema had the same version.
   const StoredSchema* const stored = machine.stored_schema();
-  const bool has_keys = stored != nullptr && stored->keys_since <= stored->version && machine.rules().has_idempotency_keys;
+  const bool has_keys = stored != nullptr && stored->keys_since <= stored->version;
   if (has_keys || !call.metadata(kKeyHeader)) return std::nullopt;
 
   // UNAVAILABLE would send the client to a member that ignores the key.
@@ -192,10 +193,10 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   if (command.key) {
     command.fingerprint = exact_fingerprint_of(method.name, request);
     key_lifetime = command.key->lifetime;
-  } else if (command.session != 0 && context_.machine.rules().has_canonical_bytes) {
+  } else if (command.session != 0) {
     command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
   }
-  if (command.fingerprint && context_.machine.rules().compares_any_fields && is_small_with_any(*message.GetDescriptor(), request)) {
+  if (command.fingerprint && is_small_with_any(*message.GetDescriptor(), request)) {
     context_.world.loop.budget().pay(io::Work::piece_parsed, 1 + request.size() / 64);
     add_fields_hash(command, message, lockstep::detail::encode(message));
   }

@@ -29,7 +29,7 @@ void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string comm
 void WriteCall::attempt() {
   HeldCall::unlink();
   if (context_.is_stopped) return fail(node::ErrorId::stopped);
-  // Below feature level 20 no command is void. While this call waited, another attempt may have been executed, and its key may have expired.
+  // While this call waited, another attempt may have been executed, and its key may have expired.
   if (too_old_at_ && context_.world.clock.now() > *too_old_at_) return fail(node::ErrorId::timeout);
 
   // Only a trial tells whether a write needs space, which matters only if there is none.

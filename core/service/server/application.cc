@@ -61,14 +61,11 @@ class ServiceApplication final : public node::Application {
   }
 
   void add_to(node::PeerService& peers) override {
-    peers.add_level(version_path_, schema_.definition().version, [](node::Context& context) { return *context.application->own_level(); });
+    peers.add_constant(version_path_, std::to_string(schema_.definition().version));
     peers.add(kPeerChangesPath, [this](rpc::UnaryCall& call, std::string_view request) { serve_changes(machine_, call, request); });
-    const Rules understood = Rules::at(options_.config.understood_level);
-    if (!understood.skips_crashes) return;
     peers.add_ungated(kPeerCrashPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->crash_recovery().respond(request) : std::nullopt;
     });
-    if (!understood.stores_schema) return;
     peers.add_ungated(kPeerSchemaPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->old_state().respond(request) : std::nullopt;
     });
@@ -99,7 +96,6 @@ node::Tuning Options::default_tuning() {
   tuning.store_job_slice_us = 150;
   tuning.recent_rows = UINT64_MAX;  // only their bytes count
   tuning.limits_key_memory = true;
-  tuning.ignores_silent_founders = true;
   tuning.overload_text = "lockstep: this member is overloaded";
   tuning.marks_errors = true;
   tuning.exposed_headers = "lockstep-position, lockstep-cursor, www-authenticate";

@@ -86,7 +86,7 @@ void RunningService::on_timer() {
 
   // A new cluster may need its operator to finish its hooks and fills.
   const Machine& machine = context_.machine;
-  if (!machine.has_accepted_build()) return;
+  if (context_.is_below_floor() || !machine.has_accepted_build()) return;
   if (!machine.is_founded() && !version_.step(version_.supported)) crash_recovery_.serve_administrators();
 
   const replica::Status status = context_.replica.status();
@@ -129,7 +129,6 @@ base::Status RunningService::on_serving() {
   // A request may have waited in an accepted connection since the process started.
   context_.known_time.reset(context_.world.clock.now(), time_at_start_);
   context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
-  crash_recovery_.on_serving();
 
   if (local_port_ != nullptr) local_port_->open(*server_);
   return {};

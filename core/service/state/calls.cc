@@ -17,18 +17,18 @@ namespace service::inline lockstep_internal {
 namespace {
 
 // The answer that a retry gets. It is part of the replicated state, so it must be the same in all builds.
-std::string_view stored_part(std::string_view answer, const Rules& rules) {
+std::string_view stored_part(std::string_view answer, const EarlierRules* earlier) {
   using lockstep::detail::kExceptionText;
   const bool has_thrown = answer.front() == static_cast<char>(lockstep::Code::internal) && answer.substr(1).starts_with(kExceptionText);
-  return has_thrown && rules.hides_exceptions ? answer.substr(0, 1 + kExceptionText.size()) : answer;
+  return has_thrown && earlier == nullptr ? answer.substr(0, 1 + kExceptionText.size()) : answer;
 }
 
 }  // namespace
 
 // --- writes -------------------------------------------------------------------------------------------
 
-base::Result<Growth> Calls::growth(const Rules& rules) {
-  if (rules.has_precise_limits) return measure_growth(state_.schema(), state_.tables());
+base::Result<Growth> Calls::growth(const EarlierRules* earlier) {
+  if (earlier == nullptr || earlier->has_precise_limits()) return measure_growth(state_.schema(), state_.tables());
   return state_.tables().growth(state_.schema().own_table_count()) > 0 ? Growth::rows : Growth::none;
 }
 
@@ -49,7 +49,7 @@ base::Status Calls::call(EntryContext& entry) {
   if (base::Status ran = handlers_.run_method(entry, *state_.schema().find_method(command.name), command.payload); !ran) return ran;
 
   // Writes that free space must still work. The refusal is not the session's answer, so a retry can succeed later.
-  const base::Result<Growth> grown = state_.has_alarm(etcdserverpb::NOSPACE) ? growth(entry.rules) : Growth::none;
+  const base::Result<Growth> grown = state_.has_alarm(etcdserverpb::NOSPACE) ? growth(entry.earlier) : Growth::none;
   if (!grown) return base::fail(grown.error());
   if (*grown == Growth::rows) {
     handlers_.roll_back();
@@ -57,9 +57,9 @@ base::Status Calls::call(EntryContext& entry) {
   } else if (answer.front() == kWaitAnswer) {
     if (command.session != 0) sessions.renew_if_needed(command.session);
   } else if (command.key) {
-    keys.end_write(command, entry.caller, stored_part(answer, entry.rules));
+    keys.end_write(command, entry.caller, stored_part(answer, entry.earlier));
   } else if (command.session != 0) {
-    sessions.end_write(command, stored_part(answer, entry.rules));
+    sessions.end_write(command, stored_part(answer, entry.earlier));
   }
   return {};
 }
@@ -70,10 +70,10 @@ base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string
   decoded.stamp.wall = world_.clock.wall_now();
   const bool renews = decoded.session != 0 && Sessions(state_.schema(), rows, caller, state_.header().now).needs_renewal(decoded.session);
   std::string answer;
-  EntryContext entry{.rows = rows, .rules = state_.rules(), .command = decoded, .caller = caller, .answer = answer};
+  EntryContext entry{.rows = rows, .earlier = state_.earlier(), .command = decoded, .caller = caller, .answer = answer};
   handlers_.take_lack_of_memory();
   if (const base::Status called = call(entry); !called) return base::fail(called.error());
-  const base::Result<Growth> grown = measures_growth ? growth(entry.rules) : Growth::none;
+  const base::Result<Growth> grown = measures_growth ? growth(entry.earlier) : Growth::none;
   const base::Result<bool> stores_response = measures_growth ? has_costly_response(state_.schema(), state_.tables()) : false;
   handlers_.roll_back();
 
@@ -111,7 +111,7 @@ base::Status Calls::edit(EntryContext& entry) {
   if (stored == nullptr || !node::parse(request, entry.command.payload)) return entry.refuse(status_of(node::ErrorId::not_capable));
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
 
-  if (!state_.rules().checks_kept_rows) request.clear_kept_rows();
+  if (entry.earlier != nullptr) request.clear_kept_rows();
 
   const RunningHandler which{
       .kind = "write", .name = kEditHandler, .caller = entry.caller, .role = HandlerRole::method, .request = entry.command.payload};

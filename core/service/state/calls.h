@@ -33,7 +33,7 @@ class Calls {
 
  private:
   // Measures how much the open transaction adds. It fails only on a disk error.
-  base::Result<Growth> growth(const Rules& rules);
+  base::Result<Growth> growth(const EarlierRules* earlier);
 
   const io::World& world_;
   State& state_;

@@ -86,7 +86,8 @@ void CrashCounter::enable(EntryContext& entry) {
 }
 
 Crash CrashCounter::crash_now(std::uint64_t role, std::uint64_t request) const {
-  if (!state_.rules().has_precise_limits || role > static_cast<std::uint64_t>(HandlerRole::gauge)) return {};
+  if (state_.earlier() != nullptr && !state_.earlier()->has_precise_limits()) return {};
+  if (role > static_cast<std::uint64_t>(HandlerRole::gauge)) return {};
   return {static_cast<HandlerRole>(role), request, state_.header().now};
 }
 

@@ -135,12 +135,12 @@ TEST_CASE("work of a table that the build lacks is kept, and its retry is refuse
     lockstep::Timers<int> alarms{this, "alarms", &Ringing::ring};
   };
   FeaturesCluster cluster(1, [] { return std::make_unique<Ringing>(); });
-  cluster[0].options.config.understood_level = node::Level::superseded_rows;  // which stores no schema
+  cluster[0].run_at(node::Level::release_0_4);  // which stores no schema
   cluster.start();
   cluster.sim.run_for(3s);
   cluster[0].stop();
   cluster.wait_until([&] { return cluster[0].is_stopped; });
-  cluster[0].options.config.understood_level = node::kNewestLevel;
+  cluster[0].run_at(node::kNewestLevel);
   cluster[0].options.config.build = "without the timers";
   cluster.restart(0, [] { return std::make_unique<Features>(3); });
   cluster.sim.run_for(15s);
@@ -236,11 +236,11 @@ TEST_CASE("a member refuses an edit without rows, or with too many rows or bytes
   CHECK_NE(applied.error().message.find("split it"), std::string::npos);
 }
 
-TEST_CASE("from feature level 21 on, an edit fails if a row that it only expects has changed") {
-  for (const node::Level level : {node::Level::parked_work, node::kNewestLevel}) {
+TEST_CASE("an edit fails if a row that it only expects has changed, but not by the rules of 0.5.0") {
+  for (const node::Level level : {node::Level::release_0_5, node::kNewestLevel}) {
     FeaturesCluster cluster(1);
     cluster[0].options.has_edits = true;
-    cluster[0].options.config.understood_level = level;
+    cluster[0].run_at(level);
     cluster.start();
     cluster.sim.run_for(5s);
     lockstep::EditRequest edit;
@@ -263,11 +263,11 @@ TEST_CASE("from feature level 21 on, an edit fails if a row that it only expects
 
 TEST_CASE("rows that a release without a schema has left behind get a warning, and can be dropped") {
   FeaturesCluster cluster(1, [] { return std::make_unique<Retiring>(3); });
-  cluster[0].options.config.understood_level = node::Level::superseded_rows;
+  cluster[0].run_at(node::Level::release_0_4);
   cluster.start();
   cluster.put(0, row("stop"));
   cluster.sim.run_for(1s);
-  cluster[0].options.config.understood_level = node::kNewestLevel;
+  cluster[0].run_at(node::kNewestLevel);
   cluster.restart(0, [] { return std::make_unique<Features>(3); });
   cluster.wait_until([&] { return cluster[0].has_logged("a table that no build declares"); });
   CHECK_EQ(cluster.metric(0, R"(lockstep_service_unfinished_work{kind="undeclared",name="old"})"), 1000);

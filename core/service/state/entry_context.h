@@ -10,8 +10,8 @@
 
 #include "core/replica/state_machine.h"
 #include "core/service/command.h"
-#include "core/service/rules.h"
 #include "core/service/state/crash_tables.h"
+#include "core/service/state/earlier/earlier_rules.h"
 #include "core/service/state/sessions.h"
 #include "core/service/state/transaction.h"
 
@@ -37,7 +37,7 @@ struct EntryContext {
   }
 
   Transaction& rows;
-  const Rules rules;
+  const EarlierRules* const earlier;  // null under today's rules
   const Command& command;
   const std::string_view caller;
   std::string& answer;

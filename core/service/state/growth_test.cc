@@ -52,9 +52,9 @@ TEST_CASE("a full store refuses a row that grows, but runs the task that deletes
   CHECK(cluster.read(0).empty());
 }
 
-TEST_CASE("below feature level 16 a full store counts rows") {
+TEST_CASE("by the rules of 0.4.0 a full store counts rows") {
   SmallCluster cluster(false);
-  cluster[0].options.config.understood_level = node::Level::superseded_rows;
+  cluster[0].run_at(node::Level::release_0_4);
   cluster.start();
   cluster.fill();
   CHECK_FALSE(cluster.refuses("put 0 " + std::string(3001, 'x')));

@@ -27,7 +27,7 @@ HandlerRunner::HandlerRunner(const io::World& world, node::Machine& machine, Sta
 // --- transactions -------------------------------------------------------------------------------------
 
 Transaction HandlerRunner::begin() {
-  const RowCheck* const row_check = state_.rules().stores_schema ? &state_.store().row_check() : nullptr;
+  const RowCheck* const row_check = state_.follows_schema() ? &state_.store().row_check() : nullptr;
   return {state_.schema(), state_.tables(), world_.loop.budget(), this, row_check, work_observer_, watch_.get()};
 }
 
@@ -201,7 +201,8 @@ base::Result<std::string> HandlerRunner::read(std::size_t method, std::string& r
   Transaction rows = begin();
   const Command no_command;
   std::string answer;
-  EntryContext entry{.rows = rows, .rules = state_.rules(), .command = no_command, .caller = caller, .answer = answer, .is_reported = true};
+  EntryContext entry{
+      .rows = rows, .earlier = state_.earlier(), .command = no_command, .caller = caller, .answer = answer, .is_reported = true};
   if (base::Status ran = run_method(entry, method, request); !ran) return base::fail(ran.error());
   reports_.report(effects_);
   drop_effects();
@@ -236,7 +237,7 @@ base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& w
   if (work_observer_ != nullptr) work_observer_->on_work(which, error != nullptr ? &error->message : nullptr);
   if (is_success(*outcome)) note_begun_tasks(entry, work);
   if (error != nullptr) {
-    if (entry.rules.parks_failed_work && !entry.is_step_skipped()) gate_.on_error(entry.step);
+    if (entry.earlier == nullptr && !entry.is_step_skipped()) gate_.on_error(entry.step);
     const std::string whose = work.kind == WorkKind::result ? "an outbox's result" : "a " + std::string(which.kind) + "'s";
     world_.observer.log(io::Level::error, whose + " handler failed, and its changes were dropped",
                         {{"table", which.name}, {"error", error->message}});
@@ -258,7 +259,7 @@ base::Result<Outcome> HandlerRunner::run_alone(const RunningHandler& which, cons
   Transaction rows = begin();
   const Command no_command;
   std::string no_answer;
-  EntryContext entry{.rows = rows, .rules = state_.rules(), .command = no_command, .caller = {}, .answer = no_answer};
+  EntryContext entry{.rows = rows, .earlier = state_.earlier(), .command = no_command, .caller = {}, .answer = no_answer};
   const auto handler = [&function](lockstep::Write& at) -> Outcome {
     function(at);
     return {};

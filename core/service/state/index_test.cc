@@ -2,7 +2,6 @@
 #include <memory>
 #include <string>
 
-#include "core/node/level_list.h"
 #include "core/service/testing/features_cluster.h"
 
 namespace service::testing {
@@ -29,19 +28,12 @@ TEST_CASE("a new cluster runs the handlers of all versions in order, and an upgr
   CHECK_EQ(cluster.get(0, "versions"), "12");
 }
 
-TEST_CASE("below feature level 21, a hook that a later build adds for an old version never runs, not even in a replay") {
+TEST_CASE("a build that lacks a hook of the log stops at it") {
   const auto without_hook = [] {
     auto service = std::make_unique<Features>(1);
     lockstep::detail::definition_of(*service).hooks.clear();
     return service;
   };
-  FeaturesCluster cluster(1, without_hook);
-  cluster[0].options.config.understood_level = node::Level::parked_work;
-  cluster.start();
-  cluster[0].crash(io::sim::CrashKind::power_loss);
-  cluster.restart(0, first_release);
-  CHECK(cluster.get(0, "versions").starts_with("NOT_FOUND"));
-
   FeaturesCluster other(1, first_release);
   other.start();
   other[0].crash(io::sim::CrashKind::power_loss);

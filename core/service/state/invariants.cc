@@ -47,7 +47,7 @@ void check_invariants(const State& state) {
   for (const std::string& name : state.header().begun_tasks.value_or(std::set<std::string>())) {
     ASSERT(tables.size(*tables.find(name)) > 0 || tables.size(schema.failed()) > 0);
   }
-  ASSERT(state.header().level == (state.rules().stores_level ? node::to_number(state.store().members().level()) : 0));
+  ASSERT(state.header().level == (state.earlier() == nullptr ? node::to_number(state.store().members().level()) : 0));
 }
 
 }  // namespace service

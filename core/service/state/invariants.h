@@ -2,7 +2,7 @@
 //
 //   - Each timer, task and parked request has exactly one row in `$deadlines` or `$parked`, and each of those has its work.
 //   - Each session has a timer, and so have the idempotency keys together. The KeyIndex has exactly the stored keys.
-//   - `$schema` has at most one row, and the header has the feature level from level 20 on.
+//   - `$schema` has at most one row, and the header has the feature level under today's rules.
 //
 // The rows of a dropped table are exempt, because the leader erases them in steps.
 #pragma once

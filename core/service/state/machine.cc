@@ -175,12 +175,15 @@ base::Status Machine::apply_for_node(std::string_view command, std::string& answ
   const node::ClusterChangeLog changes(world_.observer, state_.store(), cluster(), member());
   etcdserverpb::ResponseHeader response_header;
   node::fill_header(*this, response_header);
-  const Rules before = rules();
-  if (!node::apply_node_command(state_.store(), kind, command.substr(1), response_header, &answer)) return schema().foreign_command();
+  const EarlierRules* const before = state_.earlier();
+  if (!node::apply_node_command(state_.store(), kind, command.substr(1), understood_, response_header, &answer)) {
+    if (kind != node::kRaiseLevelCommand) return schema().foreign_command();
+    return base::fail(base::Code::invalid, "the log sets a feature level that this build does not support; use the version that wrote it");
+  }
   changes.log_members();
   if (kind == node::kAlarmCommand) changes.log_alarm(command.substr(1));
   work_.earlier().on_node_command(before);
-  if (rules().stores_level && header().level != node::to_number(members().level())) state_.store().write_header();
+  if (state_.earlier() == nullptr && header().level != node::to_number(members().level())) state_.store().write_header();
   return {};
 }
 
@@ -188,15 +191,16 @@ base::Status Machine::apply_for_service(const replica::Command& logged, std::str
   const std::optional<Command> command = decode_checked(logged.bytes);
   if (base::Status known = check(command); !known) return known;
   if (base::Status seen = crashes_.check_skip_was_seen(logged.bytes); !seen) return seen;
+  if (base::Status known = check_has_rules(members().level()); !known) return known;
 
-  const Rules current = rules();
+  const EarlierRules* const earlier = state_.earlier();
   state_.header().advance(command->stamp.monotonic);
-  schema().definition().field_order = current.has_canonical_bytes ? FieldOrder::by_number : FieldOrder::unknown_last;
-  schema().definition().fills_whole_indexes = current.fills_whole_indexes;
-  if (current.keeps_several_rows) state_.tables().allow_several_garbage_rows();
+  schema().definition().field_order = earlier != nullptr ? earlier->field_order() : FieldOrder::by_number;
+  schema().definition().fills_whole_indexes = earlier == nullptr;
+  if (earlier == nullptr || earlier->keeps_several_rows()) state_.tables().allow_several_garbage_rows();
   Transaction rows = handlers_.begin();
   EntryContext entry{.rows = rows,
-                     .rules = current,
+                     .earlier = earlier,
                      .command = *command,
                      .caller = logged.requester.user,
                      .answer = answer,

@@ -51,17 +51,14 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   const Header& header() const { return state_.header(); }
   const Tables& tables() const { return state_.tables(); }
   CrashTables crash_tables() const { return state_.crash_tables(); }
-  Rules rules() const { return state_.rules(); }
-  // Those of the newest level that this member supports.
-  Rules own_rules() const { return Rules::at(understood_); }
+  bool skips_crashes() const { return state_.earlier() == nullptr || state_.earlier()->skips_crashes(); }
   bool is_founded() const { return state_.is_founded(); }
   bool is_dropped(std::string_view table) const { return state_.is_dropped(table); }
   // A view is valid until the next call. An error is the disk's, and the member must stop.
   base::Result<std::optional<std::string_view>> row(TableId table, std::string_view key) { return state_.tables().get(table, key); }
 
-  // The format in which the cluster stores a schema now, and the hash of this build's in that format.
-  SchemaFormat schema_format() const { return rules().has_schema_history ? SchemaFormat::with_history : SchemaFormat::first; }
-  std::uint64_t declared_hash() const { return declared_hash(schema_format()); }
+  // The hash of this build's schema, in today's format or in that of a stored one.
+  std::uint64_t declared_hash() const { return declared_hash_; }
   std::uint64_t declared_hash(SchemaFormat format) const { return format == SchemaFormat::first ? first_format_hash_ : declared_hash_; }
   // This build has passed all checks against the member's data so far.
   bool has_accepted_build() const { return build_check_.has_passed() && versions_.too_old_version() == 0; }
@@ -73,7 +70,6 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   void check_invariants_always() { checks_invariants_ = true; }
 
   // node::Machine
-  node::Level level_of_command(std::uint8_t kind) const override { return service::level_of_command(kind); }
   std::string_view name_of_command(std::uint8_t kind) const override;
   std::uint64_t key_count() const override { return tables().row_count(); }
   std::uint64_t key_memory_bytes() const override { return tables().key_memory_bytes() + state_.store().key_index().memory_bytes(); }

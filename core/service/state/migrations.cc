@@ -20,7 +20,8 @@ std::string migrated_row_text(const Machine& machine, TableId table, std::string
 }
 
 lockstep::detail::FieldOrder field_order_of(const Machine& machine) {
-  return machine.rules().has_canonical_bytes ? lockstep::detail::FieldOrder::by_number : lockstep::detail::FieldOrder::unknown_last;
+  const EarlierRules* const earlier = machine.state().earlier();
+  return earlier != nullptr ? earlier->field_order() : lockstep::detail::FieldOrder::by_number;
 }
 
 RunningHandler function_for(const Machine& machine, const MigrationDefinition& migration, std::string_view key) {

@@ -333,11 +333,11 @@ TEST_CASE_FIXTURE(MigratingCluster, "a rewrite may exchange the keys of a unique
 
 TEST_CASE("a cluster that had no schema does not drop the source of a copy that has never run") {
   FeaturesCluster cluster(1, MigratingCluster::release(3, [](Migrating& /*service*/) {}));
-  cluster[0].options.config.understood_level = node::Level::superseded_rows;
+  cluster[0].run_at(node::Level::release_0_4);
   cluster.start();
   cluster.put(0, row("only", "copy"));
   cluster.sim.run_for(30s);  // so that the next build need not apply it again
-  cluster[0].options.config.understood_level = node::kNewestLevel;
+  cluster[0].run_at(node::kNewestLevel);
   cluster.restart(0, MigratingCluster::release(3, copy_and_drop));
   cluster.sim.run_for(10s);
   CHECK_EQ(cluster.metric(0, R"(lockstep_service_table_rows{table="old"})"), 1);

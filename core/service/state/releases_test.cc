@@ -235,27 +235,18 @@ class KeyedItemStore final : public ItemStore<NewItem> {
   KeyedItemStore() { idempotency_keys(lockstep::since(1)); }
 };
 
-TEST_CASE("from feature level 21 on, a retry may encode the value of an Any differently") {
+TEST_CASE("a retry may encode the value of an Any differently") {
   const std::string canonical = request_with_any(request_of("name: 'a'", "packed: [1, 2]"));
   const std::string reordered = request_with_any(request_of("packed: [1, 2]", "name: 'a'"));
   const std::string in_pieces = request_with_any(request_of("packed: 1", "name: 'a'", "packed: 2"));
   const std::string other = request_with_any(request_of("packed: [1, 3]", "name: 'a'"));
   MixedCluster cluster;
   for (const auto& member : cluster.members) member->make_service = [] { return std::make_unique<KeyedItemStore>(); };
-  cluster[2].options.config.understood_level = node::Level::parked_work;
   cluster.start();
   const auto keyed = [](const char* key) { return rpc::CallOptions{std::nullopt, {{std::string(kKeyHeader), key}}}; };
   const std::string session = cluster.open_session(0);
-  CHECK_EQ(cluster.put(0, reordered, keyed("old")), "1");
+  CHECK_EQ(cluster.put(0, reordered, keyed("first")), "1");
   CHECK_EQ(cluster.put(0, reordered, in_session(session, 1)), "2");
-  CHECK_EQ(cluster.put(0, canonical, keyed("old")), rpc::to_text(key_reused()));
-
-  cluster[2].crash();
-  cluster[2].options.config.understood_level = node::kNewestLevel;
-  cluster.start();
-  cluster.sim.run_for(10s);
-  CHECK_EQ(cluster.put(1, reordered, keyed("old")), "1");
-  CHECK_EQ(cluster.put(1, reordered, in_session(session, 1)), "2");
 
   int count = 2;
   for (const rpc::CallOptions& options : {keyed("new"), in_session(session, 2)}) {
@@ -277,9 +268,9 @@ TEST_CASE("from feature level 21 on, a retry may encode the value of an Any diff
 }
 
 // Only different messages make the released order visible, as a divergence.
-TEST_CASE("below feature level 12, members store unknown fields last, as released builds do") {
+TEST_CASE("by the rules of 0.3.0, members store unknown fields last") {
   MixedCluster cluster;
-  cluster[2].options.config.understood_level = node::Level::planned_restarts;
+  for (const auto& member : cluster.members) member->run_at(node::Level::release_0_3);
   cluster.start();
   CHECK_EQ(cluster.put(MixedCluster::kNew, request_of("name: 'a' note: 'n'")), "1");
   CHECK_FALSE(cluster.has_diverged());
@@ -287,18 +278,19 @@ TEST_CASE("below feature level 12, members store unknown fields last, as release
   CHECK(cluster.has_diverged());
 }
 
-TEST_CASE("a write from before feature level 12 can be retried after it") {
+TEST_CASE("a write by the rules of 0.3.0 can be retried after the upgrade") {
   MixedCluster cluster;
-  cluster[2].options.config.understood_level = node::Level::planned_restarts;
+  for (const auto& member : cluster.members) member->run_at(node::Level::release_0_3);
   cluster.start();
   const rpc::CallOptions options = in_session(cluster.open_session(0), 1);
   CHECK_EQ(cluster.put(MixedCluster::kOld, request_of("name: 'a' priority: 7"), options), "1");
 
-  cluster[2].crash();
-  cluster[2].options.config.understood_level = node::kNewestLevel;
+  for (const auto& member : cluster.members) {
+    member->crash();
+    member->run_at(node::kNewestLevel);
+  }
   cluster.start();
   cluster.sim.run_for(10s);
-  REQUIRE(cluster[cluster.leader()].has_logged("feature-level=" + std::to_string(node::to_number(node::kNewestLevel))));
   CHECK_EQ(cluster.put(MixedCluster::kOld, request_of("name: 'a' priority: 7"), options), "1");
   CHECK(cluster.put(MixedCluster::kOld, request_of("name: 'b' priority: 7"), options).starts_with("INVALID_ARGUMENT"));
   CHECK_EQ(cluster.put(MixedCluster::kNew, request_of("name: 'a' priority: 7 note: 'n'")), "2");

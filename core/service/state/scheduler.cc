@@ -24,7 +24,7 @@ Scheduler::Scheduler(const io::World& world, State& state, HandlerRunner& handle
 
 bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryContext* entry) const {
   const std::string& reason = parked.reason;
-  const bool knows_drops = state_.rules().parks_failed_work;
+  const bool knows_drops = state_.earlier() == nullptr;
   if (knows_drops && state_.is_dropped(parked.table)) return false;  // a tick discards it
   if (reason == kParkedWhileHeld) return holds_timers();
   if (reason == kParkedWhileFull) return !may_grow;
@@ -72,7 +72,7 @@ base::Result<std::string> Scheduler::attempt(EntryContext& entry, const Work& wo
     if (error != nullptr) *error = failure->message;
     return std::string(entry.is_step_skipped() ? kParkedAfterCrash : kParkedAfterError);
   }
-  if (!allowed_bytes || !entry.rules.has_precise_limits) return std::string();
+  if (!allowed_bytes || (entry.earlier != nullptr && !entry.earlier->has_precise_limits())) return std::string();
 
   const TableId own_count = state_.schema().own_table_count();
   const base::Result<std::size_t> added = state_.tables().added_bytes([own_count](TableId table) { return table < own_count; });
@@ -84,7 +84,7 @@ base::Result<std::string> Scheduler::attempt(EntryContext& entry, const Work& wo
 
 void Scheduler::park(EntryContext& entry, const Work& work, const Deadline& place) {
   ASSERT(!place.reason.empty());
-  if (!entry.rules.parks_failed_work) return earlier_.put_aside(entry, work, place);
+  if (entry.earlier != nullptr) return earlier_.put_aside(entry, work, place);
 
   if (work.kind == WorkKind::timer) entry.rows.park(place);
   else entry.rows.put(state_.schema().parked(), key_of(place), work.response);
@@ -103,7 +103,7 @@ base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
   const Work work{WorkKind::timer, timer.table, timer.key};
   if (!state_.schema().has_handler(WorkKind::timer, timer.table)) {
     // That fails like any other handler, so most such timers wait for a build that has it.
-    const bool is_disabled = entry.rules.parks_failed_work && crashes_.is_disabled(timer.table, HandlerRole::uncalled, &entry);
+    const bool is_disabled = entry.earlier == nullptr && crashes_.is_disabled(timer.table, HandlerRole::uncalled, &entry);
     timer.reason = is_disabled ? kParkedWhileDisabled : kParkedAfterError;
   } else if (holds_timers() && !is_fill(timer.table)) {
     timer.reason = kParkedWhileHeld;
@@ -149,7 +149,7 @@ base::Status Scheduler::tick(EntryContext& entry) {
 
 base::Status Scheduler::start_hook(EntryContext& entry, std::string_view name) {
   const Work work{WorkKind::hook, std::string(name)};
-  const bool must_queue = entry.rules.keeps_work && pending_hook();
+  const bool must_queue = (entry.earlier == nullptr || entry.earlier->keeps_work()) && pending_hook();
   const base::Result<std::string> reason = must_queue ? std::string(kParkedWhileQueued) : attempt(entry, work, std::nullopt);
   if (!reason) return base::fail(reason.error());
   if (!reason->empty()) park(entry, work, {{}, work.handler, lockstep::detail::encode(state_.header().write_count), *reason});

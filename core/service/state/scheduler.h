@@ -43,7 +43,7 @@ class Scheduler {
   Scheduler(const io::World& world, State& state, HandlerRunner& handlers, CrashCounter& crashes);
 
   // They may not run, because a restore holds them, or a new cluster still lacks the rows and indexes of its last version.
-  bool holds_outboxes() const { return state_.header().is_held || is_founding(); }
+  bool holds_outboxes() const { return state_.header().is_held || !state_.is_founded(); }
   bool holds_timers() const { return (state_.header().is_held && !state_.header().holds_only_outboxes) || is_founding(); }
   // Whether the reason of parked work still holds. `entry` is the one that is being applied, if any.
   bool still_waits(const Deadline& parked, bool may_grow, const EntryContext* entry = nullptr) const;
@@ -68,7 +68,7 @@ class Scheduler {
   base::Status start_hook(EntryContext& entry, std::string_view name);
 
  private:
-  bool is_founding() const { return state_.rules().keeps_work && !state_.is_founded(); }
+  bool is_founding() const { return !state_.is_founded() && (state_.earlier() == nullptr || state_.earlier()->keeps_work()); }
   base::Status fire(EntryContext& entry, Deadline timer);
   base::Result<std::string> attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes,
                                     std::string* error = nullptr);

@@ -2,11 +2,7 @@
 
 #include <algorithm>
 
-#include "core/node/cluster/founding.h"
-
 namespace service::inline lockstep_internal {
-
-bool State::is_founded() const { return node::is_founded(store().members()); }
 
 // The comparison makes every build agree with a stored schema on these two. Without one, the version says that all members declare them.
 bool State::is_dropped(std::string_view table) const {
@@ -49,7 +45,7 @@ std::vector<Fill> State::incomplete_fills() const {
 void State::on_key_changed(std::string_view row_key, std::optional<std::string_view> value) {
   if (value) return store().key_index().on_stored(row_key, *value);
   const lockstep::Time expiry = store().key_index().on_erased(row_key);
-  if (rules().expires_commands) header().keys_erased_until = std::max(header().keys_erased_until, expiry);
+  if (earlier() == nullptr) header().keys_erased_until = std::max(header().keys_erased_until, expiry);
 }
 
 void State::commit(std::uint16_t method) {

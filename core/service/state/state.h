@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "core/node/state/store_switch.h"
-#include "core/service/rules.h"
 #include "core/service/state/change_history.h"
 #include "core/service/state/crash_tables.h"
+#include "core/service/state/earlier/earlier_rules.h"
 #include "core/service/state/observers.h"
 #include "core/service/state/store.h"
 
@@ -63,17 +63,14 @@ class State {
   const Tables& tables() const { return store().tables(); }
   CrashTables crash_tables() const { return {schema_, tables()}; }
 
-  const Rules& rules() const {
-    const node::Level level = store().members().level();
-    if (level != cached_rules_.first) [[unlikely]]
-      cached_rules_ = {level, Rules::at(level)};
-    return cached_rules_.second;
-  }
+  // The rules of the current feature level, or null if they are today's.
+  const EarlierRules* earlier() const { return EarlierRules::at(store().members().level()); }
   bool has_alarm(etcdserverpb::AlarmType type) const { return store().alarms().is_active(type); }
   // Some member has begun to serve clients.
-  bool is_founded() const;
+  bool is_founded() const { return store().members().is_founded(); }
   // The stored schema, if all members follow it. A cluster that 0.5.0 has restored has one before it has the feature level.
-  const StoredSchema* binding_schema() const { return rules().stores_schema ? store().stored_schema() : nullptr; }
+  const StoredSchema* binding_schema() const { return follows_schema() ? store().stored_schema() : nullptr; }
+  bool follows_schema() const { return earlier() == nullptr || earlier()->follows_schema(); }
   bool is_dropped(std::string_view table) const;
   bool is_retired(std::string_view method) const;
   // The cluster has reached the migration's version, and not its end.
@@ -100,7 +97,6 @@ class State {
   const StoredSchema declared_;
   node::StoreSwitch& stores_;
   const Limits limits_;
-  mutable std::pair<node::Level, Rules> cached_rules_{node::kFirstLevel, Rules::at(node::kFirstLevel)};  // each write asks several times
   ChangeHistory history_{limits_};
   MachineListener* listener_ = nullptr;
   ChangeObserver on_change_;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/service/evolution/comparison.h"
-#include "core/service/rules.h"
+#include "core/service/state/earlier/earlier_rules.h"
 
 namespace service::inline lockstep_internal {
 
@@ -86,7 +86,7 @@ void Store::use_schema(std::optional<StoredSchema> stored) {
 
 void Store::write_header() {
   header_.next_row = tables_.next_row();
-  if (Rules::at(members().level()).stores_level) header_.level = node::to_number(members().level());
+  if (EarlierRules::at(members().level()) == nullptr) header_.level = node::to_number(members().level());
   header_.has_kept_work = tables_.size(schema_.parked()) > 0 || tables_.size(schema_.failed()) > 0;
   sqlite::Row row{Header::kBucket, Header::kRow, 0, 0, encode(header_)};
   const std::optional<base::Hash128> replaced = std::exchange(header_hash_, hash(row));

@@ -113,13 +113,13 @@ TEST_CASE("a store gets packs only at feature level 22, and then has rows of bot
     REQUIRE(file.value()->read(sqlite::kFormatVersionOffset + 3, {&version, 1}).has_value());
     return static_cast<int>(version);
   };
-  cluster[0].options.config.understood_level = node::Level::schema_history;
+  cluster[0].run_at(node::Level::release_0_5);
   cluster.start();
   cluster.write(0, "put a 1 put b 2 put c 3");
   CHECK_LT(format_version(), 4);
 
   cluster[0].crash();
-  cluster[0].options.config.understood_level = node::Level::packs;
+  cluster[0].run_at(node::Level::release_0_6);
   cluster.start();
   cluster.sim.run_for(6s);
   cluster.write(0, "put b 4 put d 5 put e 6");

@@ -118,10 +118,10 @@ base::Status VersionKeeper::set_version(EntryContext& entry) {
   Header& header = state_.header();
   const std::uint64_t before = header.version;
   header.name = command.name;
-  if (entry.rules.keeps_work && is_frozen()) return {};
+  if (is_frozen() && (entry.earlier == nullptr || entry.earlier->keeps_work())) return {};
   if (!store_schema(entry) || command.number <= before) return {};  // two leaders may have proposed it
 
-  if (entry.rules.awaits_tasks && !header.begun_tasks) header.begun_tasks.emplace();
+  if (entry.earlier == nullptr && !header.begun_tasks) header.begun_tasks.emplace();
   const std::vector<NamedHook> hooks = *decode_hooks(command.payload);
   for (const NamedHook& hook : hooks) {
     if (hook.version <= before) continue;

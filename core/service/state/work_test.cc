@@ -79,7 +79,7 @@ struct RemindersCluster : FeaturesCluster {
   void deploy(std::size_t member, const std::string& build, node::Level level = node::kNewestLevel) {
     members[member]->crash();
     members[member]->options.config.build = build;
-    members[member]->options.config.understood_level = level;
+    members[member]->run_at(level);
     start();
     sim.run_for(10s);
   }
@@ -108,7 +108,7 @@ TEST_CASE("work that throws runs again only when the operator retries it, and th
 }
 
 TEST_CASE("a failed timer leaves the list when a write cancels it or sets it again") {
-  for (const node::Level level : {node::Level::idempotency_keys, node::kNewestLevel}) {
+  for (const node::Level level : {node::Level::release_0_5, node::kNewestLevel}) {
     RemindersCluster cluster;
     cluster.deploy(0, "broken", level);
     cluster.fire("t", 2);
@@ -249,7 +249,7 @@ TEST_CASE("a request whose result has failed keeps its response, and no later le
 
 TEST_CASE("what feature level 19 has in its list, or has lost, stays as it is after an upgrade") {
   RemindersCluster cluster;
-  cluster.deploy(0, "old", node::Level::idempotency_keys);
+  cluster.deploy(0, "old", node::Level::release_0_5);
   cluster.fire("t", kFailedWorkMax + 4);
   const lockstep::ListCrashesResponse before = cluster.list();
   cluster.is_broken = false;
@@ -277,13 +277,12 @@ TEST_CASE("a new cluster takes today's feature level although a founder has conn
   CHECK_EQ(cluster.metric(leader, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
 }
 
-TEST_CASE("below feature level 17 failed work leaves no row") {
+TEST_CASE("by the rules of 0.4.0 failed work leaves no row") {
   RemindersCluster cluster;
-  cluster[0].options.config.understood_level = node::Level::precise_limits;
+  cluster[0].run_at(node::Level::release_0_4);
   cluster.start();
   cluster.fire("t", 2);
   CHECK(cluster.list().failed().empty());
-  CHECK_FALSE(cluster.decide("DiscardWork", 0));
 }
 
 }  // namespace

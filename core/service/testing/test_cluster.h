@@ -50,6 +50,11 @@ class TestMember final : private node::ServerListener, private io::Completion {
   }
   // `is_stopped` becomes true later.
   void stop() { server->stop(*this); }
+  // Its next process supports no higher level, and serves at this one. Below the floor that gives data of an earlier release.
+  void run_at(node::Level level) {
+    options.config.understood_level = level;
+    options.config.lowest_served_level = std::min(level, node::floor_level());
+  }
   bool has_logged(std::string_view text) const {
     const auto& log = machine.observation().log;
     return std::any_of(log.begin(), log.end(), [text](const io::sim::LogLine& line) { return line.text.find(text) != std::string::npos; });

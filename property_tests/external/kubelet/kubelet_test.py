@@ -30,7 +30,6 @@ MANUAL = ROOT / 'docs/replace-etcd/kubernetes.md'
 ETCD_MANIFEST = f'{MANIFESTS}/etcd.yaml'
 LOCKSTEP_REPOSITORY = 'example.org/lockstep/etcd'
 INTERNAL, UNAVAILABLE = 13, 14
-SKIPPING_LEVEL = 14  # From this feature level on, a cluster can skip an entry.
 KILLED = 128 + signal.SIGKILL
 
 KUBEADM_CONFIGURATION = '''apiVersion: kubeadm.k8s.io/v1beta4
@@ -151,10 +150,6 @@ class ServiceTest(NodeTest):
             self.assertEqual(self.node.pods()[name]['status']['podIP'], address)
             self.addresses[name] = address
         self.wait_until_ready(restart_count=0)
-        self.node.wait_until(lambda: min(map(self.feature_level, self.addresses)) >= SKIPPING_LEVEL, 'the feature level')
-
-    def feature_level(self, pod: str) -> int:
-        return int(self.guest.run(f'wget -qO- http://{self.addresses[pod]}:2381/metrics | grep "^lockstep_feature_level "').split()[1])
 
     def wait_until_ready(self, restart_count: int) -> None:
         for pod in self.addresses:

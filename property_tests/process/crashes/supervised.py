@@ -137,7 +137,6 @@ class CrashTest(unittest.TestCase):
         self.addCleanup(cluster.supervisor.join)
         self.addCleanup(cluster.is_over.set)
         cluster.wait_until_all_serve()
-        wait_until(lambda: cluster.metric('m0', 'lockstep_feature_level') >= 17, 'the feature level')
         return cluster
 
     def assert_equal_state(self, cluster: SupervisedCluster, **rows: str) -> None:

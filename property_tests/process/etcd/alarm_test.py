@@ -45,7 +45,7 @@ class AlarmTest(unittest.TestCase):
     def test_no_space(self) -> None:
         """Nothing can be added until the alarm is disarmed."""
         self.client.put('a', '1')
-        wait_until(self.activate, 'the alarm', interval=0.1)  # the leader has just begun, and asks for feature levels first
+        wait_until(self.activate, 'the alarm', interval=0.1)
         self.assertIn('alarm:NOSPACE', run_etcdctl(self.member.client_url, 'alarm', 'list').stdout)
         refused = run_etcdctl(self.member.client_url, 'put', 'a', '2')
         self.assertIn('etcdserver: mvcc: database space exceeded', refused.stderr)

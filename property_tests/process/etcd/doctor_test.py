@@ -246,7 +246,6 @@ class Incidents(DoctorTest):
             maintenance = rpc.MaintenanceStub(channel)
             member = maintenance.Status(rpc.StatusRequest(), timeout=PATIENCE).header.member_id
             request = rpc.AlarmRequest(action=rpc.AlarmRequest.ACTIVATE, memberID=member, alarm=rpc.CORRUPT)
-            # The leader has just begun, and asks for feature levels first.
             retry(lambda: maintenance.Alarm(request, timeout=PATIENCE), 'the alarm', grpc.RpcError)
         self.assertEqual(self.first(self.one(cluster)), ('corrupt', ['m0']))
 

@@ -46,13 +46,8 @@ def huffman_coded(token: str) -> bytes:
     return block.raw[size - 10:size]
 
 
-def has_users(url: str) -> bool:
-    """Not before the cluster has agreed on its feature level."""
-    return 'not capable' not in http(f'{url}/v3/auth/role/add', '{"name": "root"}')
-
-
 def add_users(url: str) -> None:
-    wait_until(lambda: has_users(url), 'support for users', PATIENCE)
+    http(f'{url}/v3/auth/role/add', '{"name": "root"}')
     etcdctl(url, 'user', 'add', ROOT)
     etcdctl(url, 'user', 'grant-role', 'root', 'root')
     etcdctl(url, 'user', 'add', f'ann:{PASSWORDS[1]}')
@@ -143,7 +138,6 @@ class Secrets(FlightTest):
 
     def test_a_compressed_password_ends_the_recording(self) -> None:
         with self.member() as member, grpc.insecure_channel(f'127.0.0.1:{member.client_port}', None, grpc.Compression.Gzip) as channel:
-            wait_until(lambda: has_users(member.client_url), 'support for users', PATIENCE)
             etcdrpc.AuthStub(channel).UserAdd(etcdrpc.AuthUserAddRequest(name='n' * 500, password=PASSWORDS[0]))
         self.assertIn('compressed', self.assert_replays(self.current, 'cut')['message'])
         self.assertFalse(b'\x1f\x8b\x08\0' in tape_of(self.current))

@@ -11,11 +11,13 @@
 #include "core/node/level_list.h"
 #include "core/node/lineage/claim.h"
 #include "core/peer/lineage_guard.h"
+#include "property_tests/properties/node/levels.h"
 
 namespace etcd {
 namespace {
 
 using namespace std::chrono_literals;
+using testing::kPreviousLevel;
 using testing::TestCluster;
 
 std::string add_founding_role(TestCluster& cluster, std::size_t member) {
@@ -56,9 +58,8 @@ TEST_CASE("the leader waits for a founder that restarts before it has reported i
   CHECK_EQ(add_founding_role(cluster, leader), "");
 }
 
-TEST_CASE("a cluster that began empty rejects a restored member, even while its level allows no lineage") {
+TEST_CASE("a cluster that began empty rejects a restored member") {
   TestCluster cluster(3);
-  cluster[2].config.understood_level = node::Level::first;
   cluster.start();
   SUBCASE("in its first process") {}
   SUBCASE("after a restart") {
@@ -78,10 +79,11 @@ TEST_CASE("a cluster that began empty rejects a restored member, even while its 
 
 TEST_CASE("a founder of an earlier release keeps the level down if it is present, and stops if it comes late") {
   TestCluster cluster(3);
-  cluster[2].config.understood_level = node::Level::first;
+  testing::run_at(cluster, kPreviousLevel);
+  for (const std::size_t member : {0U, 1U}) cluster[member].config.understood_level = node::kNewestLevel;
   SUBCASE("present") {
     cluster.start();
-    CHECK_EQ(add_founding_role(cluster, 0), "etcdserver: not capable");
+    CHECK(testing::level_at(cluster, 0) == kPreviousLevel);
     CHECK(cluster.put(2, "k", "v").ok());
   }
   SUBCASE("late") {
@@ -101,18 +103,17 @@ TEST_CASE("a founder of an earlier release keeps the level down if it is present
 
 TEST_CASE("an existing cluster does not raise its level past a founder that has never started") {
   TestCluster cluster(3);
-  for (const node::Level level : {node::Level::first, node::kNewestLevel}) {
-    for (const std::size_t member : {0U, 1U}) {
-      cluster[member].config.understood_level = level;
-      if (level == node::Level::first) cluster[member].start();
-      if (level == node::Level::first) continue;
-      cluster[member].crash(io::sim::CrashKind::power_loss);
-      cluster[member].restart();
-    }
-    REQUIRE(cluster.sim.run_until([&] { return cluster.all_ready(); }, 30s));
-    cluster.sim.run_for(10s);
+  testing::run_at(cluster, kPreviousLevel);
+  for (const std::size_t member : {0U, 1U}) cluster[member].start();
+  REQUIRE(cluster.sim.run_until([&] { return cluster.all_ready(); }, 30s));
+  for (const std::size_t member : {0U, 1U}) {
+    cluster[member].config.understood_level = node::kNewestLevel;
+    cluster[member].crash(io::sim::CrashKind::power_loss);
+    cluster[member].restart();
   }
-  CHECK_EQ(add_founding_role(cluster, 0), "etcdserver: not capable");
+  REQUIRE(cluster.sim.run_until([&] { return cluster.all_ready(); }, 30s));
+  cluster.sim.run_for(10s);
+  CHECK(testing::level_at(cluster, 0) == kPreviousLevel);
 }
 
 TEST_CASE("a member that lost its disk is refused, whether it claims to found the cluster or to join it") {

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "core/etcd/testing/test_changing.h"
@@ -90,8 +91,10 @@ TEST_CASE("a leader with a different state raises the alarm for itself, and with
 
 TEST_CASE("no alarm over restarts, members that come, snapshots, and members of an earlier version") {
   Changing cluster(3);
-  cluster[2].config.understood_level = node::Level::users;
+  const node::Level previous{node::to_number(node::kNewestLevel) - 1};
+  cluster[2].config.understood_level = previous;
   for (std::size_t member = 0; member < 3; ++member) {
+    cluster[member].config.lowest_served_level = std::min(previous, node::kFloorLevel);
     cluster[member].config.tuning.kept_entries_max = 50;  // a member that was down needs a snapshot
     cluster[member].config.tuning.catch_up_entries = 10;
     cluster[member].config.tuning.truncate_step_entries = 1;
@@ -109,8 +112,6 @@ TEST_CASE("no alarm over restarts, members that come, snapshots, and members of 
   REQUIRE(cluster.sim.run_until([&] { return cluster[1].ready; }, 30s));
   cluster.let_be_healthy();
   work(50);
-  cluster.grow(0, "m4");
-  work(50);
   cluster.sim.run_for(20s);
   CHECK_EQ(alarms_of(cluster, 0), "");
   cluster[2].crash(io::sim::CrashKind::process_kill);
@@ -118,6 +119,8 @@ TEST_CASE("no alarm over restarts, members that come, snapshots, and members of 
   cluster[2].restart();
   REQUIRE(cluster.sim.run_until([&] { return cluster[2].ready; }, 30s));
   work(50);
+  cluster.let_be_healthy();
+  cluster.grow(0, "m4");
   cluster.sim.run_for(20s);
   work(50);
   CHECK_EQ(alarms_of(cluster, 0), "");

@@ -180,8 +180,6 @@ bool reads_stale(const KvOperation& operation) {
 // Whether a retry would get the same response if nothing changes. Only a lagging member fails to recognise root.
 bool is_decided(const AuthLine& line, const rpc::Status& status) {
   if (status.code == rpc::StatusCode::ok) return true;
-  // A member that never returns keeps the feature level from rising, so no user can ever be added.
-  if (status.message == ::etcd::wire_error(::etcd::ErrorId::not_capable).text) return true;
   if (status.message == ::etcd::wire_error(::etcd::ErrorId::user_empty).text) return line.user != "root";
   return !is_no_answer(status) && meaning_of(status) != ErrorMeaning::refused && status.code != rpc::StatusCode::unauthenticated;
 }

@@ -36,7 +36,7 @@ bool is_temporary_refusal(const rpc::Status& status) {
 bool is_temporary_refusal(HttpResponseReader& answer) {
   const bool is_busy = answer.status() == 408 || answer.status() == 429 || answer.status() == 503;
   return is_busy || answer.body().find("not supported for learner") != std::string::npos ||
-         answer.body().find("not capable") != std::string::npos || answer.body().find("a profile is being taken") != std::string::npos;
+         answer.body().find("a profile is being taken") != std::string::npos;
 }
 
 }  // namespace

@@ -93,16 +93,16 @@ class EtcdMember final : public MemberSetup {
 LevelUse level_use_of(std::string_view bytes) {
   const std::optional<::etcd::CommandView> command = ::etcd::decode_command(bytes);
   if (!command) return {};  // the KV oracle reports this
-  LevelUse use{node::to_number(::etcd::level_of(command->kind))};
+  LevelUse use;
   lockstep::FeatureLevel raised;
-  if (command->kind == ::etcd::CommandKind::raise_level && node::parse(raised, command->message)) use.raised = raised.level();
+  if (command->kind == ::etcd::CommandKind::raise_level && node::parse(raised, command->message)) use = {raised.level(), raised.level()};
   return use;
 }
 
 }  // namespace
 
 Levels feature_levels() {
-  return {node::to_number(node::Level::first), node::to_number(node::kNewestLevel), level_use_of, "use the version that wrote it", true};
+  return {previous_level(), node::to_number(node::kNewestLevel), level_use_of, "use the version that wrote it", true};
 }
 
 std::unique_ptr<MemberSetup> set_up_etcd(::etcd::ServerConfig config, std::uint32_t machine, RunningServers& running, AuthClients* users) {

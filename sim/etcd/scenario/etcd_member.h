@@ -12,7 +12,7 @@
 
 namespace sim::etcd::inline lockstep_internal {
 
-// The feature levels (core/node/level.h). The oldest is that of the first release.
+// The feature levels (core/node/level.h). The oldest is that of the previous build.
 Levels feature_levels();
 
 // `users` is null in a run without users. It and `running` outlive the result.

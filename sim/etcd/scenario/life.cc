@@ -21,6 +21,7 @@
 #include "sim/node/client/unfinished.h"
 #include "sim/node/scenario/finalizers.h"
 #include "sim/node/scenario/life.h"
+#include "sim/node/scenario/upgrades.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -31,12 +32,11 @@ class LifeScenario final : public Scenario {
   std::string_view name() const override { return kLifeScenario; }
 
   Plan draw_plan(std::uint64_t seed) const override {
-    constexpr std::array<std::uint32_t, 6> kReleasedLevels = {1, 5, 10, 15, 15, 15};
     io::sim::Decisions decisions(seed);
     Plan plan;
     plan.scenario = name();
     plan.seed = seed;
-    draw_life(decisions, varied_kv_workload(decisions), kReleasedLevels, plan);
+    draw_life(decisions, varied_kv_workload(decisions), std::array{previous_level()}, plan);
 
     const base::Duration last = plan.faults_until + kLastRequestsAfter;
     draw_independently(decisions, "watches", plan, [&] { draw_watchers(decisions, plan); });

@@ -69,8 +69,6 @@ struct Cutover {
   ::etcd::standby::Phase standby_phase = ::etcd::standby::NONE;  // the highest so far
   std::int64_t standby_revision = 1;
   std::set<std::uint32_t> given_up = {};  // the members that have stopped at the damage of a second fault
-  bool source_has_level = false;
-  bool standby_has_level = false;
   std::uint32_t running_sources = 0;
   bool is_done = false;      // the operator has reached its goal
   bool has_written = false;  // since then, and after the faults

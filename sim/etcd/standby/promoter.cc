@@ -27,20 +27,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
     return io::below(node_.world().random.draw(purpose, {++draws_}), bound);
   }
 
-  // A cluster's feature level waits for every member, so it stays too low if a member is lost for good before it has risen.
-  bool is_impossible() const {
-    const Plan& plan = cutover_.plan;
-    if (cutover_.standby_has_level && (cutover_.source_has_level || cutover_.kind == CutoverKind::force)) return false;
-    const auto loses_member = [](const Action& action) { return spoils_a_disk(action.kind); };
-    return now() > plan.faults_until + std::chrono::seconds(40) &&
-           (!plan.broken.empty() || std::ranges::any_of(plan.actions, loses_member) || cutover_.second_faults.has_damaged_any());
-  }
-
   void on_timer() override {
-    if (!cutover_.is_done && is_impossible() && cutover_.findings.exempt(Exemption::promotion_without_level)) {
-      ++cutover_.counts["promotions_without_level"];
-      cutover_.is_done = true;  // the source must go on taking writes
-    }
     cutover_.second_faults.on_time(now());
     if (cutover_.is_done && !stop_at_) return;
     node_.world().clock.arm(*this, node_.world().clock.now() + std::chrono::milliseconds(20));

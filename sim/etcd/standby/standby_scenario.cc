@@ -7,7 +7,6 @@
 #include "core/etcd/server/server.h"
 #include "core/etcd/standby/status.h"
 #include "core/etcd/state/apply_standby.h"
-#include "core/node/level_list.h"
 #include "core/node/server/application.h"
 #include "io/address.h"
 #include "io/sim/tls.h"
@@ -127,7 +126,6 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
 
   void on_event(const io::Event& event) override {
     if (!std::holds_alternative<io::Applied>(event)) return;
-    if (machine_->members().level() >= node::Level::standby) (is_source_ ? cutover_.source_has_level : cutover_.standby_has_level) = true;
     const ClusterView view = view_of(*machine_);
     report_steps(view);
     if (is_source_) return cutover_.oracle.on_source(view);

@@ -72,6 +72,7 @@ struct Finalizer final : io::sim::Program {
 
 void draw_finalizer(io::sim::Decisions& decisions, Plan& plan) {
   if (size_or(plan, kOldLevelSize, 0) == 0 || decisions.below("plan-finalizes", {}, 2) == 0) return;
+  if (size_or(plan, kOldClusterSize, 0) > 0) return;  // the oracles of progress cannot excuse a cluster that waits for its operator
   // Otherwise the first machine may leave the cluster, and its setting with it.
   const bool stays_member = plan.spares == 0 && size_or(plan, kSelfRepairSize, 0) != 2;
   const bool is_first_only = stays_member && decisions.below("plan-finalizes-first", {}, 2) == 0;

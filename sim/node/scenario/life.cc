@@ -47,6 +47,20 @@ void draw_life_repairs(io::sim::Decisions& decisions, Plan& plan) {
 // Returns an action ID above those of the faults.
 std::uint32_t next_rollout_id(const Plan& plan) { return 30'000 + static_cast<std::uint32_t>(plan.actions.size()); }
 
+// The new build cannot serve beside the old one, so the operator ends all members at once.
+void draw_old_cluster_upgrade(io::sim::Decisions& decisions, Plan& plan) {
+  const auto at = std::chrono::floor<std::chrono::milliseconds>(decisions.between("plan-upgrade-at", {}, seconds(2), seconds(30)));
+  plan.sizes[std::string(kOldLevelSize)] = node::to_number(node::floor_level()) - 1;
+  plan.sizes[std::string(kOldClusterSize)] = 1;
+  plan.sizes[std::string(kUpgradeAtSize)] = static_cast<std::uint64_t>(at.count());
+  for (std::uint32_t machine = 0; machine < machines_of(plan); ++machine) {
+    const base::Duration lasting = decisions.between("plan-upgrade-takes", {machine}, std::chrono::milliseconds(200), seconds(10));
+    plan.actions.push_back(
+        {.id = next_rollout_id(plan), .kind = ActionKind::process_kill, .at = at, .lasting = lasting, .member = machine});
+  }
+  sort_by_time(plan.actions);
+}
+
 void draw_life_upgrade(io::sim::Decisions& decisions, std::span<const std::uint32_t> old_levels, Plan& plan) {
   plan.sizes[std::string(kOldLevelSize)] = old_levels[decisions.below("plan-old-level", {}, old_levels.size())];
   base::Duration at = decisions.between("plan-upgrade-at", {}, seconds(2), seconds(15));
@@ -99,6 +113,7 @@ void draw_life(io::sim::Decisions& decisions, const DrawWorkload& workload, std:
   draw_life_repairs(decisions, plan);
   if (life_has(decisions, "renewal", 20)) draw_renewals(decisions, plan);
   if (life_has(decisions, "upgrade", 60)) draw_life_upgrade(decisions, old_levels, plan);
+  else if (life_has(decisions, "old cluster", 40)) draw_old_cluster_upgrade(decisions, plan);
 }
 
 void draw_independently(io::sim::Decisions& decisions, std::string_view feature, Plan& plan, const std::function<void()>& draw) {

@@ -6,7 +6,6 @@
 #include "core/node/command.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "sim/addresses.h"
 #include "sim/exemptions.h"
@@ -119,6 +118,7 @@ std::unique_ptr<io::sim::Program> NodeRun::start_member(io::sim::Node& node, std
   }
   const Build build = upgrades_.start(member, now());
   config.understood_level = build.feature_level;
+  config.lowest_served_level = build.floor;
   return std::make_unique<MemberProgram>(node, member, set_up(member, config, build.level), context_, host);
 }
 
@@ -212,7 +212,7 @@ void NodeRun::on_committed(const base::Entry& entry) {
   replay(entry);
   lockstep::FeatureLevel raised;
   const std::optional<std::string_view> raise = repairs_from_ ? std::nullopt : message_of(entry, node::kRaiseLevelCommand);
-  if (raise && node::parse(raised, *raise) && node::Level{raised.level()} >= node::Level::self_repair) repairs_from_ = entry.id.index;
+  if (raise && node::parse(raised, *raise) && node::Level{raised.level()} >= upgrades_.lowest_floor()) repairs_from_ = entry.id.index;
   renewals_.on_committed(entry);
   upgrades_.on_committed(entry, roster_, now());
   for (const auto& kind : kinds_) kind->on_committed(entry, now());

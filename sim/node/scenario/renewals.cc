@@ -1,19 +1,11 @@
 #include "sim/node/scenario/renewals.h"
 
-#include "core/api/level.pb.h"
-#include "core/node/command.h"
-#include "core/node/level_list.h"
-#include "core/node/parse.h"
 #include "sim/exemptions.h"
-#include "sim/node/checks/node_command.h"
 
 namespace sim::inline lockstep_internal {
 
 void Renewals::on_committed(const base::Entry& entry) {
   if (entry.kind == base::EntryKind::configuration) configuration_ = raft::decode_configuration(entry.bytes()).value_or(configuration_);
-  lockstep::FeatureLevel raised;
-  const std::optional<std::string_view> raise = has_level_ ? std::nullopt : message_of(entry, node::kRaiseLevelCommand);
-  if (raise && node::parse(raised, *raise)) has_level_ = node::Level{raised.level()} >= node::Level::planned_restarts;
 }
 
 void Renewals::on_serving(base::MemberId member) {
@@ -28,7 +20,6 @@ void Renewals::on_permitted(base::MemberId member) {
   };
   const Asked& asked = asked_.at(member);
   const auto is_voter = [&](base::MemberId one) { return configuration_.is_voter(one) && asked.configuration.is_voter(one); };
-  if (!has_level_) report("the cluster's feature level is too low");
   std::size_t others = 0;
   for (const base::MemberId voter : configuration_.voters()) {
     if (voter == member || !is_voter(voter)) continue;

@@ -1,7 +1,7 @@
 // sim/node/scenario/renewals.h: the oracle for planned restarts, with which members renew their flight recordings.
 //
 // A restart may begin only if no other voter is between its own restart and serving again, every other voter has served since the member
-// last asked, those voters are a quorum, and the log has the feature level. A voter counts if it was one both then and now.
+// last asked, and those voters are a quorum. A voter counts if it was one both then and now.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,6 @@ class Renewals {
   raft::Configuration configuration_;  // committed
   const bool needs_quorum_;
   Findings& findings_;
-  bool has_level_ = false;
   std::set<base::MemberId> serving_;
   std::set<base::MemberId> restarting_;
   std::map<base::MemberId, Asked> asked_;

@@ -16,6 +16,14 @@
 
 namespace sim::inline lockstep_internal {
 
+std::uint32_t previous_level() { return node::to_number(node::kNewestLevel) - 1; }
+
+node::Level Upgrades::lowest_floor() const {
+  const bool has_mixed_builds = levels_.are_feature_levels && !plan_.speaks_later.empty();
+  const std::uint64_t oldest = size_or(plan_, kOldLevelSize, has_mixed_builds ? levels_.oldest : node::to_number(node::kNewestLevel));
+  return std::min(node::kFloorLevel, node::Level{static_cast<std::uint32_t>(oldest)});
+}
+
 bool Upgrades::installs_old_build(std::uint32_t machine, base::Duration now) const {
   if (size_or(plan_, kOldLevelSize, 0) == 0) {
     const bool is_of_later = std::binary_search(plan_.speaks_later.begin(), plan_.speaks_later.end(), machine);
@@ -31,6 +39,8 @@ Build Upgrades::start(std::uint32_t machine, base::Duration now) {
   Build build{is_old ? levels_.oldest : levels_.newest, is_old && old_level > 0 ? node::Level{old_level} : node::kNewestLevel};
   if (levels_.are_feature_levels && old_level > 0) build.level = node::to_number(build.feature_level);
   else if (levels_.are_feature_levels) build.feature_level = node::Level{build.level};
+  build.floor = !is_old && size_or(plan_, kOldClusterSize, 0) > 0 ? node::kFloorLevel : lowest_floor();
+  floors_[machine] = build.floor;
 
   const bool is_other_build = is_old_.contains(machine) && is_old_[machine] != is_old && (old_level > 0 || levels_.oldest < levels_.newest);
   if (is_other_build) findings_.on_feature(is_old ? Feature::rollback : Feature::upgrade);
@@ -47,6 +57,8 @@ bool Upgrades::is_too_old(std::uint32_t machine, const base::Error& error) const
 }
 
 void Upgrades::set_serving(std::uint32_t machine, bool is_serving) {
+  if (is_serving && feature_level_ < floors_.at(machine))
+    findings_.safety(kName, member_name(machine) + " serves clients below the lowest feature level of its build");
   if (is_serving) serving_.insert(machine);
   else serving_.erase(machine);
 }
@@ -92,9 +104,12 @@ void Upgrades::on_committed(const base::Entry& entry, const Roster& roster, base
   const bool must_allow_old_build = is_founded_ && !is_finalized_ && !forbids_old_build_;
   lockstep::FeatureLevel features;
   if (const auto raise = message_of(entry, node::kRaiseLevelCommand); raise && node::parse(features, *raise)) {
+    feature_level_ = std::max(feature_level_, node::Level{features.level()});
     forbids_old_build_ = forbids_old_build_ || features.level() > size_or(plan_, kOldLevelSize, 0);
     for (const auto& [machine, is_old] : is_old_) {
       if (!levels_.are_feature_levels && !is_founded_ && is_old && size_or(plan_, kOldLevelSize, 0) > 0) late_founders_.insert(machine);
+      // An old cluster rises without the members that are down.
+      if (is_old && !serving_.contains(machine) && size_or(plan_, kOldClusterSize, 0) > 0) late_founders_.insert(machine);
     }
   }
   if (raised) {

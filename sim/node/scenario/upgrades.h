@@ -5,10 +5,11 @@
 //
 // A plan with the size kOldLevelSize has a schedule instead. All members begin with an old build of that feature level. The new build is
 // installed from kUpgradeAtSize on, and perhaps on trial between kTrialAtSize and kRollbackAtSize.
+// With kOldClusterSize, that level is below the new build's floor (core/node/level.h), and all members are upgraded at once.
 //
-// This is also an oracle: the log must contain nothing that a running member does not support. The exception is an initial member that was
-// absent when a majority set the level of the new cluster (core/node/cluster/founding.h). It stops, and is upgraded. So does a member whose
-// rollback or first start races with the rise of the level.
+// This is also an oracle. No member serves below its floor, and the log contains nothing that a running member does not support. The
+// exception is an initial member that was absent when a majority set the level of the new cluster (core/node/cluster/founding.h). It
+// stops, and is upgraded. So does a member whose rollback or first start races with the rise of the level.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +30,9 @@
 
 namespace sim::inline lockstep_internal {
 
+// The feature level of an old build. It is the floor (core/node/level.h), or the level below that while no release has a higher one.
+std::uint32_t previous_level();
+
 struct LevelUse {
   std::uint32_t needed = 0;                  // by the command
   std::optional<std::uint32_t> raised = {};  // the command raises the cluster's level to this
@@ -46,6 +50,7 @@ struct Levels {
 struct Build {
   std::uint32_t level = 1;  // a level of `Levels`
   node::Level feature_level{};
+  node::Level floor{};  // the lowest feature level at which it serves
 };
 
 class Upgrades {
@@ -56,6 +61,8 @@ class Upgrades {
 
   // Returns the build of the process that is about to start on this machine.
   Build start(std::uint32_t machine, base::Duration now);
+  // The lowest feature level at which any build of this run serves.
+  node::Level lowest_floor() const;
   // Whether the process has rightly stopped, and must be upgraded.
   bool is_too_old(std::uint32_t machine, const base::Error& error) const;
   void set_serving(std::uint32_t machine, bool is_serving);
@@ -75,6 +82,8 @@ class Upgrades {
   Findings& findings_;
   std::map<std::uint32_t, std::uint32_t> understood_;  // for the newest process of each machine
   std::uint32_t level_;                                // the cluster's level in the committed log
+  node::Level feature_level_ = node::kFirstLevel;      // in the committed log
+  std::map<std::uint32_t, node::Level> floors_;        // for the newest process of each machine
   std::map<std::uint32_t, bool> is_old_;               // for the newest process of each machine
   bool forbids_old_build_ = false;                     // the committed log
   bool is_founded_ = false;                            // a member has published itself

@@ -233,6 +233,7 @@ std::optional<base::Duration> client_timeout(const Plan& plan) {
 base::Status use_node_sizes(const Plan& plan, node::Config& config, Tuning& tuning, const UseOwnSize& use_own) {
   tuning.group_commit_interval = {};  // a trace that lacks this size was recorded without group commits
   for (const auto& size : plan.sizes) {
+    if (size.first == kOldClusterSize) continue;
     if (size.first == kOldLevelSize || size.first == kTrialAtSize || size.first == kRollbackAtSize || size.first == kUpgradeAtSize) continue;
     if (!use(size.first, size.second, config, tuning) && !use_own(size.first, size.second)) {
       return base::fail(base::Code::invalid, "unknown size `" + size.first + "`");

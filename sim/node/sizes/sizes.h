@@ -18,6 +18,7 @@ inline constexpr std::string_view kQuotaSize = "quota_backend_bytes";  // the ap
 
 // These sizes describe an upgrade (sim/node/scenario/upgrades.h). The times are in milliseconds.
 inline constexpr std::string_view kOldLevelSize = "old_build_level";
+inline constexpr std::string_view kOldClusterSize = "old_cluster";  // 1: the new build does not serve at that level
 inline constexpr std::string_view kTrialAtSize = "trial_at_ms";
 inline constexpr std::string_view kRollbackAtSize = "rollback_at_ms";
 inline constexpr std::string_view kUpgradeAtSize = "upgrade_at_ms";

@@ -13,7 +13,7 @@ void Exceptions::arm(Kind kind) {
 bool Exceptions::throws(const std::string& handler, bool is_call, std::uint64_t index) {
   if (index <= decided_until_) return thrown_.contains({handler, index});
   decided_until_ = index;
-  if (allowed_() == Allowed::none) return false;
+  if (!is_allowed_()) return false;
 
   if (is_call) {
     if (calls_left_ == 0) return false;
@@ -23,7 +23,7 @@ bool Exceptions::throws(const std::string& handler, bool is_call, std::uint64_t 
     if (armed_.front() == Kind::always) broken_.insert(handler);
     armed_.pop_front();
   }
-  thrown_[{handler, index}] = allowed_();
+  thrown_.emplace(handler, index);
   return true;
 }
 
@@ -31,8 +31,7 @@ bool Exceptions::throws(const std::string& handler, bool is_call, std::uint64_t 
 void Exceptions::plant(Definition& definition, const std::string& text) {
   const auto throwing = [&](const std::string& name, bool is_call, auto handler) {
     return [this, name, is_call, text, own = std::move(handler)](lockstep::Write& at, auto&&... inputs) {
-      if (throws(name, is_call, at.index))
-        throw_simulated_exception(thrown_.at({name, at.index}) == Allowed::any_text ? text : "in all builds");
+      if (throws(name, is_call, at.index)) throw_simulated_exception(text);
       return own(at, inputs...);
     };
   };

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -24,11 +23,8 @@ class Exceptions {
     calls,   // the next few writes that cannot wait
   };
 
-  // Feature levels below 20 store an exception's text, so their members would diverge if each had its own.
-  enum class Allowed : std::uint8_t { none, same_text, any_text };
-
-  // `allowed` says what a new run may throw.
-  explicit Exceptions(std::function<Allowed()> allowed) : allowed_(std::move(allowed)) {}
+  // `is_allowed` says whether a new run may throw.
+  explicit Exceptions(std::function<bool()> is_allowed) : is_allowed_(std::move(is_allowed)) {}
 
   // It settles on the next run that fits it.
   void arm(Kind kind);
@@ -43,12 +39,12 @@ class Exceptions {
  private:
   bool throws(const std::string& handler, bool is_call, std::uint64_t index);
 
-  const std::function<Allowed()> allowed_;
+  const std::function<bool()> is_allowed_;
   std::deque<Kind> armed_;        // for work
   std::uint32_t calls_left_ = 0;  // that will throw
   std::set<std::string> broken_;
   std::uint64_t decided_until_ = 0;  // an index
-  std::map<std::pair<std::string, std::uint64_t>, Allowed> thrown_;
+  std::set<std::pair<std::string, std::uint64_t>> thrown_;
 };
 
 }  // namespace sim::service

@@ -280,8 +280,6 @@ std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tabl
         execution.has_thrown = execution.has_thrown || is_abandoned(definition, *migration);
         execution.bug = execution.error_message;
       }
-      const lockstep::Time retry = moment.now + lockstep::detail::kTimerRetryDelay;
-      if (execution.waits_for) execution.changes.push_back({step.name, step.key, lockstep::detail::encode(retry)});
       return execution;
     }
     case Step::Kind::hook: {

@@ -7,7 +7,6 @@
 #include "core/api/level.pb.h"
 #include "core/base/hash.h"
 #include "core/node/command.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "lockstep/encoding.h"
@@ -63,13 +62,15 @@ Changes Replay::begin_history(bool is_held, std::uint32_t level) {
   return std::exchange(effect_, {}).changes;
 }
 
-bool Replay::allows_outboxes() const { return node::Level{level_} >= node::Level::outboxes; }
-
-bool Replay::allows_skips() const { return node::Level{level_} >= node::Level::crashes; }
-
-bool Replay::allows_several_garbage_rows() const { return node::Level{level_} >= node::Level::superseded_rows; }
-
-bool Replay::has_precise_limits() const { return node::Level{level_} >= node::Level::precise_limits; }
+void Replay::forget_skipped_entries() {
+  for (auto row : std::exchange(skipped_rows_, {})) {
+    effect_.changes.push_back({"$skipped", encode(row), std::nullopt});
+    std::get<0>(row) = 0;
+    std::get<1>(row) = skipped_rows_.size();
+    effect_.changes.push_back({"$skipped", encode(row), std::string()});
+    skipped_rows_.push_back(std::move(row));
+  }
+}
 
 // No run lasts until a crash expires.
 bool Replay::is_refused(const std::string& handler, Role role, std::optional<std::uint64_t> request) const {
@@ -87,7 +88,6 @@ bool Replay::is_refused(const std::string& handler, Role role, std::optional<std
 }
 
 bool Replay::needs_space(const Execution& execution) const {
-  if (!has_precise_limits()) return execution.added_rows > 0;
   const auto starts_task = [this](const auto& added) {
     const auto rows = reference_.tables().find(added.first);
     return added.second > 0 && added.second + (rows != reference_.tables().end() ? std::ssize(rows->second) : 0) <= 1024;
@@ -105,7 +105,6 @@ std::vector<std::string> Replay::disabled() const {
 
 void Replay::apply_crash_command(const ::service::CrashCommand& command) {
   using ::service::CommandKind;
-  if (!allows_skips()) effect_.problem = "is about a crash, although the cluster lacks the feature level";
   if (command.kind == CommandKind::skip && !skipped_.contains({command.entry, command.step})) {
     effect_.problem = "skips a handler of an earlier entry that was applied without it";
   }
@@ -125,7 +124,7 @@ void Replay::forget_crashes(const std::string& handler) {
 
 void Replay::count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request) {
   const std::string handler(command.handler);
-  const Crash fresh = has_precise_limits() ? Crash{role, request, now()} : Crash();
+  const Crash fresh{role, request, now()};
   for (const std::uint64_t build : command.builds) {
     Crash& crash = crashes_[handler].try_emplace(command.id, fresh).first->second;
     std::string key = encode(std::tuple(handler, command.id, build));
@@ -138,8 +137,6 @@ void Replay::count_crash(const ::service::CrashCommand& command, Role role, std:
 bool Replay::is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key) {
   for (const ::service::CrashCommand& skip : skips_) {
     if (skip.step != step) continue;
-    if (role == Role::uncalled && !skipped_keys_.contains(step) && !keeps_work())
-      effect_.work.push_back({WorkEvent::Kind::dropped, std::string(skip.handler)});
     skipped_keys_[step] = key.substr(0, 256);
     count_crash(skip, role, request);  // the later steps may find the handler disabled
   }
@@ -213,10 +210,8 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     case ::service::CommandKind::count_crash: effect_.what = "count a crash outside the log"; break;
     case ::service::CommandKind::enable: effect_.what = "forget a handler's crashes"; break;
     case ::service::CommandKind::confirm_error: effect_.what = "confirm that work has failed"; break;
-    case ::service::CommandKind::retry_work: named_work(command.number) ? retry_parked(command.number) : retry_work(command); break;
-    case ::service::CommandKind::discard_work:
-      named_work(command.number) ? discard_parked(command.number) : discard_work(command.number);
-      break;
+    case ::service::CommandKind::retry_work: retry_parked(command.number); break;
+    case ::service::CommandKind::discard_work: discard_parked(command.number); break;
     case ::service::CommandKind::resume_fill: resume_fill(std::string(command.name)); break;
     case ::service::CommandKind::release:
       effect_.what = "release the work that a restore has held";
@@ -233,14 +228,12 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     case ::service::CommandKind::erase_dropped: erase_dropped(std::string(command.name), command.number); break;
     case ::service::CommandKind::edit: edit(command, caller); break;
   }
-  const bool lacks_level = command.kind >= ::service::CommandKind::confirm_error ? !parks_failed_work() : !keeps_work();
-  if (command.kind >= ::service::CommandKind::retry_work && lacks_level) effect_.problem = "needs a feature level that the cluster lacks";
 }
 
 void Replay::set_version(const ::service::Command& command) {
   Moment& moment = reference_.moment;
   const std::optional<std::vector<::service::NamedHook>> hooks = ::service::decode_hooks(command.payload);
-  if (keeps_work() && has_alarm(etcdserverpb::CORRUPT)) return;
+  if (has_alarm(etcdserverpb::CORRUPT)) return;
   if (!store_schema(command)) return;
   if (command.number > version_) check_overtaking(static_cast<std::uint32_t>(command.number));
   std::uint64_t step = 0;
@@ -263,8 +256,8 @@ void Replay::set_version(const ::service::Command& command) {
 
 void Replay::take_result(const ::service::Command& command) {
   const std::optional<::service::OutboxResult> result = ::service::decode_result(command);
-  if (!result || find_outbox(definition_, command.name) == nullptr || !allows_outboxes()) {
-    effect_.problem = "is not a valid result of an outbox at this feature level";
+  if (!result || find_outbox(definition_, command.name) == nullptr) {
+    effect_.problem = "is not a valid result of an outbox";
     return;
   }
   const std::string outbox(command.name);
@@ -277,18 +270,14 @@ void Replay::take_result(const ::service::Command& command) {
   effect_.what = "an outbox's result";
   effect_.has_other_work = true;
   effect_.result = {outbox, result->row, std::string(result->response)};
-  if (is_skipped(0, Role::uncalled, 0)) {
-    if (parks_failed_work()) return set_parked(name, Parked{"crash", effect_.result->response});
-    return list_failed_result(name, Cause::crash);
-  }
-  if (!result->may_grow && has_precise_limits()) {
+  if (is_skipped(0, Role::uncalled, 0)) return set_parked(name, Parked{"crash", effect_.result->response});
+  if (!result->may_grow) {
     const std::int64_t own_bytes = std::ssize(result->row) + std::ssize(*find_row(reference_.tables(), outbox, result->row));
     if (reference_.trial(outbox, result->row, effect_.result->response).added_bytes > own_bytes) return;
   }
   const Execution execution = reference_.take_result(outbox, result->row, effect_.result->response);
-  if (!execution.has_thrown) return record_effects(execution);
+  if (!execution.has_thrown) return record_effects(execution.changes);
   thrown_.emplace(entry_.index, 0);
-  if (!parks_failed_work()) return list_failed_result(name, Cause::error);
   set_parked(name, Parked{"error", effect_.result->response});
   count_error(name, {}, 0);
 }
@@ -323,14 +312,14 @@ Replay::Fate Replay::call(const ::service::Command& command) {
       own = {own.owner, own.timeout, entry_.index, now(), waits ? own.sequence : command.number};
     }
   }
-  record_effects(execution);
+  record_effects(execution.changes);
   if (command.key && !waits) store_key(*command.key, execution);
   effect_.answer = execution.answer;
   return waits ? Fate::waited : Fate::executed;
 }
 
 void Replay::tick(const ::service::Command& command) {
-  const bool may_grow = command.name.empty() || !has_precise_limits();
+  const bool may_grow = command.name.empty();
   while (effect_.fired.size() < command.number && !timers_.empty() && !has_alarm(etcdserverpb::CORRUPT)) {
     const auto due_at = [&](const Timer& one) { return still_waits(one, may_grow) ? lockstep::Time::max() : one.deadline; };
     const auto is_earlier = [&due_at](const auto& one, const auto& other) { return due_at(one.second) < due_at(other.second); };
@@ -351,20 +340,16 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
   const bool fills_index = timer.table.starts_with('$');
   if (holds_work() && !fills_index) return park(timer, "held");
   if (!fills_index && !begun_.contains({timer.table, timer.key})) effect_.has_other_work = true;
-  if (is_skipped(step, Role::uncalled, 0, timer.key)) {
-    if (parks_failed_work()) return park(timer, "crash");
-    return list_failed_timer(timer, Cause::crash);
-  }
+  if (is_skipped(step, Role::uncalled, 0, timer.key)) return park(timer, "crash");
   if (is_refused(timer.table, Role::uncalled, 0)) return park(timer, "disabled");
   const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
   if (!may_grow && reference_.trial(timer.table, timer.key).added_bytes > own_bytes) return park(timer, "full");
 
   const Execution execution = reference_.fire(timer.table, timer.key);
-  if (execution.waits_for && keeps_work()) return park(timer, *execution.waits_for);
+  if (execution.waits_for) return park(timer, *execution.waits_for);
   if (begun_.contains({timer.table, timer.key})) note_begun_tasks(execution);
-  if (!execution.has_thrown) return record_effects(execution);
+  if (!execution.has_thrown) return record_effects(execution.changes);
   thrown_.emplace(entry_.index, step);
-  if (!parks_failed_work()) return list_failed_timer(timer, Cause::error);
   park(timer, "error");
   count_error({timer.table, timer.key}, timer.deadline, step);
 }

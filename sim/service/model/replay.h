@@ -56,7 +56,7 @@ class Replay {
   };
   // What has become of a hook, a timer, a task's step or an outbox's result.
   struct WorkEvent {
-    enum class Kind : std::uint8_t { done, dropped, postponed, discarded };
+    enum class Kind : std::uint8_t { done, discarded };
     Kind kind = Kind::done;
     std::string handler;
   };
@@ -92,13 +92,7 @@ class Replay {
   // The first version of the service that the log has set, and the current one; zero before that.
   std::uint32_t first_version() const { return first_version_; }
   std::uint32_t version() const { return version_; }
-  bool allows_outboxes() const;
-  bool allows_skips() const;
-  bool allows_several_garbage_rows() const;
-  bool keeps_work() const;
-  bool parks_failed_work() const;
   bool allows_keys() const;
-  bool has_precise_limits() const;
   std::uint32_t level() const { return level_; }
   bool is_founded() const { return is_founded_; }
   // A handler is disabled, work has failed, or the filling of an index has crashed.
@@ -132,18 +126,6 @@ class Replay {
     std::set<std::string> rows = {};  // their keys
   };
 
-  // These types mirror those of core/service/work.h.
-  enum class WorkKind : std::uint8_t { hook = 1, timer = 2, result = 3 };
-  enum class Cause : std::uint8_t { error = 1, crash = 2, wait = 3 };
-  struct Failed {
-    WorkKind kind = WorkKind::hook;
-    std::string handler;
-    Cause cause = Cause::crash;
-    std::string key = {};
-    std::string request = {};
-    std::string response = {};
-  };
-
   // A hook, or an outbox's request.
   struct Parked {
     std::string reason;
@@ -165,7 +147,7 @@ class Replay {
   void on_key_timer();
 
   // These functions are defined in replay_work.cc.
-  bool holds_work() const { return (is_held_ && !holds_only_outboxes_) || (keeps_work() && !is_founded_); }
+  bool holds_work() const { return (is_held_ && !holds_only_outboxes_) || !is_founded_; }
   bool still_waits(const Timer& timer, bool may_grow) const;
   void park(Timer timer, std::string reason);
   void set_parked(const WorkName& name, std::optional<Parked> parked);
@@ -177,20 +159,10 @@ class Replay {
   std::optional<std::string> try_hook(const std::string& name, std::uint64_t step);
   void note_begun_tasks(const Execution& execution);
   void check_overtaking(std::uint32_t version);
+  void resume_fill(const std::string& task);
   void retry_parked(std::uint64_t id);
   void discard_parked(std::uint64_t id);
   std::optional<std::pair<WorkName, lockstep::Time>> named_work(std::uint64_t id) const;
-
-  // These functions are defined in replay_earlier_work.cc.
-  void set_failed(std::uint64_t id, std::optional<Failed> work);
-  void list_failed_timer(const Timer& timer, Cause cause);
-  void list_failed_result(const WorkName& name, Cause cause);
-  std::optional<std::uint64_t> first_pending_hook() const;
-  void retry_work(const ::service::Command& command);
-  void discard_work(std::uint64_t id);
-  void resume_fill(const std::string& task);
-  void forget_skipped_entries();
-  void run_hook(const std::string& name, std::uint64_t step, std::uint64_t id);
 
   void apply_for_node(std::string_view command);
   void apply_for_service(const ::service::Command& command, std::string_view caller);
@@ -199,6 +171,7 @@ class Replay {
   void set_version(const ::service::Command& command);
   void take_result(const ::service::Command& command);
   void apply_crash_command(const ::service::CrashCommand& command);
+  void forget_skipped_entries();
   void forget_crashes(const std::string& handler);
   bool is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key = {});
   // The default asks about any role or request.
@@ -208,7 +181,6 @@ class Replay {
   void change_without_handler(const Changes& changes);
   void fire(const Timer& timer, std::uint64_t step, bool may_grow);
   void record_effects(const Changes& changes);
-  void record_effects(const Execution& execution);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
   void close_session(const std::string& key);
@@ -237,8 +209,7 @@ class Replay {
   bool is_founded_ = false;
   std::uint64_t build_ = 0;  // that the newest entry names
   lockstep::Time keys_erased_until_;
-  std::map<WorkName, Parked> parked_;       // parked timers are in `timers_`
-  std::map<std::uint64_t, Failed> failed_;  // the list of earlier feature levels, by ID
+  std::map<WorkName, Parked> parked_;                                                                   // parked timers are in `timers_`
   std::vector<std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>> skipped_rows_;  // as they were written
   std::vector<::service::CrashCommand> skips_;                                                          // the skips of the newest entry
   std::map<std::uint64_t, std::string> skipped_keys_;                                                   // the keys of its timers, by step

@@ -4,7 +4,6 @@
 #include <optional>
 #include <string>
 
-#include "core/node/level_list.h"
 #include "core/service/protocol.h"
 #include "sim/service/model/replay.h"
 
@@ -22,9 +21,7 @@ std::string whole_write(const Call& call) {
 
 }  // namespace
 
-bool Replay::allows_keys() const {
-  return node::Level{level_} >= node::Level::idempotency_keys && schema_ && schema_->keys_since <= version_;
-}
+bool Replay::allows_keys() const { return schema_ && schema_->keys_since <= version_; }
 
 // Returns nullopt if the call's handler must run.
 std::optional<Replay::Fate> Replay::check_key(const ::service::Command& command) {
@@ -55,7 +52,7 @@ void Replay::store_key(const ::service::CallKey& key, const Execution& execution
 bool Replay::erase_expired_key() {
   const std::optional<KeyMemory::Place> place = keys_.erase_expired(now());
   if (place) effect_.changes.push_back({"$keys", lockstep::detail::encode(*place), std::nullopt});
-  if (place && parks_failed_work()) keys_erased_until_ = std::max(keys_erased_until_, place->first);
+  if (place) keys_erased_until_ = std::max(keys_erased_until_, place->first);
   return place.has_value();
 }
 

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "core/base/hash.h"
-#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/service/evolution/edits.pb.h"
 #include "sim/service/model/migration_check.h"
@@ -32,7 +31,7 @@ bool Replay::does_drop_wait(std::uint64_t version) const {
       if (!tasks.has_tasks || tasks.is_internal || tasks.dropped_since < drop.since) continue;
       if (std::ranges::count(drop.unrelated_tasks, tasks.name) == 0 && (has_rows(tasks.name) || has_failed_work(tasks.name))) return true;
     }
-    if (first_pending_hook() || first_parked_hook()) return true;
+    if (first_parked_hook()) return true;
   }
   return false;
 }
@@ -47,7 +46,7 @@ void Replay::note_begun_tasks(const Execution& execution) {
 
 bool Replay::has_upgrade_work() const {
   const auto is_fill = [](const auto& timer) { return timer.first.first.ends_with(".fill"); };
-  return !begun_.empty() || first_pending_hook() || first_parked_hook() || std::ranges::any_of(timers_, is_fill);
+  return !begun_.empty() || first_parked_hook() || std::ranges::any_of(timers_, is_fill);
 }
 
 void Replay::check_overtaking(std::uint32_t version) {
@@ -72,9 +71,8 @@ bool Replay::store_schema(const ::service::Command& command) {
   const std::string text(::service::schema_in(command.payload));
   if (text.empty()) return !schema_;
   base::Result<::service::StoredSchema> next = ::service::parse_schema(text);
-  const bool has_history = next && next->format == ::service::SchemaFormat::with_history;
-  if (!next || to_text(*next) != text || node::Level{level_} < (has_history ? node::Level::schema_history : node::Level::stored_schema)) {
-    effect_.problem = "has no valid schema at this feature level";
+  if (!next || to_text(*next) != text || next->format != ::service::SchemaFormat::with_history) {
+    effect_.problem = "has no valid schema";
     return false;
   }
   if (next->generation != (schema_ ? schema_->generation : 0) + 1 || command.number < version_ || does_drop_wait(command.number))
@@ -136,7 +134,7 @@ void Replay::edit(const ::service::Command& command, std::string_view caller) {
   const Execution execution = reference_.edit(rows);
   effect_.has_created_row = creates_row && !execution.changes.empty();
   effect_.is_edited = !execution.changes.empty();
-  record_effects(execution);
+  record_effects(execution.changes);
   for (const Change& row : execution.changes) set_parked({row.table, row.key}, std::nullopt);
 }
 

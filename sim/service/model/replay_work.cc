@@ -3,8 +3,8 @@
 #include <tuple>
 #include <utility>
 
-#include "core/node/level_list.h"
 #include "core/service/state/deadlines.h"
+#include "sim/service/model/migration_check.h"
 #include "sim/service/model/replay.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -17,22 +17,17 @@ bool has_failed(const std::string& reason) { return reason == "error" || reason 
 
 }  // namespace
 
-bool Replay::parks_failed_work() const { return node::Level{level_} >= node::Level::parked_work; }
-
-bool Replay::keeps_work() const { return node::Level{level_} >= node::Level::kept_work; }
-
 bool Replay::needs_operator() const {
   const auto is_of_fill = [](const auto& crashed) { return crashed.first.starts_with('$'); };
   const auto is_failed = [](const auto& timer) { return has_failed(timer.second.waits_for); };
-  const bool has_failed_work = !failed_.empty() || !parked_.empty() || std::ranges::any_of(timers_, is_failed);
+  const bool has_failed_work = !parked_.empty() || std::ranges::any_of(timers_, is_failed);
   return has_failed_work || !disabled().empty() || std::ranges::any_of(crashes_, is_of_fill);
 }
 
 bool Replay::has_failed_work(const std::string& handler) const {
   const auto is_failed_timer = [&handler](const auto& one) { return one.first.first == handler && has_failed(one.second.waits_for); };
   return std::ranges::any_of(timers_, is_failed_timer) ||
-         std::ranges::any_of(parked_, [&handler](const auto& one) { return one.first.first == handler; }) ||
-         std::ranges::any_of(failed_, [&handler](const auto& one) { return one.second.handler == handler; });
+         std::ranges::any_of(parked_, [&handler](const auto& one) { return one.first.first == handler; });
 }
 
 bool Replay::has_timer_without_space() const {
@@ -41,20 +36,16 @@ bool Replay::has_timer_without_space() const {
 
 bool Replay::still_waits(const Timer& timer, bool may_grow) const {
   if (timer.waits_for.empty()) return false;
-  if (parks_failed_work() && dropped_.contains(timer.table)) return false;
+  if (dropped_.contains(timer.table)) return false;
   if (has_failed(timer.waits_for)) return !timer.table.starts_with('$') || crashes_.contains(timer.table);
   if (timer.waits_for == "held") return holds_work();
   if (timer.waits_for == "full") return !may_grow;
   if (timer.waits_for == "disabled") return is_refused(timer.table, Role::uncalled, 0);
-  if (parks_failed_work() && dropped_.contains(timer.waits_for + ".state")) return false;
+  if (dropped_.contains(timer.waits_for + ".state")) return false;
   return !find_row(reference_.tables(), timer.waits_for + ".state", "complete");
 }
 
 void Replay::park(Timer timer, std::string reason) {
-  if (!keeps_work() && !is_held_) {
-    effect_.work.push_back({WorkEvent::Kind::postponed, timer.table});
-    return change_without_handler({{timer.table, timer.key, encode(now() + std::chrono::seconds(10))}});
-  }
   set_timer(timer.table, timer.key, std::nullopt);
   const Change row{timer.table, timer.key, encode(timer.deadline)};
   reference_.change({row});
@@ -88,6 +79,15 @@ void Replay::forget_error(const WorkName& name, lockstep::Time deadline) {
   if (crashes_[name.first].empty()) crashes_.erase(name.first);
 }
 
+void Replay::resume_fill(const std::string& task) {
+  effect_.what = "resume the filling of an index, or a migration";
+  const std::string state = task.substr(0, task.rfind('.')) + ".state";
+  const MigrationDefinition* const migration = migration_of_task(definition_, task);
+  const bool is_incomplete = migration != nullptr ? is_unfinished(definition_, *migration, reference_.tables(), version_)
+                                                  : find_row(reference_.tables(), state, "fill").has_value();
+  if (is_incomplete && !timers_.contains({task, {}})) change_without_handler({{task, {}, encode(now())}});
+}
+
 // --- hooks --------------------------------------------------------------------------------------------
 
 // No hook throws here, so each that is parked is pending.
@@ -106,17 +106,14 @@ std::optional<std::string> Replay::try_hook(const std::string& name, std::uint64
   const Execution execution = reference_.run_hook(name);
   if (execution.waits_for) return execution.waits_for;
   note_begun_tasks(execution);
-  record_effects(execution);
+  record_effects(execution.changes);
   effect_.work.push_back({WorkEvent::Kind::done, name});
   return std::nullopt;
 }
 
 void Replay::start_hook(const std::string& name, std::uint64_t step) {
   const std::uint64_t index = reference_.moment.index;
-  const bool must_queue = first_pending_hook() || first_parked_hook();
-  if (!parks_failed_work()) return must_queue ? set_failed(index, Failed{WorkKind::hook, name, Cause::wait}) : run_hook(name, step, index);
-
-  const std::optional<std::string> reason = must_queue ? "queued" : try_hook(name, step);
+  const std::optional<std::string> reason = first_parked_hook() ? "queued" : try_hook(name, step);
   if (!reason) return;
   reference_.on_work_omitted();
   set_parked({name, encode(index - 1)}, Parked{*reason});
@@ -139,11 +136,11 @@ std::optional<std::pair<Replay::WorkName, lockstep::Time>> Replay::named_work(st
 void Replay::retry_parked(std::uint64_t id) {
   effect_.what = "run failed work again";
   const auto work = named_work(id);
-  if (has_alarm(etcdserverpb::CORRUPT)) return;
+  if (!work || has_alarm(etcdserverpb::CORRUPT)) return;
   const WorkName& name = work->first;
   const lockstep::Time deadline = work->second;
   if (::service::is_hook(name.first)) {
-    if (first_pending_hook() || first_parked_hook() != name) return;
+    if (first_parked_hook() != name) return;
     const std::optional<std::string> reason = try_hook(name.first, 0);
     if (!reason || *reason == "crash") set_parked(name, reason ? std::optional(Parked{*reason}) : std::nullopt);
     return;
@@ -164,7 +161,7 @@ void Replay::retry_parked(std::uint64_t id) {
   if (!is_disabled && !execution.waits_for && !execution.has_thrown) {
     set_parked(name, std::nullopt);
     if (begun_.contains(name)) note_begun_tasks(execution);
-    return record_effects(execution);
+    return record_effects(execution.changes);
   }
   std::tie(crashes_, effect_.changes) = before;
   if (timer) reference_.change({{name.first, name.second, encode(deadline)}});
@@ -175,8 +172,9 @@ void Replay::retry_parked(std::uint64_t id) {
 
 void Replay::discard_parked(std::uint64_t id) {
   effect_.what = "discard failed work";
-  effect_.has_other_work = true;
   const auto work = named_work(id);
+  if (!work) return;
+  effect_.has_other_work = true;
   const WorkName& name = work->first;
   effect_.work.push_back({WorkEvent::Kind::discarded, name.first});
   set_parked(name, std::nullopt);

@@ -84,7 +84,7 @@ class MemberOperator {
     HandlerBugs& bugs = context_.bugs;
     lockstep::BlockedEntryRequest request;
     request.set_entry(entry.value());
-    const bool may_skip = !context_.crashes.was_completed(entry) && context_.oracle.replay().allows_skips();
+    const bool may_skip = !context_.crashes.was_completed(entry);
     const std::uint64_t choice = draw_below(4);
     if (bugs.is_stored_with_kills(entry) && choice < 2 && has_faults()) return send("/lockstep.Crashes/Skip", request);
     if (may_skip && !bugs.is_stored_with_kills(entry) && (bugs.is_doomed(entry) || choice < 2)) {
@@ -268,7 +268,6 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
     lines.push_back({plan.clients, 50 + left, when, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
   }
   if (plan.scenario == kLifeScenario) {
-    plan.sizes[std::string(kEarlyExceptionsSize)] = 1;
     const std::chrono::milliseconds upgrade_at(size_or(plan, kUpgradeAtSize, 0));
     const auto add = [&](std::uint32_t number, std::string_view what, base::Duration when) {
       if (decisions.below("plan-upgrade-fault", {number}, 3) == 0) lines.push_back({plan.clients, number, when, std::string(what)});

@@ -61,7 +61,7 @@ bool HandlerBugs::fits(BugKind kind, const ::service::RunningHandler& handler) c
   if ((kind == BugKind::hook) != handler.name.starts_with("on_version") || handler.name.starts_with("index ")) return false;
   if ((kind == BugKind::fill) != handler.name.starts_with('$')) return false;
   const bool is_of_reads = kind == BugKind::read || kind == BugKind::read_memory;
-  if (!handler.record->is_of_entry()) return is_of_reads && oracle_.replay().allows_skips();
+  if (!handler.record->is_of_entry()) return is_of_reads;
   if (is_of_reads || crashes_.was_completed(handler.entry)) return false;
   if (kind == BugKind::storing) {
     // No member may have another record of the entry, with which the operator could skip it.
@@ -149,7 +149,7 @@ bool HandlerBugs::kill_innocently(std::uint32_t member, const ::service::Running
     // The third kill in a row would count as a crash. Reads are rarer than entries, so they get a larger share.
     const int death_count = crashes_.deaths_since_return(member, *handler.record);
     const bool is_drawn = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now_().count())) % 16 == 0;
-    const bool may_strike = handler.record->is_of_entry() ? is_drawn || death_count == 1 : oracle_.replay().allows_skips();
+    const bool may_strike = !handler.record->is_of_entry() || is_drawn || death_count == 1;
     if (death_count >= 2 || !may_strike) return false;
     ++oracle_.counts()[handler.record->is_of_entry() ? "innocent_kills_in_entries" : "innocent_kills_outside_the_log"];
   } else if (handler.entry <= killed_in_[member]) {

@@ -67,7 +67,7 @@ std::string ServiceBackups::check(Saved& saved) const {
   saved.applied = applied_index_of(saved.bytes);
   const std::optional<Tables> expected = oracle_.rows_at(saved.applied);
   if (!expected) return "ends at entry " + base::to_text(saved.applied) + ", which was never committed";
-  return rows.tables.difference(oracle_.definition(), *expected, oracle_.replay().allows_several_garbage_rows());
+  return rows.tables.difference(oracle_.definition(), *expected);
 }
 
 void ServiceBackups::at_end() {

@@ -33,11 +33,11 @@ void StoredTables::on_row(const sqlite::RowView& row) {
   ++row_counts_[{*table, *key}];
 }
 
-std::string StoredTables::difference(const Definition& definition, const Tables& expected, bool allows_several_garbage_rows) const {
+std::string StoredTables::difference(const Definition& definition, const Tables& expected) const {
+  constexpr int kRowsOfKeyMax = 5;
   if (has_malformed_row_) return "has a malformed row";
   for (const auto& [name, count] : row_counts_) {
-    const int count_max = allows_several_garbage_rows ? 5 : 2;
-    if (count > count_max) return "has too many garbage rows for a key (" + row_name(definition, name.first, name.second) + ")";
+    if (count > kRowsOfKeyMax) return "has too many garbage rows for a key (" + row_name(definition, name.first, name.second) + ")";
   }
   const std::string rows = difference_text(definition, rows_, expected);
   return rows.empty() ? rows : "has other rows than the log gives (" + rows + ")";
@@ -52,7 +52,7 @@ void Inspection::on_store_read(base::Status status) {
 std::string Inspection::difference() const {
   const std::optional<Tables> expected = oracle_.rows_at(store_.applied());
   if (!expected) return "has applied entry " + base::to_text(store_.applied()) + ", which was never committed";
-  return tables_.difference(oracle_.definition(), *expected, oracle_.replay().allows_several_garbage_rows());
+  return tables_.difference(oracle_.definition(), *expected);
 }
 
 }  // namespace sim::service

@@ -25,8 +25,8 @@ class StoredTables final : public sqlite::RowVisitor {
   const Tables& rows() const { return rows_; }
   const std::optional<::service::Header>& header() const { return header_; }
   // Returns the end of a sentence about the store; empty if it has exactly these rows, and no more superseded ones than the
-  // feature level allows.
-  std::string difference(const Definition& definition, const Tables& expected, bool allows_several_garbage_rows) const;
+  // format allows.
+  std::string difference(const Definition& definition, const Tables& expected) const;
 
  private:
   Tables rows_;

@@ -32,7 +32,7 @@ class LimitOracle {
 
   void on_appended(std::string_view member, base::EntryId entry);
   void on_applied(std::string_view member, base::LogIndex index) { applied_[std::string(member)] = index; }
-  // Call it for each committed entry in turn, with the rows after it. It is `other` below feature level 16.
+  // Call it for each committed entry in turn, with the rows after it.
   void on_committed(base::EntryId entry, Kind kind, const Tables& tables);
 
  private:

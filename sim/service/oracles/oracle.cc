@@ -104,7 +104,7 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
   committed.settled = reference_.take_settled();
   committed.version = replay_.version();
   LimitOracle::Kind kind = effect.result ? LimitOracle::Kind::result : LimitOracle::Kind::tick;
-  if ((!effect.result && effect.fired.empty()) || !replay_.has_precise_limits()) kind = LimitOracle::Kind::other;
+  if (!effect.result && effect.fired.empty()) kind = LimitOracle::Kind::other;
   limits_.on_committed(entry.id, kind, reference_.tables());
   if (replay_.version() > version_before && counts_.contains("writes_executed")) counts_["upgrades_after_writes"] = 1;
   if (effect.is_edited) ++counts_[*effect.is_edited ? "edits_applied" : "edits_refused"];
@@ -177,7 +177,7 @@ void ServiceOracle::check_key_use(Committed& committed, base::LogIndex index) {
   if (!is_executed || !std::exchange(writes.has_used_key, true)) return;
   const base::Duration age_max = committed.at - *writes.key_called_at + drift_gain(plan_, *writes.key_called_at, committed.at);
   if (age_max < key_options_of(plan_, definition_).lifetime) report("that is executed twice within the lifetime of its idempotency key");
-  if (is_simulated_ && replay_.parks_failed_work() && !may_arrive_late(effect.call, writes, committed.at))
+  if (is_simulated_ && !may_arrive_late(effect.call, writes, committed.at))
     report("that is executed twice, although each attempt has arrived within half of the lifetime of its idempotency key");
 }
 
@@ -486,8 +486,7 @@ void ServiceOracle::at_end(base::Duration now) {
   if (lag && !stall_) stall_ = {StreamCheck::kName, lag->message, lag->subject};
   const bool has_had_space = has_settled && settled_at >= full_until_;
   const std::string neglected = has_had_space ? outboxes_.find_neglected(settled_at) : "";
-  const bool is_excused = !neglected.empty() && !replay_.allows_outboxes() && findings_.exempt(Exemption::work_dropped_by_old_rules);
-  if (!neglected.empty() && !is_excused && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
+  if (!neglected.empty() && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
   const std::string unfinished = has_had_space && is_simulated_ ? work_.find_unfinished(reference_.tables()) : "";
   if (!unfinished.empty()) stall_ = {WorkOracle::kName, unfinished, {}};
   const base::LogIndex dropped = replay_.erasing_since();

@@ -118,7 +118,7 @@ class RestoredService final : public Restoration {
       for (const auto& [index, changes] : service.changes_) {
         if (index <= applied) apply_changes(changes, expected);
       }
-      const std::string wrong = stored.difference(service.backup_.workload.definition(), expected, true);
+      const std::string wrong = stored.difference(service.backup_.workload.definition(), expected);
       return wrong.empty() ? wrong : "the store " + wrong;
     }
 
@@ -246,9 +246,7 @@ class RestoredService final : public Restoration {
       work.on_applied({}, replay.apply(old.entry, old.skips));
     }
 
-    const bool has_its_level =
-        replay.parks_failed_work() ? backup_.level == replay.level() : backup_.level <= std::max(replay.level(), 10U);
-    if (!has_its_level) {
+    if (backup_.level != replay.level()) {
       return "a restore begins at feature level " + std::to_string(backup_.level) + ", but the cluster had " +
              std::to_string(replay.level());
     }

@@ -16,7 +16,7 @@ namespace sim::service::inline lockstep_internal {
 
 bool is_failed_work(const std::string& table, std::string_view key) {
   std::tuple<std::string, std::string, lockstep::Time, std::string> parts;
-  if (table != "$parked" || !lockstep::detail::decode(key, parts)) return table == "$failed";
+  if (table != "$parked" || !lockstep::detail::decode(key, parts)) return false;
   const auto& [handler, reason, deadline, own_key] = parts;
   return ::service::is_hook(handler) || (!::service::is_fill(handler) && (reason == "error" || reason == "crash"));
 }
@@ -30,8 +30,6 @@ WorkOracle::WorkOracle(const Workload& workload, const Replay& replay, Findings&
     if (hook.version <= previous.version && find_hook(previous, hook.name) == nullptr) optional_hooks_.insert(hook.name);
   }
 }
-
-bool WorkOracle::has_old_rules() const { return !replay_.keeps_work() && findings_.exempt(Exemption::work_dropped_by_old_rules); }
 
 const lockstep::detail::Hook* WorkOracle::missing_hook(std::uint32_t end_version) const {
   for (const lockstep::detail::Hook& hook : definition_.hooks) {
@@ -49,12 +47,6 @@ void WorkOracle::on_event(base::LogIndex index, const Replay::WorkEvent& event) 
       if (!settled_hooks_.insert(event.handler).second) report("a hook runs twice");
       if (missing_hook(hook->version) != nullptr) report("a hook runs before one of an earlier version");
       break;
-    case Kind::dropped:
-      if (has_old_rules() && hook != nullptr) settled_hooks_.insert(event.handler);
-      break;
-    case Kind::postponed:
-      if (!has_old_rules()) report("a timer that must wait loses its deadline, and with it its place in the order");
-      break;
     case Kind::discarded:
       if (hook != nullptr) settled_hooks_.insert(event.handler);
       break;
@@ -66,9 +58,7 @@ void WorkOracle::check_changes(const base::Entry& entry, const Changes& changes,
   using WorkName = std::pair<std::string, std::string>;
   std::set<WorkName> erased;
   std::set<WorkName> gone;
-  std::size_t listed_count = 0;
   for (const Change& change : changes) {
-    if (change.table == "$failed" && change.value) ++listed_count;
     const lockstep::detail::TableDefinition* const table = find_table(definition_, change.table);
     if (table == nullptr || (!table->on_timer && find_outbox(definition_, change.table) == nullptr)) continue;
     if (!change.value) erased.emplace(change.table, change.key);
@@ -98,16 +88,8 @@ void WorkOracle::check_changes(const base::Entry& entry, const Changes& changes,
     if (migration != nullptr && end_version(definition_, *migration) <= version) return true;
     return settled.erased.contains(work) || std::ranges::any_of(definition_.drops, drops_it);
   });
-  // Below feature level 20 the leader starts a fill again, and no other work is kept below level 17.
-  const bool has_earlier_rules = entry.id.index < parks_work_from_;
-  if (has_earlier_rules) std::erase_if(gone, [](const WorkName& work) { return ::service::is_fill(work.first); });
-  const bool may_drop = !gone.empty() && entry.id.index < keeps_work_from_ && findings_.exempt(Exemption::work_dropped_by_old_rules);
-  if (gone.size() > (has_earlier_rules ? listed_count : 0) && !may_drop)
-    report("work vanishes that has neither run nor been named", *gone.begin());
+  if (!gone.empty()) report("work vanishes that has neither run nor been named", *gone.begin());
 
-  // An item of the earlier list has no row.
-  const bool retries_listed_work = std::ranges::count(changes, "$failed", &Change::table) > 0;
-  if (command && command->kind == ::service::CommandKind::retry_work && retries_listed_work) return;
   for (const WorkName& work : settled.ran) {
     if (!erased.contains(work)) report("work has succeeded, but stays in its table", work);
   }
@@ -120,8 +102,6 @@ void WorkOracle::on_applied(base::LogIndex index, const Replay::Effect& effect) 
     if (change.value) failed_rows_.insert(change.key);
     else failed_rows_.erase(change.key);
   }
-  if (replay_.keeps_work()) keeps_work_from_ = std::min(keeps_work_from_, index);
-  if (replay_.parks_failed_work()) parks_work_from_ = std::min(parks_work_from_, index);
   if (expects_newest_level_ && replay_.is_founded() && node::Level{replay_.level()} != node::newest_level()) {
     findings_.safety(kName,
                      "the cluster serves at feature level " + std::to_string(replay_.level()) + ", although it has only today's builds",
@@ -129,7 +109,7 @@ void WorkOracle::on_applied(base::LogIndex index, const Replay::Effect& effect) 
   }
 
   const bool has_risen = std::exchange(version_, replay_.version()) < replay_.version();
-  if (has_risen && replay_.has_alarm(etcdserverpb::CORRUPT) && !has_old_rules()) {
+  if (has_risen && replay_.has_alarm(etcdserverpb::CORRUPT)) {
     findings_.safety(kName, "the version rises during a CORRUPT alarm, which forbids the rollback", {.index = index});
   }
 }
@@ -138,7 +118,7 @@ std::string WorkOracle::find_unfinished(const Tables& tables) const {
   if (const lockstep::detail::Hook* const hook = missing_hook(version_ + 1)) return "a hook has never run (" + hook->name + ")";
   for (const lockstep::detail::IndexDefinition& index : definition_.indexes) {
     const std::string& state = definition_.tables[index.state].name;
-    if (!find_row(tables, state, "active") || find_row(tables, state, "complete") || has_old_rules()) continue;
+    if (!find_row(tables, state, "active") || find_row(tables, state, "complete")) continue;
     return "an index is never completed (" + definition_.tables[index.entries].name + ")";
   }
   for (const MigrationDefinition& migration : definition_.migrations) {

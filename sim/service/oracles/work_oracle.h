@@ -4,11 +4,10 @@
 //
 // At each entry:
 //   - A timer, a task or an outbox request leaves a member's table only because its handler has succeeded, or because a handler, an edit, an
-//     operator's discard or a drop has named it. Below feature level 20 it may also move into the list of failed work.
+//     operator's discard or a drop has named it.
 //   - Work whose handler has succeeded leaves its table.
 //   - No hook runs twice, or before a hook of an earlier version.
 //   - The version does not rise during a CORRUPT alarm.
-//   - A timer that must wait keeps its deadline.
 //   - A cluster that has only today's builds serves only by today's rules.
 // At the end, when the builds are correct and the operator has followed the members' advice:
 //   - Every hook up to the cluster's version has run, every index is complete, and no failed work is left.
@@ -45,7 +44,6 @@ class WorkOracle {
 
  private:
   void on_event(base::LogIndex index, const Replay::WorkEvent& event);
-  bool has_old_rules() const;
   // The first one below this version that is not settled, or null.
   const lockstep::detail::Hook* missing_hook(std::uint32_t end_version) const;
 
@@ -55,9 +53,7 @@ class WorkOracle {
   std::uint32_t version_ = 0;
   std::set<std::string> settled_hooks_;   // they have run, or were given up
   std::set<std::string> optional_hooks_;  // the previous release has their version, but not them
-  std::set<std::string> failed_rows_;     // the keys of failed work, in `$parked` or `$failed`
-  base::LogIndex keeps_work_from_{UINT64_MAX};
-  base::LogIndex parks_work_from_{UINT64_MAX};
+  std::set<std::string> failed_rows_;     // the keys of failed work in `$parked`
   bool expects_newest_level_ = false;
 };
 

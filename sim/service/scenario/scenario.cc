@@ -20,6 +20,7 @@
 #include "sim/node/scenario/finalizers.h"
 #include "sim/node/scenario/life.h"
 #include "sim/node/scenario/shapes.h"
+#include "sim/node/scenario/upgrades.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/node/spans/span_clients.h"
 #include "sim/plan/swarm.h"
@@ -82,9 +83,8 @@ void draw_wrong_builds(Decisions& decisions, Plan& plan) {
 }
 
 void draw_service_life(Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
-  // The releases that have services. Many upgrades change only the service.
-  const std::uint32_t newest = node::to_number(node::kNewestLevel);
-  draw_life(decisions, workload, std::array{10U, 15U, 19U, 19U, newest}, plan);
+  // Many upgrades change only the service.
+  draw_life(decisions, workload, std::array{previous_level(), node::to_number(node::kNewestLevel)}, plan);
   draw_independently(decisions, "wrong builds", plan, [&] { draw_wrong_builds(decisions, plan); });
   draw_independently(decisions, "backups", plan, [&] { draw_backups(decisions, plan.faults_until + kLastRequestsAfter, plan); });
   draw_independently(decisions, "quota", plan, [&] { draw_service_quota(decisions, 150U << 10U, plan); });
@@ -220,10 +220,6 @@ class ServiceScenario final : public Scenario {
     const std::uint32_t first = first_version_of(workload_);
     const std::uint64_t version = first + decisions.below("plan-old-version", {}, definition.version - first);
     plan.sizes[std::string(kOldVersionSize)] = version;
-    // No earlier release of Lockstep has migrations.
-    const auto is_in_old_build = [&](const auto& migration) { return migration.since <= version; };
-    if (std::ranges::any_of(definition.migrations, is_in_old_build))
-      plan.sizes[std::string(kOldLevelSize)] = node::to_number(node::kNewestLevel);
     append_client({{plan.clients, 0, upgrade_at - std::chrono::milliseconds(100), to_text(SaveLine())}}, plan);
   }
 

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/node/level_list.h"
 #include "core/service/protocol.h"
 #include "lockstep/sessions.pb.h"
 #include "sim/exemptions.h"
@@ -229,7 +228,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
       events.plant = [this, text = "in " + settings.options.config.build + " of " + config.name](Definition& own) {
         exceptions_.plant(own, text);
       };
-    if (plan_.scenario == kLifeScenario && config.understood_level >= node::Level::stored_schema) deploy(member, settings, events);
+    if (plan_.scenario == kLifeScenario) deploy(member, settings, events);
     return set_up_service(workload_, std::move(settings), level, std::move(outside), std::move(events));
   }
 
@@ -379,12 +378,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   }
 
   const bool has_crashes_;
-  Exceptions exceptions_{[this] {
-    if (now() >= plan_.faults_until) return Exceptions::Allowed::none;
-    if (oracle_.replay().parks_failed_work()) return Exceptions::Allowed::any_text;
-    const bool has_early_ones = oracle_.replay().keeps_work() && size_or(plan_, kEarlyExceptionsSize, 0) > 0;
-    return has_early_ones ? Exceptions::Allowed::same_text : Exceptions::Allowed::none;
-  }};
+  Exceptions exceptions_{[this] { return now() < plan_.faults_until; }};
   const Workload workload_;
   const Settings settings_;
   Findings& findings_;

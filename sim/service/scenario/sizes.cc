@@ -46,7 +46,6 @@ constexpr std::array kOwnSizes = {
     OwnSize{kOutboxFaultsSize, 5, 80},
     OwnSize{kWrongBuildsSize, 1, 90},
     OwnSize{kOneWrongRowSize, 0, 1},
-    OwnSize{kEarlyExceptionsSize, 0, 1},
     OwnSize{kDeploysDuringSkipsSize, 0, 1},
     OwnSize{kOldVersionSize, 1, UINT32_MAX},
     OwnSize{kKeysSize, 10, 100},

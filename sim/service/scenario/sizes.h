@@ -16,10 +16,9 @@ namespace sim::service::inline lockstep_internal {
 inline constexpr std::string_view kStreamWindowSize = "stream_window_bytes";  // the window of the clients
 inline constexpr std::string_view kOutboxInFlightSize = "outbox_in_flight_max";
 inline constexpr std::string_view kOutboxFaultsSize = "outbox_fault_percent";
-inline constexpr std::string_view kWrongBuildsSize = "wrong_build_percent";   // a share of the starts
-inline constexpr std::string_view kOneWrongRowSize = "one_wrong_row";         // 1: a wrong index function differs for only one row
-inline constexpr std::string_view kEarlyExceptionsSize = "early_exceptions";  // 1: handlers also throw at feature levels 17 to 19
-inline constexpr std::string_view kOldVersionSize = "old_build_version";      // see versions_of()
+inline constexpr std::string_view kWrongBuildsSize = "wrong_build_percent";  // a share of the starts
+inline constexpr std::string_view kOneWrongRowSize = "one_wrong_row";        // 1: a wrong index function differs for only one row
+inline constexpr std::string_view kOldVersionSize = "old_build_version";     // see versions_of()
 
 inline constexpr std::string_view kKeysSize = "idempotency_key_percent";   // a share of the writes
 inline constexpr std::string_view kLocalCallsSize = "local_call_percent";  // a share of the calls and streams (call_relay.h)

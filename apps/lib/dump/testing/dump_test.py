@@ -70,7 +70,6 @@ class SourcesTest(Case):
         cls.backup, cls.directory = folder / 'backup', folder / 'm0'
         with ServiceCluster(KINDSD, folder, 1) as cluster:
             cluster.wait_until_serving('m0')
-            wait_until(lambda: cluster.metric('m0', 'lockstep_feature_level') >= 13, 'the feature level')
             call(cluster, 'Load', key='k', value='first', count=2000)
             # So few superseded rows all stay in the store, because over 4000 rows and index entries follow each.
             call(cluster, 'Load', key='k', value='second', count=100)

@@ -5,32 +5,36 @@
 #include <string>
 #include <variant>
 
+#include "core/base/assert.h"
 #include "core/service/protocol.h"
 
 namespace service::inline lockstep_internal {
 
 namespace {
 
-// Below feature level 17, the timers and tasks of a disabled handler are set again, this much later.
+// Before 0.5.0, the timers and tasks of a disabled handler are set again, this much later.
 constexpr lockstep::Duration kDisabledTimerDelay = std::chrono::seconds(10);
+// So are those that read an index that is being filled.
+constexpr lockstep::Duration kWaitingTimerDelay = std::chrono::milliseconds(100);
 
 }  // namespace
 
 void EarlierWork::put_aside(EntryContext& entry, const Work& work, const Deadline& place) {
+  ASSERT(entry.earlier != nullptr);
   const Header& header = state_.header();
   if (is_failure(place.reason) || work.kind == WorkKind::hook) {
     if (work.kind == WorkKind::result) entry.rows.erase(*state_.tables().find(place.table), place.key);
     if (!is_fill(work.handler)) keep_failed(entry, work, cause_of(place.reason), header.write_count + 1);
-  } else if (entry.rules.keeps_work || header.is_held) {
+  } else if (entry.earlier->keeps_work() || header.is_held) {
     entry.rows.park(place);
   } else {
-    const lockstep::Duration delay = place.reason.starts_with('$') ? lockstep::detail::kTimerRetryDelay : kDisabledTimerDelay;
+    const lockstep::Duration delay = place.reason.starts_with('$') ? kWaitingTimerDelay : kDisabledTimerDelay;
     entry.rows.set_timer(*state_.tables().find(place.table), place.key, header.now + delay);
   }
 }
 
 void EarlierWork::keep_failed(EntryContext& entry, const Work& work, FailureCause cause, std::uint64_t id) {
-  if (!entry.rules.keeps_work) {
+  if (entry.earlier != nullptr && !entry.earlier->keeps_work()) {
     if (cause != FailureCause::wait) return;
     return world_.observer.log(io::Level::error,
                                "a version's handler used an index that is being filled, and its changes were dropped; start a task instead",
@@ -92,9 +96,10 @@ void EarlierWork::resume_fill(EntryContext& entry) {
   }
 }
 
-// No cluster skips an entry below feature level 14, so such rows come from a backup, which 0.5.0 has restored at the first level.
-void EarlierWork::on_node_command(const Rules& before) {
-  if (before.skips_crashes || !state_.rules().keeps_work || state_.crash_tables().skipped_count() == 0) return;
+// No cluster skips an entry by the rules of 0.3.0, so such rows come from a backup, which 0.5.0 has restored at the first level.
+void EarlierWork::on_node_command(const EarlierRules* before) {
+  if (before == nullptr || before->skips_crashes() || state_.crash_tables().skipped_count() == 0) return;
+  if (state_.earlier() != nullptr && !state_.earlier()->keeps_work()) return;
   Transaction rows = handlers_.begin();
   state_.crash_tables().forget_entries(rows);
   handlers_.commit();

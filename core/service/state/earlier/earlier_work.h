@@ -1,11 +1,11 @@
-// core/service/state/earlier/earlier_work.h: what feature levels before 20 do with work that has not succeeded. scheduler.h has today's rules.
+// core/service/state/earlier/earlier_work.h: what earlier rules do with work that has not succeeded. scheduler.h has today's.
 //
-//   below level 17   Failed work is dropped, and a timer that must wait is set again for later.
-//   levels 17 to 19  Failed work leaves its table, and goes into a list (failed_list.h). A fill that fails is dropped, and the leader
-//                    starts it again.
+//   0.3.0 and 0.4.0   Failed work is dropped, and a timer that must wait is set again for later.
+//   0.5.0             Failed work leaves its table, and goes into a list (failed_list.h). A fill that fails is dropped, and the leader
+//                     starts it again.
 //
-// From level 20 on nothing enters that list. Its items keep their IDs, and stay until they succeed or are discarded. They do not return to
-// their tables, because the service has gone on without them there.
+// Under today's rules no new item enters that list. Its items keep their IDs, and stay until they succeed or are discarded. They do not
+// return to their tables, because the service has gone on without them there.
 #pragma once
 
 #include "core/service/state/deadlines.h"
@@ -31,7 +31,7 @@ class EarlierWork {
   void resume_fill(EntryContext& entry);
 
   // Call it after each command of the node, with the rules from before that.
-  void on_node_command(const Rules& before);
+  void on_node_command(const EarlierRules* before);
 
  private:
   void keep_failed(EntryContext& entry, const Work& work, FailureCause cause, std::uint64_t id);

@@ -1,4 +1,4 @@
-// core/service/state/earlier/failed_list.h: the list into which feature levels 17 to 19 move failed work (earlier_work.h).
+// core/service/state/earlier/failed_list.h: the list into which the rules of 0.5.0 move failed work (earlier_work.h).
 //
 // An item's ID is the lockstep::Write::index of the run that has failed.
 //
