@@ -7,6 +7,6 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 PATH=$root/build-toolchain/bin:$PATH
 
 gcc_directory=$(dirname "$(realpath "$(g++ -print-libgcc-file-name)")")
-# The system's libstdc++ may be too old for the programs. Without the last three words, they would not start.
+# The system's libstdc++ may be too old for the programs, so they get the path of GCC's. Clang must not object to it where it only compiles.
 runtime=$(dirname "$(realpath "$(g++ -print-file-name=libstdc++.so.6)")")
-echo "clang++-22 --gcc-install-dir=$gcc_directory --start-no-unused-arguments -Wl,-rpath,$runtime --end-no-unused-arguments"
+echo "clang++-22 --gcc-install-dir=$gcc_directory -Wl,-rpath,$runtime -Qunused-arguments"
