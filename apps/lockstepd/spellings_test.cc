@@ -30,6 +30,7 @@ std::string addresses(const std::vector<io::Address>& listen) {
 
 std::string members(const etcd::ServerConfig& config) {
   std::vector<std::string> texts;
+  texts.reserve(config.initial_cluster.size());
   for (const node::InitialMember& member : config.initial_cluster)
     texts.push_back("<" + member.name + "> " + base::joined(member.peer_urls, " "));
   return base::joined(texts, " ");

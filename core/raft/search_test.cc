@@ -184,6 +184,7 @@ class SearchState {
 
   void deliver(base::MemberId from, base::MemberId to, bool is_answered) {
     const auto place = oldest(from, to);
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the original is erased
     const TestGroup::Envelope request = *place;
     group_.network().erase(place);
     const std::vector<TestGroup::Envelope> responses = intercept([&] { group_.deliver(request); });

@@ -115,6 +115,7 @@ base::Duration Hindrances::pair_free_from(std::uint32_t one, std::uint32_t other
 base::Duration Hindrances::quorum_free_from(std::uint32_t leader) const {
   if (std::ranges::count(voters_, leader) == 0) return kForever;
   std::vector<base::Duration> pairs;
+  pairs.reserve(voters_.size());
   for (const std::uint32_t voter : voters_) pairs.push_back(pair_free_from(leader, voter));
   std::sort(pairs.begin(), pairs.end());
   return pairs[voters_.size() / 2];

@@ -178,7 +178,7 @@ base::Result<std::string> finalize_upgrade(AdminClient& client) {
     }
     if (!all || !std::ranges::all_of(*all, has_risen)) continue;
     const UpgradeStatus& status = *newest_status(*all);
-    const std::string done = "Finalized: only " + rollback_text(status) + " can run in this cluster.";
+    std::string done = "Finalized: only " + rollback_text(status) + " can run in this cluster.";
     if (!status.lacks_schema()) return done;
     return done + " Version " + std::to_string(status.supported_version()) +
            " follows the work that `lockstep crashes list` shows. If a member restarts before that, check `lockstep upgrade status`.";

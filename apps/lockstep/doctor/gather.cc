@@ -40,6 +40,7 @@ class Gathering {
 
   std::vector<ProbeResult> take_answers() {
     std::vector<ProbeResult> answers;
+    answers.reserve(probes_.size());
     for (const auto& probe : probes_) answers.push_back(probe->take_answer());
     return answers;
   }

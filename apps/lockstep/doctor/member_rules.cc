@@ -31,6 +31,7 @@ std::string show_processes(const ClusterFacts& facts) {
 
 std::string why_silent(const MemberFacts& member) {
   std::vector<std::string> texts;
+  texts.reserve(member.silent.size());
   for (const ProbeResult& one : member.silent) {
     texts.push_back(one.url + ": " + (one.is_mute ? "accepts connections but does not respond" : one.failure));
   }

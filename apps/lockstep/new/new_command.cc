@@ -30,7 +30,7 @@ std::string with_placeholder_filled(std::string_view text, std::string_view plac
 // Returns an empty string without the flag.
 base::Result<std::string> repository_url(const runs::Flags& flags) {
   if (!flags.is_given("lockstep-url")) return std::string();
-  const std::string url = flags.text("lockstep-url");
+  std::string url = flags.text("lockstep-url");
   if (std::none_of(url.begin(), url.end(), [](unsigned char c) { return c < ' '; })) {
     // CMake and Meson run git in another directory, so a relative path would not work.
     std::error_code error;

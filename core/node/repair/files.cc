@@ -101,7 +101,7 @@ bool delete_sets_except(io::Disk& disk, std::string_view kept) {
 
 // Returns the record's directory.
 base::Result<std::string> open_quarantine(io::Disk& disk, const RepairRecord& record) {
-  const std::string own = path_in(kQuarantineDirectory, name_of_repair(record));
+  std::string own = path_in(kQuarantineDirectory, name_of_repair(record));
   delete_sets_except(disk, own);
   for (const std::string_view directory : {kQuarantineDirectory, std::string_view(own)}) {
     if (base::Status created = disk.create_directory(directory); !created) return base::fail(created.error());

@@ -37,6 +37,7 @@ StoredSchema after_builds(const std::vector<std::string>& builds) {
 TEST_CASE("a schema that an operator replaces keeps exactly the names that its version has retired") {
   const StoredSchema left = retired_part(schema_from("3; set kept; set earlier dropped=2; set now dropped=3; set later dropped=4"));
   std::vector<std::string> names;
+  names.reserve(left.tables.size());
   for (const auto& table : left.tables) names.push_back(table.first);
   CHECK(names == std::vector<std::string>{"earlier", "now"});
 }

@@ -182,7 +182,7 @@ base::Result<ContextPtr> Credentials::context(Role role, Complaints& complaints)
 base::Result<ContextPtr> Credentials::make(Role role, const Shown* shown, const Authorities* authorities) const {
   ERR_clear_error();
   const bool is_accepting = role == Role::accepting;
-  const ContextPtr context(SSL_CTX_new(is_accepting ? TLS_server_method() : TLS_client_method()), &SSL_CTX_free);
+  ContextPtr context(SSL_CTX_new(is_accepting ? TLS_server_method() : TLS_client_method()), &SSL_CTX_free);
   if (context == nullptr) return base::fail(broken("cannot create an OpenSSL context"));
   set_versions(*context, settings_);
   set_session_options(*context);

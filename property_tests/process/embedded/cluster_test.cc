@@ -79,6 +79,7 @@ TEST_CASE("the program changes the membership, and hears of it and of the leader
 TEST_CASE("a member with a damaged store repairs itself in place") {
   const Rig rig(3);
   std::vector<lockstep::Member> members;
+  members.reserve(3);
   for (std::size_t i = 0; i < 3; ++i) members.push_back(rig.start(i));
   value_of(members[2].call<Row>("Put", row("a", "1")).get());
   members.pop_back();

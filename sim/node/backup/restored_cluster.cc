@@ -202,6 +202,7 @@ std::string RestoredCluster::compare_stores() {
 
 std::vector<io::Address> RestoredCluster::addresses() const {
   std::vector<io::Address> all;
+  all.reserve(members_.size());
   for (std::uint32_t member = 0; member < members_.size(); ++member) all.push_back(client_address(member));
   return all;
 }

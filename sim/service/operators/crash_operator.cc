@@ -160,6 +160,7 @@ class ManualAlarm {
  private:
   static ServerChoiceOptions all_members(const Plan& plan) {
     std::vector<io::Address> addresses;
+    addresses.reserve(machines_of(plan));
     for (std::uint32_t member = 0; member < machines_of(plan); ++member) addresses.push_back(client_address(member));
     return {addresses, plan.faults_until, {}, "alarm-server", "alarm-next-server"};
   }

@@ -249,6 +249,7 @@ class DivergenceRun final : public SystemUnderTest {
   }
   std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t client) override {
     std::vector<io::Address> members;
+    members.reserve(run_.plan.members);
     for (std::uint32_t member = 0; member < run_.plan.members; ++member) members.push_back(client_address(member));
     if (client == 0) return std::make_unique<DivergenceClient>(node, run_, std::move(members));
     CopyPlan copies{std::move(members),

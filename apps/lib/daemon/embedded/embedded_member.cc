@@ -293,7 +293,7 @@ void EmbeddedMember::set_stage(Stage stage) {
 
 template <typename Callback, typename... Arguments>
 hosting::TaskThread::Task EmbeddedMember::event(Callback MemberOptions::* callback, Arguments... arguments) const {
-  return [weak = std::weak_ptr(options_), callback, arguments...] {
+  return [weak = std::weak_ptr(options_), callback, ... arguments = std::move(arguments)] {
     if (const auto options = weak.lock()) (*options.*callback)(arguments...);
   };
 }
