@@ -10,7 +10,7 @@ import tempfile
 
 SINCE = '1778173b62b665b9af97604d76c3d031e49283ae'
 # clang-tidy has passed on all new files of this commit, so CI checks only the files that differ from it.
-CLANG_TIDY_BASE = 'd76e2ebd'
+CLANG_TIDY_BASE = 'f0d52912'
 # Old files that were moved, and differ too much from their originals for git to see that.
 MOVED = {
     'apps/lib/runs/arguments.cc',
