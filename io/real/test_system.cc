@@ -27,9 +27,9 @@ TestSystem& test_system() {
 extern "C" {
 
 #if defined(__has_feature)
-#if __has_feature(thread_sanitizer)
-#define LOCKSTEP_TSAN
-// TSan's interceptor, which our definition hides from the linker. TSan aborts on a thread whose creation it did not see.
+#if __has_feature(thread_sanitizer) || __has_feature(address_sanitizer)
+#define LOCKSTEP_SANITIZED
+// The interceptor of the sanitizer, which our definition hides from the linker. The sanitizer aborts on a thread whose creation it did not see.
 int __interceptor_pthread_create(pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*), void* argument);
 #endif
 #endif
@@ -88,7 +88,7 @@ int getaddrinfo(const char* host, const char* service, const addrinfo* hints, ad
 
 int pthread_create(pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*), void* argument) {
   if (!io::real::test_system().has_threads) return EAGAIN;
-#ifdef LOCKSTEP_TSAN
+#ifdef LOCKSTEP_SANITIZED
   return __interceptor_pthread_create(thread, attributes, run, argument);
 #else
   using Create = int (*)(pthread_t*, const pthread_attr_t*, void* (*)(void*), void*);
