@@ -1,4 +1,4 @@
-// sim/etcd/application.h: somebody else's code that talks to etcd, as a workload (docs/replace-etcd/testing-clients.md).
+// sim/etcd/application.h: a user's etcd client code, which the simulator runs as a workload (docs/replace-etcd/testing-clients.md).
 //
 // An application consists of processes, each on a machine of its own, which ask a simulated cluster while everything goes wrong. What
 // a process does is its jobs: lines that are drawn from the seed and stand in the trace, so that replay knows them and the shrinker
@@ -30,7 +30,7 @@ namespace sim::etcd::inline lockstep_internal {
 class KvOracle;
 using ::sim::Draft;
 
-// What the cluster has committed at this instant, whoever may have been told of it: only whoever judges may look.
+// What the cluster has committed at this instant, even if no client has received it yet. Only oracles may read it.
 class Committed {
  public:
   explicit Committed(const Model& model) : model_(model) {}
@@ -103,8 +103,8 @@ class Process {
   virtual ~Process() = default;
   // Ends with Machine::end_job(), in this call or on a later turn.
   virtual void begin(const Job& job) = 0;
-  // Once, when the faults are over: whatever lasts as long as they do comes to an end now. Perhaps in the midst of a job; a process that
-  // starts later is told with its first job.
+  // The simulator calls this once when the faults end, possibly during a job. Work that lasts as long as the faults must end now. A process
+  // that starts later gets the call with its first job.
   virtual void finish() {}
 };
 

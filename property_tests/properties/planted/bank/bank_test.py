@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The bank as real processes: money is neither made nor lost, whoever is killed.
+"""The bank as real processes: the total of all accounts stays the same when the test kills a member.
 
 usage: bank_test.py BANKD BANK [ROUNDS [SEED]]
 
