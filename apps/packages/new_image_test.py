@@ -59,6 +59,8 @@ class NewImageTest(unittest.TestCase):
         self.assertIn(f'command:\n            - {config["Entrypoint"][0]}\n', manifests)
         self.assertIn(f'runAsUser: {config["User"].partition(":")[0]}\n', manifests)
         root = run(*buildah, 'mount', run(*buildah, 'from', '--pull-never', 'localhost/hit-count'))
+        # The program loads the compiler's runtime, and nothing of the environments beside it.
+        self.assertNotIn('/envs/', run('readelf', '--dynamic', root + config['Entrypoint'][0]))
         # Only the volume is writable. chroot replaces the shell, so the member gets the signals.
         script = ('mount --bind -o ro "$0" "$0"; mount --bind "$0/data" "$0/data"; mount -o remount,bind,rw "$0/data"; '
                   'mount -t proc proc "$0/proc"; mount --rbind /dev "$0/dev"; exec "$@"')

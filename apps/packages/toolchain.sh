@@ -4,8 +4,8 @@
 # Installs the tools that Lockstep needs from conda-forge, for a Linux whose own are too old. Put PREFIX/bin first in PATH afterwards.
 # A TOOL is gcc, cmake or python; the default is all three. It needs micromamba, mamba or conda, and no root.
 #
-# This GCC compiles against the system's C library and its other libraries. Only libstdc++ and libgcc_s are its own. The programs that it
-# links load those from PREFIX/lib, so copy that directory with a program, to the same path.
+# This GCC compiles against the system's C library and its other libraries. Only libstdc++, libgcc_s and libatomic are its own. The programs
+# that it links load those from PREFIX/lib, so copy that directory with a program, to the same path.
 set -euo pipefail
 
 usage() {
@@ -35,7 +35,7 @@ install_gcc() {
   directory=$(dirname "$("$tools-g++" -print-libgcc-file-name)")
 
   mkdir -p "$prefix/lib"
-  for name in libstdc++.so.6 libgcc_s.so.1; do
+  for name in libstdc++.so.6 libgcc_s.so.1 libatomic.so.1; do
     "$tools-strip" --strip-debug -o "$prefix/lib/$name" "$environment/lib/$name"
   done
   # conda's specs would make each program prefer all libraries of the environment, and would break static programs.
@@ -58,8 +58,11 @@ install_gcc() {
 
 install_cmake() {
   [ ! -x "$prefix/bin/cmake" ] || return 0
-  install_packages "$prefix/envs/cmake" cmake=4.4
-  ln -sf "$prefix"/envs/cmake/bin/{ctest,cmake} "$prefix/bin"
+  local environment=$prefix/envs/cmake
+  install_packages "$environment" cmake=4.4
+  # CMake also searches its own prefix. A project must not find the libraries there, which would then hide the system's.
+  rm -rf "$environment"/{include,lib/cmake,lib/pkgconfig} "$environment"/lib/*.{a,so}
+  ln -sf "$environment"/bin/{ctest,cmake} "$prefix/bin"
 }
 
 install_python() {
