@@ -193,8 +193,8 @@ class DeclaredRewrite {
     or_else(std::move(convert));
   }
 
-  // Declares that no row gets another key in any index, so that no handler waits for the migration. A row for which that is untrue stops
-  // the migration. A later build may remove this call.
+  // Declares that no row gets another key in any index, so that no handler waits for the migration. The members check that for all rows,
+  // and the version does not rise while it is untrue for one. A later build may remove this call.
   DeclaredRewrite& keeps_indexes() {
     rewrite_.declared.keeps_indexes = true;
     return *this;

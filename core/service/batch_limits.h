@@ -29,9 +29,8 @@ struct Limits {
 
   // A member reports this many of its unconfirmed errors to its peers, the oldest first.
   std::uint64_t reported_errors = 64;
-  // A starting build compares this many rows of each index and migration, and skips rows above this size.
-  std::uint64_t sampled_keys = 128;
-  std::uint64_t sampled_row_bytes_max = 256U << 10U;
+  // A slice of a comparison of this build's functions with the rows has at most this many steps. Its budget usually ends it sooner.
+  std::uint64_t comparison_slice_steps = 4096;
   // The changes whose hashes a member remembers: 8 MiB, which is more than a busy cluster makes between two comparisons.
   std::uint64_t remembered_changes = 1U << 19U;
   // It sends about this many of them in one response.

@@ -18,7 +18,7 @@
 #include "core/service/inspect/datum.h"
 #include "core/service/inspect/row_json.h"
 #include "core/service/leader/versions.h"
-#include "core/service/state/index_comparison.h"
+#include "core/service/state/function_check.h"
 #include "core/service/state/migrations.h"
 
 namespace hosting::evolution::inline lockstep_internal {
@@ -74,10 +74,10 @@ class UpgradeCheck final : private service::WorkObserver {
     machine_.handlers().set_work_observer(this);
     done = decode_rows();
     // A migration could hide that a function has changed, or drop its index.
-    if (done) done = compare_indexes();
-    if (done) done = compare_migrations();
+    if (done) done = compare_functions();
+    if (done) done = check_samples();
     if (done) done = upgrade();
-    if (done && handler_count_ > 0) done = compare_indexes();
+    if (done && handler_count_ > 0 && !has_wrong_function_) done = compare_functions();
     if (done) done = find_duplicates();
     if (done && !has_failed_work_) done = check_invariants();
     if (!done) return base::fail(done.error());
@@ -144,50 +144,41 @@ class UpgradeCheck final : private service::WorkObserver {
     return {};
   }
 
-  base::Status compare_indexes() {
-    for (const lockstep::detail::IndexDefinition& index : definition_.indexes) {
-      service::IndexComparison comparison(machine_, index);
-      const std::string& name = definition_.tables[index.entries].name;
-      if (!comparison.is_in_use() || wrong_indexes_.contains(name)) continue;
-      for (const service::TableId table : {index.table, index.entries}) {
-        base::Status checked = check_rows("comparing " + name, table, [&](const std::string& key) -> base::Result<std::string> {
-          base::Result<std::string> fault = comparison.fault_at(table, key);
-          if (!fault || fault->empty()) return fault;
-          wrong_indexes_.insert(name);
-          return "the index \"" + name + "\" does not match its function: " + *fault;
-        });
-        if (!checked) return checked;
-      }
+  base::Status compare_functions() {
+    progress_.emplace("comparing indexes and copies", "rows");
+    for (service::FunctionCheck check(machine_); !check.is_over();) {
+      const base::Result<std::string> fault = check.step();
+      if (!fault) return base::fail(fault.error());
+      if (!fault->empty()) add_problem(*fault);
+      has_wrong_function_ = has_wrong_function_ || !fault->empty();
+      if (base::Status stored = scratch_.end_turn_if_long(); !stored) return stored;
+      progress_->show(check.visited_count(), check.row_count());
     }
     return {};
   }
 
   // A backup may have a migration that an earlier build has begun.
-  base::Status compare_migrations() {
-    std::map<service::TableId, std::uint64_t> expected_counts;  // by target
-    const std::uint64_t problems_before = problem_count_;
-    for (const service::MigrationDefinition& copy : definition_.migrations) {
-      const base::Result<std::string> sampled = service::fault_in_samples(machine_, copy);
-      if (!sampled) return base::fail(sampled.error());
-      if (!sampled->empty()) add_problem(service::changed_function_text(copy, *sampled));
-
-      base::Result<service::CopyComparison> comparison = service::CopyComparison::begin(machine_, copy);
-      if (!comparison) return base::fail(comparison.error());
-      if (!comparison->is_in_use()) continue;
-      base::Status checked = check_rows("comparing " + copy.name, copy.source, [&](const std::string& key) -> base::Result<std::string> {
-        base::Result<std::string> fault = comparison->fault_at(key);
-        return !fault || fault->empty() ? fault : service::changed_function_text(copy, *fault);
-      });
-      if (!checked) return checked;
-      expected_counts[copy.target] += comparison->expected_count();
-    }
-
-    for (const auto& [target, count] : expected_counts) {
-      if (problem_count_ > problems_before || machine_.tables().size(target) == count) continue;
-      add_problem(base::format("\"{}\" has {} rows, but this build's migrations give {}; keep their functions as they were",
-                               machine_.tables().name(target), machine_.tables().size(target), count));
+  base::Status check_samples() {
+    for (const service::MigrationDefinition& migration : definition_.migrations) {
+      const base::Result<std::string> fault = service::fault_in_samples(machine_, migration);
+      if (!fault) return base::fail(fault.error());
+      if (!fault->empty()) add_problem(service::changed_function_text(migration, *fault));
     }
     return {};
+  }
+
+  // Returns whether the next step may rely on keeps_indexes().
+  base::Result<bool> check_kept_indexes() {
+    service::KeptIndexCheck& check = machine_.kept_indexes();
+    base::Result<bool> holds = check.advance();
+    while (holds && check.has_rows_left()) {
+      if (const base::Status stored = scratch_.end_turn_if_long(); !stored) return base::fail(stored.error());
+      holds = check.advance();
+    }
+    for (const auto& [position, scan] : check.scans()) {
+      if (!scan.fault.empty()) add_problem(scan.fault);
+    }
+    return holds;
   }
 
   base::Status print_finished_migrations() {
@@ -273,6 +264,11 @@ class UpgradeCheck final : private service::WorkObserver {
     while (!has_failed_work_) {
       std::optional<std::string> command = next_command();
       if (!command) break;
+      if (service::decode(*command)->kind == service::CommandKind::set_version) {
+        const base::Result<bool> holds = check_kept_indexes();
+        if (!holds) return base::fail(holds.error());
+        if (!*holds) break;
+      }
       if (base::Status held = is_about_to_drop(*command) ? check_invariants() : base::Status(); !held) return held;
       const std::uint64_t version = machine_.header().version;
       if (base::Status applied = scratch_.apply(std::move(*command)); !applied) return applied;
@@ -329,12 +325,12 @@ class UpgradeCheck final : private service::WorkObserver {
   LastReads& last_reads_;
 
   std::optional<CheckProgress> progress_;
-  std::set<std::string> wrong_indexes_;
   std::set<std::string> finished_migrations_;
   std::set<std::string> seen_handlers_;
   std::uint64_t problem_count_ = 0;
   std::uint64_t handler_count_ = 0;
   bool has_failed_work_ = false;
+  bool has_wrong_function_ = false;
 };
 
 }  // namespace

@@ -49,6 +49,21 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
                    .what = "The table " + name + " has " + count + " rows, but the service does not declare it",
                    .todo = "If a release has renamed it, declare it again. Otherwise let the next version drop() it"};
   }
+  if (kind == "comparing") {
+    return Finding{.cause = Cause::work_in_progress,
+                   .what = "A member compares its indexes and copies with a new build, and has " + count + " rows left",
+                   .todo = "Wait. It serves clients when it has finished, and a restart would begin the comparison anew"};
+  }
+  if (kind == "checking-claim") {
+    return Finding{.cause = Cause::work_in_progress,
+                   .what = "A member checks keeps_indexes() of the migration " + name + " for all rows",
+                   .todo = "Wait. The upgrade can go on when the leader has finished"};
+  }
+  if (kind == "untrue-claim") {
+    return Finding{.cause = Cause::work_stuck,
+                   .what = "The upgrade waits, because keeps_indexes() of the migration " + name + " does not hold for all rows",
+                   .todo = "Change the row, or run a build without keeps_indexes() on all members"};
+  }
   if (kind == "wrong-index") {
     return Finding{.cause = Cause::index_wrong,
                    .what = "The index " + name + " does not match its table, so it may miss rows or admit duplicates",

@@ -18,9 +18,12 @@ namespace service::inline lockstep_internal {
 // The path is relative to the data directory. Its number is the version of the format.
 inline constexpr const char* kAppliedNotePath = "crashes/applied-1";
 
+// A value of AppliedState::has_checked_indexes. Release 0.6.0 has written 1 after it had compared a sample.
+inline constexpr std::uint64_t kAllRowsMatched = 2;
+
 struct AppliedState {
   std::uint64_t build = 0;
-  std::uint64_t has_checked_indexes = 0;  // 1: that build's functions have matched the indexes of this directory
+  std::uint64_t has_checked_indexes = 0;  // kAllRowsMatched: that build's functions have matched the rows of this directory
   base::StoreGeneration generation = {};
   std::uint64_t lineage = 0;
   base::EntryId entry = {};

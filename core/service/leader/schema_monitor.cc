@@ -42,6 +42,8 @@ std::optional<std::string> SchemaMonitor::next(const std::vector<std::optional<s
   if (allowed_level > node::to_number(machine.members().level())) return std::nullopt;
 
   std::optional<StoredSchema> schema = is_held ? std::nullopt : next_schema(machine);
+  // KeptIndexMonitor reports an error of the disk.
+  if (schema && (context_.replica.is_installing() || !context_.machine.kept_indexes().advance().value_or(false))) schema.reset();
   if (!schema || drop_obstacle(machine, *schema)) schema = schema_with_own_fields(machine);
   if (!schema) return std::nullopt;
   version_before_ = machine.header().version;

@@ -80,6 +80,17 @@ void EditService::apply(rpc::UnaryCall& call, const lockstep::EditRequest& reque
   if (const std::optional<rpc::Status> refused = refusal(request.schema_hash())) return call.fail(*refused);
   if (const std::string fault = fault_in(request); !fault.empty()) return call.fail(failure(rpc::StatusCode::invalid_argument, fault));
 
+  for (const lockstep::EditRequest::Row& row : request.rows()) {
+    if (row.erases()) continue;
+    const TableId table = *context_.machine.tables().find(row.table());
+    const base::Result<std::string> fault = context_.machine.kept_indexes().fault_in_edit(table, row.key(), row.value());
+    if (!fault) {
+      call.fail(status_of(node::ErrorId::stopped));
+      return context_.failure.on_read_failed(fault.error());
+    }
+    if (!fault->empty()) return call.fail(failure(rpc::StatusCode::failed_precondition, *fault));
+  }
+
   // Like a timer, an edit may use the reserve above the quota. Erasing always works.
   const bool only_erases = std::ranges::all_of(request.rows(), [](const lockstep::EditRequest::Row& row) { return row.erases(); });
   if (!only_erases && !context_.allows(Growth::reserve, request.ByteSizeLong())) return call.fail(status_of(node::ErrorId::no_space));

@@ -1,12 +1,13 @@
 #include "core/service/recovery/start_check.h"
 
-#include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
+#include "core/base/log_text.h"
 #include "core/base/utf8.h"
 #include "core/service/leader/versions.h"
-#include "core/service/state/index_comparison.h"
 #include "core/service/state/migrations.h"
 #include "io/slice.h"
 #include "io/work_list.h"
@@ -15,28 +16,7 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-// The key at `position` of `count` equal steps through the table's range, but always one behind `previous`. A smaller table is read whole.
-std::optional<std::string> sampled_key(const Tables& tables, TableId table, std::uint64_t position, std::uint64_t count,
-                                       const std::string& previous) {
-  using lockstep::detail::Seek;
-  std::optional<std::string> first = tables.seek(table, {}, Seek::at_or_after);
-  if (position == 0 || !first) return first;
-  if (position == count) return std::nullopt;
-  if (tables.size(table) <= count) return tables.seek(table, previous, Seek::after);
-
-  const std::string last = *tables.seek(table, {}, Seek::last);
-  std::string point(first->begin(), std::ranges::mismatch(*first, last).in1);
-  const auto next_bytes = [&point](const std::string& key) {
-    std::string bytes = key.substr(point.size(), sizeof(std::uint64_t));
-    bytes.resize(sizeof(std::uint64_t));
-    std::uint64_t number = 0;
-    lockstep::detail::decode(bytes, number);
-    return number;
-  };
-  const std::uint64_t step = (next_bytes(last) - next_bytes(*first)) / count;
-  lockstep::detail::append_number(point, next_bytes(*first) + step * position);
-  return tables.seek(table, std::max(point, previous), Seek::after);
-}
+constexpr base::Duration kComparisonLogInterval = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -48,53 +28,92 @@ StartCheck::StartCheck(CallContext& context, std::function<void()> on_passed) : 
   if (check.skipped().schema || check.skipped().replay || check.skipped().indexes) {
     context_.world.observer.log(io::Level::warn, "a flag --unsafe-skip-… turns off a check of this build; remove it before the next start");
   }
+  must_compare_ = must_compare_snapshot_ = !check.is_trusted() && !check.skipped().indexes;
+  check.set_store_listener([this] { on_store_replaced(); });
   retry_after({});
 }
 
-// These two functions return false if the turn has ended first.
-bool StartCheck::sample_indexes() {
-  Machine& machine = context_.machine;
-  const std::vector<lockstep::detail::IndexDefinition>& indexes = machine.schema().definition().indexes;
-  io::Slice slice(context_.loop.budget());
-  for (; part_ < 2 * indexes.size(); ++part_, sampled_count_ = 0) {
-    const lockstep::detail::IndexDefinition& index = indexes[part_ / 2];
-    const TableId table = part_ % 2 == 0 ? index.table : index.entries;
-    IndexComparison comparison(machine, index);
-    for (; comparison.is_in_use(); ++sampled_count_) {
-      if (!slice.take(io::Work::slice)) return false;
-      const std::optional<std::string> key = sampled_key(machine.tables(), table, sampled_count_, context_.limits.sampled_keys, last_key_);
-      if (!key) break;
-      last_key_ = *key;
-      // A damaged row says nothing about the build, and must not keep a member from starting. The next handler that reads it reports it.
-      const std::string fault = comparison.fault_at(table, *key, context_.limits.sampled_row_bytes_max).value_or("");
-      if (!fault.empty()) context_.index_faults.emplace(machine.tables().name(index.entries), base::to_valid_utf8(fault));
-    }
-  }
-  return true;
+void StartCheck::stop() {
+  context_.world.clock.disarm(*this);
+  context_.machine.build_check().set_store_listener({});
 }
 
-bool StartCheck::sample_migrations() {
-  Machine& machine = context_.machine;
-  const lockstep::detail::Definition& definition = machine.schema().definition();
-  const std::size_t first_part = 2 * definition.indexes.size();
-  io::Slice slice(context_.loop.budget());
-  for (; part_ < first_part + definition.migrations.size(); ++part_, sampled_count_ = 0) {
-    const MigrationDefinition& migration = definition.migrations[part_ - first_part];
-    const auto note = [&](const base::Result<std::string>& fault) {
-      if (fault && !fault->empty()) changed_migration_ = changed_function_text(migration, base::to_valid_utf8(*fault));
-    };
-    base::Result<CopyComparison> comparison = CopyComparison::begin(machine, migration);
-    for (; comparison && comparison->is_in_use(); ++sampled_count_) {
-      if (!slice.take(io::Work::slice)) return false;
-      const std::optional<std::string> key =
-          sampled_key(machine.tables(), migration.source, sampled_count_, context_.limits.sampled_keys, last_key_);
-      if (!key) break;
-      last_key_ = *key;
-      note(comparison->fault_at(*key, context_.limits.sampled_row_bytes_max));
-    }
-    note(fault_in_samples(machine, migration));
+void StartCheck::on_serving() {
+  must_compare_snapshot_ = false;
+  if (has_matched_) context_.machine.build_check().trust();
+}
+
+// A member accepts no snapshot while it compares, but one may have been on its way.
+void StartCheck::on_store_replaced() {
+  if (!std::exchange(must_compare_snapshot_, false) && !must_compare_) return;
+  must_compare_ = true;
+  has_matched_ = false;
+  comparison_.reset();
+  context_.machine.build_check().set_comparing(0);
+  retry_after({});
+}
+
+// Here and below, a damaged row says nothing about the build, and must not keep a member from starting. The next handler that reads it
+// reports it.
+std::string StartCheck::check_samples() {
+  for (const MigrationDefinition& migration : context_.machine.schema().definition().migrations) {
+    const std::string fault = fault_in_samples(context_.machine, migration).value_or("");
+    if (!fault.empty()) return changed_function_text(migration, base::to_valid_utf8(fault));
   }
-  return true;
+  return "";
+}
+
+std::string StartCheck::compare_some() {
+  const base::Instant now = context_.world.clock.now();
+  if (!comparison_) {
+    comparison_.emplace(context_.machine);
+    compares_since_ = logs_at_ = now;
+    hands_over_at_ = now + context_.config.election_timeout;
+  }
+  FunctionCheck& comparison = *comparison_;
+  io::Slice slice(context_.loop.budget(), context_.limits.comparison_slice_steps);
+  while (!comparison.is_over() && slice.take(io::Work::row_read)) {
+    if (std::string fault = comparison.step().value_or(""); !fault.empty()) return fault;
+  }
+  if (!comparison.is_over()) {
+    show_progress(comparison);
+    hand_over_leadership();
+    return "";
+  }
+
+  if (comparison.row_count() > 0) {
+    context_.world.observer.log(io::Level::info, "compared the indexes and copies with this build's functions",
+                                {{"rows", static_cast<std::int64_t>(comparison.row_count())},
+                                 {"took", std::string_view(base::duration_text(now - compares_since_))}});
+  }
+  has_matched_ = !comparison.has_gaps();
+  must_compare_ = false;
+  comparison_.reset();
+  return "";
+}
+
+void StartCheck::show_progress(const FunctionCheck& comparison) {
+  context_.machine.build_check().set_comparing(comparison.row_count() - comparison.visited_count());
+  if (context_.world.clock.now() < logs_at_) return;
+  logs_at_ = context_.world.clock.now() + kComparisonLogInterval;
+  context_.world.observer.log(
+      io::Level::info, "comparing the indexes and copies with this build's functions before serving clients",
+      {{"compared", static_cast<std::int64_t>(comparison.visited_count())}, {"rows", static_cast<std::int64_t>(comparison.row_count())}});
+}
+
+// This member fires no timers and delivers no requests, and its log would fill up. It tries the voters in turn, because it does not know
+// which of them serve.
+void StartCheck::hand_over_leadership() {
+  const base::Instant now = context_.world.clock.now();
+  if (context_.leadership.leader() != context_.machine.member() || now < hands_over_at_) return;
+  hands_over_at_ = now + 3 * context_.config.election_timeout;
+
+  const raft::Configuration& configuration = context_.replica.configuration();
+  std::vector<base::MemberId> others;
+  for (const raft::Member& member : configuration.members) {
+    if (member.id != context_.machine.member() && configuration.is_voter(member.id)) others.push_back(member.id);
+  }
+  if (!others.empty()) context_.replica.transfer_leadership(others[handover_count_++ % others.size()]);
 }
 
 // The only member of a cluster needs no one's agreement, and its first clients expect the new methods.
@@ -102,8 +121,9 @@ bool StartCheck::is_about_to_upgrade() const {
   const Machine& machine = context_.machine;
   if (context_.replica.configuration().members.size() > 1 || context_.world.clock.now() >= serves_by_) return false;
   if (context_.is_below_floor()) return false;  // the level must rise first, and that follows this check
+  if (holds_version(context_)) return false;
   const std::optional<StoredSchema> next = machine.is_founded() ? next_schema(machine) : std::nullopt;
-  return next && !drop_obstacle(machine, *next);
+  return next && !drop_obstacle(machine, *next) && !machine.kept_indexes().delays_upgrade();
 }
 
 void StartCheck::on_timer() {
@@ -114,24 +134,20 @@ void StartCheck::on_timer() {
     return retry_after(poll_interval);
 
   if (!check.has_passed()) {
-    if (!check.skipped().indexes && !(sample_indexes() && sample_migrations())) return retry_after({});
-    // Unlike an index, no migration can have been wrong before this check existed, and a wrong one may destroy its input.
-    if (!changed_migration_.empty()) return context_.failure.on_read_failed({base::Code::invalid, changed_migration_});
-    for (const auto& [index, fault] : context_.index_faults) {
-      std::string text = "the index \"" + index + "\" does not match its function in this build: ";
-      text += fault + "; keep the function with which it was filled, or add an index with a new name and drop() this one";
-      if (check.must_match_indexes()) {
-        return context_.failure.on_read_failed(
-            {base::Code::invalid, text + ". To run with wrong entries, pass --unsafe-skip-index-check once"});
-      }
-      context_.world.observer.log(io::Level::warn, text);
+    std::string fault = check.skipped().indexes || comparison_ ? "" : check_samples();
+    if (fault.empty() && must_compare_) fault = compare_some();
+    if (!fault.empty()) {
+      return context_.failure.on_read_failed(
+          {base::Code::invalid, fault + ". If no build matches it, run with --unsafe-skip-index-check until it is replaced"});
     }
-    check.pass(!check.skipped().indexes && context_.index_faults.empty());
+    if (must_compare_) return retry_after({});
+
+    check.pass();
     context_.machine.versions().report_schema();
     serves_by_ = context_.world.clock.now() + 3 * context_.config.election_timeout;
     on_passed_();
   }
-  if (serve_) is_about_to_upgrade() ? retry_after(poll_interval) : serve_();
+  if (serve_) is_about_to_upgrade() ? retry_after(poll_interval) : std::exchange(serve_, {})();
 }
 
 }  // namespace service

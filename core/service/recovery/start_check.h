@@ -1,48 +1,63 @@
-// core/service/recovery/start_check.h: drives a starting member's BuildCheck (state/build_check.h), and samples its indexes and migrations.
+// core/service/recovery/start_check.h: drives a starting member's BuildCheck (state/build_check.h), and compares its functions with its rows.
 //
-//   waiting (for the replay or a snapshot) -> sampling -> passed -> over
-//                                                      -> the member stops
+//   waiting (for the replay or a snapshot) -> comparing -> passed -> trusted, once the member serves
+//                                              ^       |  -> the member stops
+//                                              +-------+ the first snapshot
 //
-// A function cannot be compared with the previous build's. So the sample takes rows and entries from the whole key range of each index.
+// A function cannot be compared with the previous build's, so a build that is not trusted yet visits all rows (state/function_check.h).
+// A member that joins, lags or has repaired itself gets its rows only later, so it also compares the first snapshot that arrives before it
+// serves. It compares no further one, or it might never catch up with a busy cluster.
+//
+// Only `trusted` is noted for the next process. So if this one dies in any other state, the next one compares again.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "core/service/request/call_context.h"
+#include "core/service/state/function_check.h"
 
 namespace service::inline lockstep_internal {
 
 class StartCheck final : private io::Timer {
  public:
-  // `on_passed` is called on a turn of its own.
+  // `on_passed` is called on a turn of its own, and again after a snapshot has passed.
   StartCheck(CallContext& context, std::function<void()> on_passed);
   ~StartCheck() { stop(); }
 
   // Calls `serve` when the check is over. Requires: no turn has ended since the constructor.
   void delay_serving(std::function<void()> serve) { serve_ = std::move(serve); }
-  void stop() { context_.world.clock.disarm(*this); }
+  // The member has caught up with its cluster.
+  void on_serving();
+  void stop();
 
  private:
   void on_timer() override;
   void retry_after(base::Duration delay) { context_.world.clock.arm(*this, context_.world.clock.now() + delay); }
-  bool sample_indexes();
-  bool sample_migrations();
+  void on_store_replaced();
+  // These two return the message for a mismatch, or an empty string.
+  std::string check_samples();
+  std::string compare_some();
+  void show_progress(const FunctionCheck& comparison);
+  void hand_over_leadership();
   bool is_about_to_upgrade() const;
 
   CallContext& context_;
   const std::function<void()> on_passed_;
   std::function<void()> serve_;
-
-  // Each index has two parts: its table and its entries. Each migration is one further part.
-  std::size_t part_ = 0;
-  std::uint64_t sampled_count_ = 0;  // in that part
-  std::string last_key_;
-  std::string changed_migration_;  // the message for one that does not match its function
   base::Instant serves_by_;
+
+  bool must_compare_ = false;  // the current store
+  bool must_compare_snapshot_ = false;
+  bool has_matched_ = false;  // all rows of the last comparison
+  std::optional<FunctionCheck> comparison_;
+  base::Instant compares_since_;
+  base::Instant logs_at_;
+  base::Instant hands_over_at_;
+  std::size_t handover_count_ = 0;
 };
 
 }  // namespace service

@@ -76,9 +76,12 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
   for (const std::string& index : unstarted_indexes(machine)) {
     add_unfinished(all, "wrong-index", index, 1, "it was added without a new version, so writes ignore it; give it since() a new one");
   }
-  for (const auto& [index, fault] : context.index_faults) {
-    if (!machine.is_dropped(index)) add_unfinished(all, "wrong-index", index, 1, fault);
+  for (const auto& [position, scan] : machine.kept_indexes().scans()) {
+    const std::string& name = machine.schema().definition().migrations[position].name;
+    if (!scan.fault.empty()) add_unfinished(all, "untrue-claim", name, 1, scan.fault);
+    else if (scan.next_key) add_unfinished(all, "checking-claim", name, 1, "this member checks its keeps_indexes() for all rows");
   }
+  add_unfinished(all, "comparing", "", machine.build_check().rows_left(), "this member compares its rows with a new build's functions");
   const SkippedChecks& skipped = context.machine.build_check().skipped();
   if (skipped.schema) add_unfinished(all, "unchecked", "schema", 1, "a flag turns this check off");
   if (skipped.replay) add_unfinished(all, "unchecked", "replay", 1, "a flag turns this check off");

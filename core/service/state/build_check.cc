@@ -21,7 +21,7 @@ void BuildCheck::begin() {
   io::ReplayHook& hook = world_.random.replay_hook();
   noted_.entry.term = base::Term(hook.number(noted_.entry.term.value()));
   noted_.entry.index = base::LogIndex(hook.number(noted_.entry.index.value()));
-  noted_.has_checked_indexes = hook.number(noted_.has_checked_indexes);
+  noted_.has_checked_indexes = hook.number(noted_.build == build_ ? noted_.has_checked_indexes : 0);
   if (hook.verdict(found && found->build != build_)) withhold();
 }
 
@@ -33,8 +33,7 @@ void BuildCheck::withhold() {
 void BuildCheck::on_store_replaced() {
   forget_noted_entry();
   if (withholds()) withhold();
-  // No one has sampled the indexes of the new store, so they cannot speak against the next build.
-  if (has_passed_) pass(false);
+  if (store_listener_) store_listener_();
 }
 
 AppliedState BuildCheck::current_state() const {
@@ -48,6 +47,7 @@ AppliedState BuildCheck::current_state() const {
 
 base::Status BuildCheck::on_applied() {
   ASSERT(has_begun_);
+  ASSERT(!is_comparing());
   if (machine_.applied() < noted_.entry.index) return {};
   const AppliedState now = current_state();
   const bool is_compared = withholds() && now.entry == noted_.entry;
@@ -64,14 +64,19 @@ base::Status BuildCheck::on_applied() {
                         "`at.version` where it differs. If the previous build was the wrong one, pass --unsafe-skip-replay-check once");
 }
 
-void BuildCheck::pass(bool do_indexes_match) {
+void BuildCheck::pass() {
   ASSERT(!is_replaying());
-  ASSERT(do_indexes_match || skipped_.indexes || !must_match_indexes());
   has_passed_ = true;
-  noted_.has_checked_indexes = do_indexes_match ? 1 : 0;
+  rows_left_.reset();
   noted_.build = build_;
   if (note_ != nullptr) note_->write(noted_);
   if (std::exchange(stored_, std::nullopt)) machine_.backend().withhold_batches(false);
+}
+
+void BuildCheck::trust() {
+  ASSERT(has_passed());
+  noted_.has_checked_indexes = kAllRowsMatched;
+  if (note_ != nullptr) note_->write(noted_);
 }
 
 }  // namespace service

@@ -1,7 +1,7 @@
 // core/service/state/build_check.h: keeps a new build from changing the store until it has shown that it does what the previous one did.
 //
 //   replaying   Another build has applied entries that the store lacks. This one must reach the same state hash at the last of them.
-//   sampling    recovery/start_check.h compares a sample of each index with this build's functions.
+//   comparing   recovery/start_check.h compares the indexes and copies with this build's functions. The member applies no command.
 //   passed      The member notes each entry that it applies.
 //
 // Invariant: if the note is another build's, neither the note nor the store's files change before `passed`, and the member serves no client.
@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -39,18 +40,25 @@ class BuildCheck {
   // The note's state cannot be reached: its entry is of another log, an operator has skipped an entry, or a snapshot has come.
   void forget_noted_entry() { noted_.entry = {}; }
   void on_store_replaced();
+  // It is called within on_store_replaced(), and may be empty.
+  void set_store_listener(std::function<void()> listener) { store_listener_ = std::move(listener); }
+  // Until the next pass(), the tables must not change. Requires: !is_replaying(), or the store was just replaced.
+  void set_comparing(std::uint64_t rows_left) { rows_left_ = rows_left; }
   // Requires: !is_replaying().
-  void pass(bool do_indexes_match);
+  void pass();
+  // Later processes of this build need not compare the rows. Requires: has_passed().
+  void trust();
 
   bool is_replaying() const { return has_failed_ || (withholds() && machine_.applied() < noted_.entry.index); }
-  bool has_passed() const { return has_passed_; }
+  bool is_comparing() const { return rows_left_.has_value(); }
+  std::uint64_t rows_left() const { return rows_left_.value_or(0); }
+  bool has_passed() const { return has_passed_ && !is_comparing(); }
+  bool is_trusted() const { return noted_.has_checked_indexes == kAllRowsMatched; }
   bool withholds() const { return stored_.has_value(); }
   // The index and the hash of the state in the files. Requires: withholds().
   const std::pair<base::LogIndex, base::Hash128>& stored() const { return *stored_; }
   base::EntryId noted_entry() const { return noted_.entry; }
   const SkippedChecks& skipped() const { return skipped_; }
-  // The previous build has matched the indexes, so a difference is the fault of this one.
-  bool must_match_indexes() const { return withholds() && noted_.has_checked_indexes != 0; }
 
  private:
   AppliedState current_state() const;
@@ -61,9 +69,11 @@ class BuildCheck {
   const std::uint64_t build_;
   AppliedNote* note_ = nullptr;
   SkippedChecks skipped_;
+  std::function<void()> store_listener_;
 
   AppliedState noted_;  // the previous process's, until this one has applied more
   std::optional<std::pair<base::LogIndex, base::Hash128>> stored_;
+  std::optional<std::uint64_t> rows_left_;  // while it compares
   bool has_begun_ = false;
   bool has_failed_ = false;
   bool has_passed_ = false;

@@ -1,28 +1,16 @@
-// core/service/state/index_comparison.h: compares a complete index with what this build's function makes of its table.
+// core/service/state/index_comparison.h: compares one row or entry of an index with what this build's function makes of its table.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "core/service/state/machine.h"
 
 namespace service::inline lockstep_internal {
 
-class IndexComparison {
- public:
-  // Both outlive it.
-  IndexComparison(Machine& machine, const lockstep::detail::IndexDefinition& index);
-
-  // Whether the index is complete, and not dropped.
-  bool is_in_use() const;
-
-  // `key` is one of the index's table or of its entries. Returns what is wrong with it, or an empty string. An error is the disk's.
-  // It ignores a row above the limit.
-  base::Result<std::string> fault_at(TableId table, const std::string& key, std::size_t row_bytes_max = SIZE_MAX);
-
- private:
-  Machine& machine_;
-  const lockstep::detail::IndexDefinition& index_;
-  const Shape entry_shape_;
-};
+// `key` is one of `table`, which is the index's table or its entries. Returns what is wrong with it, or an empty string. An error is the
+// disk's. If the row has the entry that it should have, `found_count` rises by one.
+base::Result<std::string> fault_in_index(Machine& machine, const lockstep::detail::IndexDefinition& index, TableId table,
+                                         const std::string& key, std::uint64_t& found_count);
 
 }  // namespace service

@@ -83,6 +83,7 @@ void Machine::on_store_replaced() {
   versions_.on_store_replaced();
   crash_gate_.on_store_replaced();
   build_check_.on_store_replaced();
+  kept_indexes_.on_store_replaced();
   versions_.report_schema();
   state_.history().restart(applied());
   if (state_.listener() != nullptr) state_.listener()->on_all_changed();
@@ -127,7 +128,14 @@ void Machine::stamp(std::span<char> command) {
   if (is_service_command({command.data(), command.size()})) write_stamp(command, {world_.clock.now(), world_.clock.wall_now()});
 }
 
+// A comparison would have to begin anew, and might never end. But a state that is too old can only be replaced.
+bool Machine::accepts_snapshot(base::MemberId from) {
+  if (build_check_.is_comparing() && versions_.too_old_version() == 0) return false;
+  return crash_gate_.accepts_snapshot(from);
+}
+
 base::Result<bool> Machine::admit(const Request& request) {
+  if (build_check_.is_comparing()) return false;
   versions_.look_ahead(request.command.bytes);
   const std::uint64_t old_version = versions_.too_old_version();
   if (old_version == 0) return crash_gate_.admit(request);

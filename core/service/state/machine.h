@@ -22,6 +22,7 @@
 #include "core/node/state/machine.h"
 #include "core/service/crash/gate.h"
 #include "core/service/state/calls.h"
+#include "core/service/state/kept_indexes.h"
 #include "core/service/state/version_keeper.h"
 
 namespace service::inline lockstep_internal {
@@ -39,6 +40,8 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   const CrashCounter& crashes() const { return crashes_; }
   BuildCheck& build_check() { return build_check_; }
   const BuildCheck& build_check() const { return build_check_; }
+  KeptIndexCheck& kept_indexes() { return kept_indexes_; }
+  const KeptIndexCheck& kept_indexes() const { return kept_indexes_; }
   HandlerRunner& handlers() { return handlers_; }
   Calls& calls() { return calls_; }
   const Scheduler& work() const { return work_; }
@@ -93,7 +96,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   // replica::ApplyGate
   std::optional<base::LogIndex> amended_entry(std::string_view command) const override { return crash_gate_.amended_entry(command); }
   base::Result<bool> admit(const Request& request) override;
-  bool accepts_snapshot(base::MemberId from) override { return crash_gate_.accepts_snapshot(from); }
+  bool accepts_snapshot(base::MemberId from) override;
 
   base::Status check(const std::optional<Command>& command) const;
   base::Status apply_for_node(std::string_view command, std::string& answer);
@@ -111,6 +114,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   Calls calls_{world_, state_, handlers_};
   Scheduler work_{world_, state_, handlers_, crashes_};
   VersionKeeper versions_{world_, state_, handlers_, work_, build_check_};
+  KeptIndexCheck kept_indexes_{world_.loop.budget(), state_, handlers_, crashes_};
 
   base::Term led_term_;
   bool has_applied_command_ = false;  // in this process

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/format.h"
+#include "core/base/hash.h"
 #include "core/service/state/deadlines.h"
 #include "lockstep/fill.h"
 
@@ -89,37 +90,26 @@ std::string changed_function_text(const MigrationDefinition& migration, const st
          "; keep the function with which it has begun. Give rows for which that throws to or_else(), or " + remedy;
 }
 
-base::Result<CopyComparison> CopyComparison::begin(Machine& machine, const MigrationDefinition& copy) {
-  CopyComparison comparison(machine, copy);
-  base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, copy);
-  if (!progress) return base::fail(progress.error());
-  comparison.is_in_use_ = !copy.is_rewrite && progress->has_value();
-  if (comparison.is_in_use_ && !machine.tables().contains(copy.state, kFillCompleteRow))
-    comparison.first_unvisited_ = std::move((*progress)->next_key);
-  return comparison;
-}
-
-base::Result<std::string> CopyComparison::fault_at(const std::string& key, std::size_t row_bytes_max) {
-  if (first_unvisited_ && key >= *first_unvisited_) return "";
-  if (machine_->tables().size_if_large(copy_->source, key) > row_bytes_max) return "";
-  const base::Result<std::optional<std::string_view>> value = machine_->row(copy_->source, key);
+base::Result<std::string> fault_in_copy(Machine& machine, const MigrationDefinition& copy, const std::string& key,
+                                        std::optional<std::uint64_t>& key_sum) {
+  const base::Result<std::optional<std::string_view>> value = machine.row(copy.source, key);
   if (!value) return base::fail(value.error());
 
   lockstep::detail::EncodedRows expected;
   std::optional<lockstep::Error> error;
   {
-    const WatchedHandler watched(machine_->handlers().watch().get(), function_for(*machine_, *copy_, key));
-    error = convert_row(*copy_, copy_->declared.fallback_count, key, value->value_or(""), field_order_of(*machine_), expected);
+    const WatchedHandler watched(machine.handlers().watch().get(), function_for(machine, copy, key));
+    error = convert_row(copy, copy.declared.fallback_count, key, value->value_or(""), field_order_of(machine), expected);
   }
   // After a rollback, a number may be too wide for this build. That says nothing about its function.
-  if (error && error->code != lockstep::Code::data_loss) return "it throws for the row " + migrated_row_text(*machine_, copy_->source, key);
+  if (error && error->code != lockstep::Code::data_loss) return "it throws for the row " + migrated_row_text(machine, copy.source, key);
+  if (error) key_sum.reset();
 
-  expected_count_ += expected.size();
   for (const auto& [copied_key, copied_value] : expected) {
-    if (machine_->tables().size_if_large(copy_->target, copied_key) > row_bytes_max) continue;
-    const base::Result<std::optional<std::string_view>> stored = machine_->row(copy_->target, copied_key);
+    if (key_sum) *key_sum += base::hash64(copied_key);
+    const base::Result<std::optional<std::string_view>> stored = machine.row(copy.target, copied_key);
     if (!stored) return base::fail(stored.error());
-    if (*stored != copied_value) return "it has copied the row " + migrated_row_text(*machine_, copy_->source, key) + " in another way";
+    if (*stored != copied_value) return "it has copied the row " + migrated_row_text(machine, copy.source, key) + " in another way";
   }
   return "";
 }

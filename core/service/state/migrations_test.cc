@@ -224,6 +224,7 @@ TEST_CASE_FIXTURE(MigratingCluster, "a member refuses a changed function of a mi
   SUBCASE("a rewrite that no longer throws") { second = rewrite("!", false); }
   SUBCASE("a copy with other keys") { std::tie(first, second) = std::pair(copy("", "a"), copy("", "b")); }
   SUBCASE("a copy that no longer omits one row") { std::tie(first, second) = std::pair(copy("10333", ""), copy("", "")); }
+  SUBCASE("a copy that now omits one row") { std::tie(first, second) = std::pair(copy("", ""), copy("10333", "")); }
   REQUIRE_EQ(deploy(2, first), 2);
   sim.run_for(30s);  // so that the next build need not apply it again
   CHECK(has_text(refusal_of(2, second), "does not match its function in this build"));
@@ -293,7 +294,7 @@ TEST_CASE_FIXTURE(MigratingCluster, "handlers see each row of a rewrite converte
   put(0, row("later", "new form"));
   const auto values = [this] { return get(0, "10001") + get(0, "10599") + get(0, "10500") + get(0, "later"); };
   CHECK_EQ(values(), "v1!v599!new formnew form");
-  CHECK(has_text(get(0, "10400"), "stoi"));
+  CHECK(has_text(get(0, "10400"), "threw an exception"));
 
   CHECK(has_text(edit("old", std::nullopt, row("unknown")), "is rewriting"));
   CHECK_EQ(edit("old", row("10400", "odd"), row("10400", "even")), "");
@@ -302,7 +303,7 @@ TEST_CASE_FIXTURE(MigratingCluster, "handlers see each row of a rewrite converte
   CHECK_EQ(values() + get(0, "10400"), "v1!v599!new formnew formeven!");
 }
 
-TEST_CASE_FIXTURE(MigratingCluster, "a rewrite may exchange the keys of a unique index, but not join them or break its promise") {
+TEST_CASE_FIXTURE(MigratingCluster, "a rewrite may exchange the keys of a unique index, but not join them") {
   put(0, row("a", "first", {}, "x"));
   put(0, row("b", "second", {}, "y"));
   const auto rename = [](const std::string& from_x, const std::string& from_y) {
@@ -322,13 +323,73 @@ TEST_CASE_FIXTURE(MigratingCluster, "a rewrite may exchange the keys of a unique
     sim.run_for(1s);
     CHECK_FALSE(reader->end.has_value());
   }
-  SUBCASE("promise") {
-    CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("x", "z")).keeps_indexes(); }), 2);
-    CHECK(has_text(reason_for("migration"), "has keeps_indexes(), but changes a key"));
-    put(0, row("c", "third", {}, "z"));
-    CHECK_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("names", since(2), s.old, rename("x", "z")); }), 2);
-    CHECK(has_text(reason_for("migration"), "gives two rows the same key"));
-  }
+}
+
+// It changes the name of a row with the value "odd" only.
+Row renamed_if_odd(const std::string& /*key*/, Row one) {
+  if (one.value() == "odd") one.set_name("renamed");
+  return one;
+}
+void claim_to_keep_indexes(Migrating& service) { service.migrate_in_place("names", since(2), service.old, renamed_if_odd).keeps_indexes(); }
+
+TEST_CASE_FIXTURE(MigratingCluster, "the version does not rise while keeps_indexes() is untrue for one row") {
+  REQUIRE_EQ(run(0, "Load", counted("", 5000)), "");
+  put(0, row("14321", "odd", {}, "x"));
+  SUBCASE("in a running cluster") {}
+  SUBCASE("in a restored cluster") { restore_member(*members[0], save_backup(*this, 0)); }
+  REQUIRE_EQ(deploy(2, claim_to_keep_indexes), 1);
+  CHECK(has_text(reason_for("untrue-claim"), R"(it gives the row old["14321"] another key in the index "by_name")"));
+  CHECK_EQ(run(0, "Get", row({}, {}, {}, "x")), "odd");
+
+  CHECK_EQ(deploy(2, [](Migrating& s) { s.migrate_in_place("names", since(2), s.old, renamed_if_odd); }), 2);
+  CHECK_EQ(run(0, "Get", row({}, {}, {}, "renamed")), "odd");
+}
+
+TEST_CASE("the check of keeps_indexes() follows the writes until the version rises") {
+  FeaturesCluster cluster(2, MigratingCluster::release(1, [](Migrating& /*service*/) {}));
+  cluster.start();
+  cluster.put(0, row("a", "even"));
+  const std::string refuted = R"(lockstep_service_unfinished_work{kind="untrue-claim",name="names"})";
+  cluster.restart(0, MigratingCluster::release(2, claim_to_keep_indexes));
+  cluster.sim.run_for(5s);
+  CHECK_EQ(cluster.metric(0, refuted), 0);
+
+  cluster.put(0, row("a", "odd"));
+  cluster.sim.run_for(1s);
+  CHECK_EQ(cluster.metric(0, refuted), 1);
+  cluster.restart(1, cluster[0].make_service);
+  cluster.sim.run_for(5s);
+  CHECK_EQ(cluster.metric(0, "lockstep_service_version"), 1);
+
+  cluster.put(0, row("a", "even"));
+  cluster.sim.run_for(5s);
+  CHECK_EQ(cluster.metric(0, "lockstep_service_version"), 2);
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "a function of or_else() takes no effect if it breaks keeps_indexes()") {
+  put(0, row("a", "odd", {}, "x"));
+  REQUIRE_EQ(deploy(3, [](Migrating& s) { s.migrate_in_place("loud", since(2), s.old, exclaimed).keeps_indexes(); }), 2);
+  CHECK_EQ(deploy(3, [](Migrating& s) { s.migrate_in_place("loud", since(2), s.old, exclaimed).keeps_indexes().or_else(renamed_if_odd); }),
+           2);
+  CHECK(has_text(reason_for("untrue-claim"), R"(old["a"])"));
+  CHECK(has_text(get(0, "a"), "threw an exception"));
+}
+
+TEST_CASE_FIXTURE(MigratingCluster, "neither an edit nor a step of the migration may break keeps_indexes()") {
+  put(0, row("a", "odd", {}, "x"));
+  bool renames_all = false;
+  const auto convert = [&renames_all](const std::string& key, Row one) {
+    if (renames_all || one.value() == "rename") one.set_name("renamed");
+    return exclaimed(key, one);
+  };
+  REQUIRE_EQ(deploy(3, [&](Migrating& s) { s.migrate_in_place("loud", since(2), s.old, convert).keeps_indexes(); }), 2);
+  CHECK(has_text(edit("old", row("a", "odd", {}, "x"), row("a", "rename", {}, "x")), "another key in the index"));
+  REQUIRE_EQ(edit("old", row("a", "odd", {}, "x"), row("a", "even", {}, "x")), "");
+
+  renames_all = true;  // as if the row had escaped the check
+  resume("loud");
+  CHECK_EQ(settled_version(), 2);
+  CHECK(has_text(reason_for("migration"), "has keeps_indexes(), but changes a key"));
 }
 
 TEST_CASE("a cluster that had no schema does not drop the source of a copy that has never run") {

@@ -54,6 +54,7 @@ void State::commit(std::uint16_t method) {
   const base::LogIndex entry = own.backend().applied().next();
   ++header.write_count;
   own.tables().commit([&](TableId table, std::string_view key, std::optional<std::string_view> value, std::uint64_t hash) {
+    if (on_key_) on_key_(table, key);
     if (on_change_) on_change_(own.tables().name(table), key, value);
     if (table == schema_.keys()) on_key_changed(key, value);
     header.changes = base::mix64(header.changes, hash);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -85,10 +86,11 @@ class State {
   ChangeHistory& history() { return history_; }
   const ChangeHistory& history() const { return history_; }
 
-  // The listener may be null, and the observer empty.
+  // The listener may be null, and the observers empty.
   void set_listener(MachineListener* listener) { listener_ = listener; }
   MachineListener* listener() const { return listener_; }
   void set_change_observer(ChangeObserver on_change) { on_change_ = std::move(on_change); }
+  void set_key_observer(std::function<void(TableId, std::string_view key)> on_key) { on_key_ = std::move(on_key); }
 
  private:
   void on_key_changed(std::string_view row_key, std::optional<std::string_view> value);
@@ -100,6 +102,7 @@ class State {
   ChangeHistory history_{limits_};
   MachineListener* listener_ = nullptr;
   ChangeObserver on_change_;
+  std::function<void(TableId, std::string_view key)> on_key_;
 };
 
 }  // namespace service

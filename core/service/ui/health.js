@@ -28,13 +28,17 @@ function describeWork({kind, name}, count, metrics) {
     case 'erasing': return [`The dropped table ${name} has ${counted(count, 'row')} left`, 'The leader is erasing them.'];
     case 'dropped-in-use': return [`A handler uses ${name}, which is dropped`, 'Run a build that tests `at.version` first.'];
     case 'undeclared': return [`The service does not declare the table ${name}`, 'Declare it again, or drop it.'];
+    case 'comparing': return [`This member compares ${counted(count, 'more row')} with a new build`, 'It serves clients when it has finished.'];
+    case 'checking-claim': return [`This member checks keeps_indexes() of the migration ${name}`, 'The upgrade waits for the result.'];
+    case 'untrue-claim': return [`The upgrade waits, because keeps_indexes() of the migration ${name} is untrue`, see];
     case 'wrong-index': return [`The index ${name} does not match its table`, see];
     case 'unchecked': return [`This member runs with --unsafe-skip-${name}-check`, 'Remove that flag.'];
     default: return [`The service has unfinished work of the kind ${kind}`, see];
   }
 }
 
-const HARMLESS_WORK = ['filling', 'retrying', 'held', 'held-outboxes', 'converting', 'awaited', 'upgrade', 'migrating', 'erasing', 'undeclared'];
+const HARMLESS_WORK = ['filling', 'retrying', 'held', 'held-outboxes', 'converting', 'awaited', 'upgrade', 'migrating', 'erasing', 'undeclared',
+  'comparing', 'checking-claim'];
 
 function serviceCauses(metrics) {
   const causes = [];

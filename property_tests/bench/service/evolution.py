@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures a start, `upgrade check` and a drop with this many rows, on one member.
+"""Measures `upgrade check`, `schema --check` and a drop with this many rows, on one member.
 
 usage: evolution.py PROFILESD LOCKSTEP ROWS
 """
@@ -24,20 +24,11 @@ def fill(cluster: ProfilesCluster) -> None:
             channel.unary_unary('/features.Rows/Load')(row.SerializeToString())
 
 
-def measure_starts(cluster: ProfilesCluster) -> None:
-    """With the flags, a start still compares the schemas. `schema --check` does that too, in a process of its own."""
-    usual = cluster.flags
-    times: dict[bool, list[float]] = {True: [], False: []}
-    for skips in (True, False, False, True, True, False):
-        cluster.processes['m0'].stop()
-        cluster.flags = usual + ['--unsafe-skip-index-check', '--unsafe-skip-replay-check'] * skips
-        began = time.monotonic()
-        cluster.deploy('1')
-        times[skips].append(time.monotonic() - began)
-    checked, unchecked = statistics.median(times[False]), statistics.median(times[True])
+def measure_schemas(cluster: ProfilesCluster) -> None:
+    """Each start compares the schemas. `schema --check` does that too, in a process of its own."""
     began = time.monotonic()
     subprocess.run([cluster.program, 'schema', '--check', cluster.folder / 'm0/crashes/schema-1'], check=True, capture_output=True)
-    print(f'start: {checked:.3f} s, {checked / unchecked:.3f} of one without the checks; schemas: {time.monotonic() - began:.3f} s')
+    print(f'schemas: {time.monotonic() - began:.3f} s')
 
 
 def measure_writes(cluster: ProfilesCluster, what: str, is_over: Callable[[], bool]) -> None:
@@ -61,9 +52,10 @@ def main() -> None:
         for value in ('throws', 'fine'):
             cluster.call('Put', count=ROWS // 10 + 17, value=value)
             subprocess.run([cluster.build('4'), 'upgrade', 'check', cluster.backup()], check=False)
-        measure_starts(cluster)
+        measure_schemas(cluster)
         measure_writes(cluster, 'before the drop', lambda: True)
         cluster.deploy('3')
+        cluster.finalize()
         wait_until(lambda: cluster.metric('m0', 'lockstep_service_version') == 3, 'the migration', HOUR, interval=0.5)
         measure_writes(cluster, 'during the drop', lambda: not any(map(cluster.rows, ('users', 'by_name'))))
 

@@ -28,12 +28,11 @@ std::unique_ptr<WrongBuild> WrongBuild::make(Kind kind, const std::optional<::se
   if (kind == Kind::cleaned) is_possible = is_possible && oracle.replay().version() == oracle.definition().version;
   if (kind == Kind::late_hook) is_possible = is_possible && oracle.replay().schema()->format == ::service::SchemaFormat::with_history;
   if (kind == Kind::write) is_possible = noted && oracle.effect_of(noted->entry.index) != nullptr && !oracle.definition().tables.empty();
-  if (kind == Kind::index) is_possible = noted && noted->has_checked_indexes != 0;
   return is_possible ? std::make_unique<WrongBuild>(kind, noted.value_or(::service::AppliedState()), oracle, findings) : nullptr;
 }
 
 const io::World& WrongBuild::wrap(const io::World& machine) {
-  if (kind_ != Kind::write && !limits_) return machine;
+  if (kind_ != Kind::write && !has_one_wrong_row_) return machine;
   machine_ = &machine;
   io::Observer& observer = *this;
   return world_.emplace(io::World{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, observer});
@@ -79,6 +78,7 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
         index.prefix_of = [this, &definition, right = index.prefix_of](std::string_view value) -> std::optional<std::string> {
           if (definition.rows != nullptr || (wrong_row_ && value != wrong_row_->value)) return right(value);
           must_refuse_ = true;
+          if (wrong_row_ && wrong_row_->is_omitted && right(value)) return std::nullopt;
           return "wrong";
         };
       }
@@ -103,6 +103,14 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
   }
 }
 
+// A comparison that this interrupts may have seen the row, but not yet its stale entry.
+void WrongBuild::on_snapshot(base::LogIndex last) {
+  must_refuse_ = false;
+  if (++snapshot_count_ > 1 || is_ready_) return;
+  wrong_row_.reset();
+  choose_wrong_row(last);
+}
+
 void WrongBuild::choose_wrong_row(base::LogIndex stored) {
   const Definition& definition = *own_definition_;
   std::optional<Tables> tables = oracle_.rows_at(stored);
@@ -113,28 +121,23 @@ void WrongBuild::choose_wrong_row(base::LogIndex stored) {
     const Table& rows = (*tables)[name];
     if (rows.empty() || !find_row(*tables, state, "complete")) continue;
     const auto row = std::next(rows.begin(), static_cast<std::ptrdiff_t>(base::mix64(stored.value(), 0) % rows.size()));
-    wrong_row_ = WrongRow{name, state, row->first, row->second, stored};
+    wrong_row_ = WrongRow{name, state, row->first, row->second, stored, base::mix64(stored.value(), 1) % 2 == 0};
     return;
   }
 }
 
-// The member has compared one of the states since its start. So each of them must have the row, in a table that is compared whole.
+// The member has compared one of the states since its start, or since its snapshot. So each of them must have the row.
 bool WrongBuild::must_find_wrong_row() const {
-  constexpr std::size_t kLengthBytesMax = 8;  // a stored row also has its table's name, its key, and their lengths
-  if (!wrong_row_ || has_replaced_store_) return false;
-  const std::size_t row_bytes = wrong_row_->table.size() + wrong_row_->key.size() + wrong_row_->value.size() + kLengthBytesMax;
-  if (row_bytes > limits_->sampled_row_bytes_max) return false;
-  Table rows = (*oracle_.rows_at(wrong_row_->stored))[wrong_row_->table];
+  if (!wrong_row_ || snapshot_count_ > 1) return false;
   for (base::LogIndex index = wrong_row_->stored.next(); oracle_.effect_of(index) != nullptr; index = index.next()) {
     for (const Change& change : oracle_.effect_of(index)->changes) {
       if (change.table == wrong_row_->index_state || (change.table == wrong_row_->table && change.key == wrong_row_->key)) return false;
-      if (change.table == wrong_row_->table) rows[change.key];
     }
   }
   const auto drops_index = [this](const lockstep::detail::Drop& drop) {
     return drop.name == ::service::declared_name(wrong_row_->index_state);
   };
-  return rows.size() <= limits_->sampled_keys && std::ranges::none_of(oracle_.definition().drops, drops_index);
+  return std::ranges::none_of(oracle_.definition().drops, drops_index);
 }
 
 void WrongBuild::on_write(const Definition& definition, const lockstep::Write& at, io::ReplayHook& hook) {
@@ -153,8 +156,8 @@ bool WrongBuild::on_change(std::string_view key) {
 void WrongBuild::on_event(const io::Event& event) {
   const auto* const recovered = std::get_if<io::Recovered>(&event);
   if (kind_ == Kind::index) {
-    if (recovered != nullptr && !wrong_row_) choose_wrong_row(recovered->store.applied);
-    has_replaced_store_ = has_replaced_store_ || std::holds_alternative<io::Installed>(event);
+    if (recovered != nullptr && !wrong_row_ && !is_ready_) choose_wrong_row(recovered->store.applied);
+    if (const auto* const installed = std::get_if<io::Installed>(&event)) on_snapshot(installed->last.index);
     return machine_->observer.on_event(event);
   }
   if (recovered != nullptr && recovered->store.generation == noted_.generation && recovered->last.index >= noted_.entry.index) {
@@ -171,6 +174,7 @@ void WrongBuild::on_event(const io::Event& event) {
 }
 
 void WrongBuild::on_ready() {
+  is_ready_ = true;
   if (must_refuse_ || must_find_wrong_row())
     findings_.safety(kName, std::string("a member serves with a wrong build (") + kWrongBuildNames[static_cast<std::size_t>(kind_)] + ")");
 }

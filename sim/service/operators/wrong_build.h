@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 
-#include "core/service/batch_limits.h"
 #include "core/service/crash/applied_note.h"
 #include "io/world.h"
 #include "sim/service/oracles/oracle.h"
@@ -38,8 +37,8 @@ class WrongBuild final : private io::Observer {
   WrongBuild(Kind kind, const ::service::AppliedState& noted, ServiceOracle& oracle, Findings& findings)
       : kind_(kind), noted_(noted), oracle_(oracle), findings_(findings) {}
 
-  // A wrong index function then differs for one row. The member must find that row if these limits let it compare the whole table.
-  void limit_to_one_row(const ::service::Limits& limits) { limits_ = limits; }
+  // A wrong index function then differs for one row: of the member's store, or of the first snapshot that arrives before it serves.
+  void limit_to_one_row() { has_one_wrong_row_ = true; }
 
   const io::World& wrap(const io::World& machine);
   // Makes the right build wrong.
@@ -57,6 +56,7 @@ class WrongBuild final : private io::Observer {
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
     machine_->observer.log(level, message, fields);
   }
+  void on_snapshot(base::LogIndex last);
   void choose_wrong_row(base::LogIndex stored);
   bool must_find_wrong_row() const;
   void on_write(const Definition& definition, const lockstep::Write& at, io::ReplayHook& hook);
@@ -75,11 +75,13 @@ class WrongBuild final : private io::Observer {
     std::string key;
     std::string value;
     base::LogIndex stored;  // the member's state is never older
+    bool is_omitted;        // the function gives it no key, so only a stale entry shows the difference
   };
-  std::optional<::service::Limits> limits_;
+  bool has_one_wrong_row_ = false;
   const Definition* own_definition_ = nullptr;
   std::optional<WrongRow> wrong_row_;
-  bool has_replaced_store_ = false;
+  std::uint64_t snapshot_count_ = 0;
+  bool is_ready_ = false;
 
   std::uint64_t last_wrong_write_ = 0;  // lockstep::Write::index
   bool is_replaying_wrongly_ = false;

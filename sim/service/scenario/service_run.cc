@@ -252,8 +252,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     if (kind == WrongBuild::Kind::write && has_crashes_ && findings_.exempt(Exemption::no_wrong_write_with_crashes)) return;
     events.wrong_build = WrongBuild::make(kind, notes.in_memory.read(), oracle_, findings_);
     if (events.wrong_build == nullptr) return;
-    if (kind == WrongBuild::Kind::index && size_or(plan_, kOneWrongRowSize, 0) > 0)
-      events.wrong_build->limit_to_one_row(settings.options.limits);
+    if (kind == WrongBuild::Kind::index && size_or(plan_, kOneWrongRowSize, 0) > 0) events.wrong_build->limit_to_one_row();
     settings.options.libraries = "wrong " + std::to_string(draw(4));
     events.on_change = [wrong = events.wrong_build, right = events.on_change](const std::string& table, std::string_view key, auto value) {
       if (wrong->on_change(key)) right(table, key, value);

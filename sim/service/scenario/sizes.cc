@@ -65,8 +65,7 @@ constexpr std::array kServiceLimits = {
     ServiceLimit{"overdue_attempts_max", 2, 7, &Limits::overdue_attempts_max},
     ServiceLimit{"overdue_attempts_per_request_max", 1, 3, &Limits::overdue_attempts_per_request_max},
     ServiceLimit{"reported_errors", 1, 3, &Limits::reported_errors},
-    ServiceLimit{"sampled_keys", 1, 5, &Limits::sampled_keys},
-    ServiceLimit{"sampled_row_bytes_max", 1, 32, &Limits::sampled_row_bytes_max},
+    ServiceLimit{"comparison_slice_steps", 1, 5, &Limits::comparison_slice_steps},
     ServiceLimit{"remembered_changes", 8, 256, &Limits::remembered_changes},
     ServiceLimit{"excerpt_changes", 1, 16, &Limits::excerpt_changes},
 };
@@ -135,7 +134,9 @@ void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
 base::Result<Settings> settings_of(const Plan& plan) {
   Settings settings;
   prepare_members(plan, settings.options.config, settings.options.tuning);
+  settings.options.config.finalizes_manually = true;  // as a service's daemon does by default
   const auto is_own = [](std::string_view name, std::uint64_t /*value*/) {
+    if (name == "sampled_keys" || name == "sampled_row_bytes_max") return true;  // traces of release 0.6.0 have these
     return find_own_size(name) != nullptr || find_limit(kServiceLimits, name) != nullptr || find_limit(kStoreLimits, name) != nullptr;
   };
   if (base::Status used = use_node_sizes(plan, settings.options.config, settings.options.tuning, is_own); !used)
