@@ -47,7 +47,7 @@ constexpr int kScrubFailuresMax = 3;  // a disk that cannot read a place may be 
 
 }  // namespace
 
-// Sealed batches become jobs one by one. Between jobs pump() decides what comes next, and it alone submits:
+// Sealed batches become jobs one by one. Between jobs pump() decides what comes next, or after close() begin_closing_job():
 //
 //   opening -> idle -> writing -> idle -> checkpointing -> idle -> cleaning -> idle -> scrubbing -> idle …    any -> failed, closed
 class Backend::Impl final : public JobListener, public io::EndOfTurn, private Sources::Listener, private ScrubJobListener, private ColdRows::Listener {
@@ -158,7 +158,8 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   bool has_something_new() const;
   base::Status check_is_current(base::LogIndex read) const;
   // The job has ended; true when the store is to go on.
-  bool job_ended();
+  bool job_ended(bool has_succeeded);
+  bool begin_closing_job(bool may_checkpoint);
   void fail(const base::Error& error);
   void wait_for_room(const base::Error& error);
   void retry_after(base::Duration delay);
@@ -318,12 +319,6 @@ void Backend::Impl::on_retry_timer() {
 
 void Backend::Impl::close(io::Completion& done) {
   ASSERT(closed_ == nullptr);
-  // Tools read the files of a stopped member. Unless the store is busy, those then lack only the last delay's entries.
-  if (batch_timer_.is_armed() && dropped_count_ > 0) {
-    hurry();
-    flush_is_due_ = true;
-    pump();
-  }
   closed_ = &done;
   sources_.end_work();
   cold_rows_.end();
@@ -331,7 +326,19 @@ void Backend::Impl::close(io::Completion& done) {
   disarm_timers();
   const bool job_is_running = (stage_ == Stage::opening && !opens_later) || stage_ == Stage::writing || stage_ == Stage::checkpointing ||
                               stage_ == Stage::cleaning || stage_ == Stage::scrubbing;
-  if (!job_is_running) world_.loop.on_next_turn(close_hook_);
+  if (!job_is_running && !begin_closing_job(true)) world_.loop.on_next_turn(close_hook_);
+}
+
+// Tools read the files of a stopped member, so those must have all that it has applied. Returns false if nothing is left to write.
+bool Backend::Impl::begin_closing_job(bool may_checkpoint) {
+  ASSERT(closed_ != nullptr);
+  if (stage_ != Stage::idle || withholds_batches_) return false;
+  if (!tail_->entry_is_open() && !tail_->open_is_empty()) tail_->seal();
+  if (!tail_->has_sealed()) return false;
+  hurry();
+  if (may_checkpoint && (must_checkpoint_first() || std::exchange(must_begin_wal_anew_, false))) checkpoint();
+  else write_batch();
+  return true;
 }
 
 void Backend::Impl::finish_close() {
@@ -543,7 +550,7 @@ void Backend::Impl::forget_batch() {
     if (!checkpoint_timer_.is_armed() && closed_ == nullptr) arm(checkpoint_timer_, options_.checkpoint_delay);
   }
   must_begin_wal_anew_ = !status && sources_.is_empty();
-  if (!job_ended()) return;
+  if (!job_ended(status.has_value())) return;
   if (!status) return fail(status.error());
   pump();
   listener_->on_room();
@@ -567,8 +574,8 @@ void Backend::Impl::on_cleaned() {
   ASSERT(stage_ == Stage::cleaning);
   sizes_ = writer_->sizes();
   measure(clean_job_.space());
-  if (!job_ended()) return;
   const base::Status& status = clean_job_.status();
+  if (!job_ended(status.has_value())) return;
   if (!status && status.error().code != base::Code::no_space) return fail(status.error());
   if (status) {
     world_.observer.reached(base::Mark::store_volume_cleaned);
@@ -630,7 +637,7 @@ void Backend::Impl::on_checkpointed() {
   measure(checkpoint_job_.space());
   const bool mark_moves = covered && stored_ > durable_.applied;
   if (mark_moves) durable_.applied = stored_;
-  if (!job_ended()) return;
+  if (!job_ended(covered.has_value())) return;
   if (!covered) return fail(covered.error());
   is_wal_copied_ = *covered;
   is_file_whole_ = *covered || (is_file_whole_ && !checkpoint_job_.shortage());
@@ -656,10 +663,11 @@ void Backend::Impl::on_checkpointed() {
   if (*covered) go_on_shrinking();
 }
 
-bool Backend::Impl::job_ended() {
-  stage_ = Stage::idle;
+bool Backend::Impl::job_ended(bool has_succeeded) {
+  const bool was_checkpoint = std::exchange(stage_, Stage::idle) == Stage::checkpointing;
   if (closed_ == nullptr) return true;
-  finish_close();
+  // A close waits for no disk space and no reader, so it repeats neither a failed job nor an incomplete checkpoint.
+  if (!has_succeeded || !begin_closing_job(!was_checkpoint)) finish_close();
   return false;
 }
 
@@ -700,8 +708,8 @@ void Backend::Impl::scrub() {
 
 void Backend::Impl::on_scrubbed() {
   ASSERT(stage_ == Stage::scrubbing);
-  if (!job_ended()) return;
   const base::Status& status = scrub_job_.status();
+  if (!job_ended(status.has_value())) return;
   const bool is_damage = !status && status.error().code == base::Code::damaged;
   if (is_damage && is_wal_copied_) return fail(status.error());
   if (is_damage) {

@@ -246,8 +246,8 @@ class Backend {
   // or of a newer format.
   void open(const base::StoreMark& mark, base::LogIndex first_kept, RowVisitor& visitor, BackendListener& listener,
             io::Completion& done);
-  // Begins no further job, except for a batch that has waited for more than one delay, and completes when those that run have ended. What
-  // is not yet in the store's files is in the log. Afterwards only reading and destruction.
+  // Writes all finished entries to the store's files, and then completes. It leaves them to the log if a job fails, if batches are
+  // withheld, or if they share their batch with an unfinished entry. Afterwards only reading and destruction.
   void close(io::Completion& done);
   // Gives up the cached packs, so that the caller can free them off the loop.
   std::shared_ptr<void> retire();

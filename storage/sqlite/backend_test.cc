@@ -64,6 +64,26 @@ TEST_CASE("whoever walks over many removed rows can stop between them") {
   CHECK_EQ(ids_of(member.backend(), Bucket::key), "500=value ");
 }
 
+TEST_CASE("a close writes every finished entry, unless it would have to wait or batches are withheld") {
+  constexpr std::uint64_t kEntries = 35;
+  io::sim::Simulation sim(1);
+  BackendOptions options;
+  options.batch_rows = 10;
+  TestMember member(sim, options);
+  REQUIRE(member.open());
+  std::uint64_t expected = 0;
+  SUBCASE("one batch is being written, two are sealed, and one is open") { expected = kEntries; }
+  SUBCASE("the disk is full") { member.node().disk_faults().is_full = true; }
+  SUBCASE("batches are withheld") { member.backend().withhold_batches(true); }
+  for (std::uint64_t id = 1; id <= kEntries; ++id) member.put(id, std::string(5000, 'x'));
+  member.close();
+
+  member.node().disk_faults().is_full = false;
+  REQUIRE(member.open());
+  CHECK_EQ(member.applied(), expected);
+  CHECK_EQ(member.opened_rows.size(), expected);
+}
+
 TEST_CASE("a row is read from the tail, from the store, and after a restart") {
   io::sim::Simulation sim(1);
   TestMember member(sim, {});

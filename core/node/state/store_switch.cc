@@ -45,6 +45,7 @@ void StoreSwitch::install(const base::StoreMark& mark, io::Completion& done) {
   ASSERT(change_ == Change::none);
   ASSERT(closed_ == nullptr);
   ASSERT(mark.generation != current().generation());
+  current().backend().withhold_batches(true);  // the snapshot replaces them
   change_ = Change::closing_old;
   installing_ = mark;
   installed_ = &done;
