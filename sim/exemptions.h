@@ -101,7 +101,6 @@ enum class Exemption : std::uint8_t {
   ui_forbidden_with_users,
   token_forgotten,
   jwt_with_wrong_clocks,
-  backup_may_be_stale,
   backup_before_alarm,
   archive_without_sound_member,
   import_refused,

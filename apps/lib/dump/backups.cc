@@ -44,6 +44,7 @@ class Download final : private rpc::ClientCall {
     if (options.command_timeout) call.deadline = heard_at_ + *options.command_timeout;
     if (!options.token.empty()) call.metadata.emplace_back("token", options.token);
     if (options.allows_corrupt) call.metadata.emplace_back(node::kAllowCorruptMetadata, "true");
+    if (options.allows_stale) call.metadata.emplace_back(node::kAllowStaleMetadata, "true");
     channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", call, *this);
     channel_.send(*this, {});
     channel_.half_close(*this);

@@ -78,7 +78,9 @@ class Dump final : private node::RowConsumer {
 
   base::Result<Origin> read_source() {
     std::error_code ignored;
-    if (std::filesystem::is_directory(options_.path, ignored)) return read_stopped_member(options_.path, schema_, *this);
+    if (std::filesystem::is_directory(options_.path, ignored)) {
+      return read_stopped_member(options_.path, schema_, options_.download.allows_stale, *this);
+    }
     base::Result<lockstep::BackupSource> backup =
         options_.cluster ? download_backup(*options_.cluster, options_.download) : lockstep::BackupSource::open(options_.path);
     if (!backup) return base::fail(backup.error());

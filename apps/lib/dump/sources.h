@@ -24,14 +24,17 @@ struct Origin {
 
 base::Result<Origin> read_backup(base::Source& backup, const service::Schema& schema, node::RowConsumer& consumer);
 
-// It changes nothing in the directory. The member cannot start meanwhile.
-base::Result<Origin> read_stopped_member(const std::string& directory, const service::Schema& schema, node::RowConsumer& consumer);
+// It changes nothing in the directory. The member cannot start meanwhile. Unless `allows_stale`, it fails if the WAL has commands that the
+// store lacks.
+base::Result<Origin> read_stopped_member(const std::string& directory, const service::Schema& schema, bool allows_stale,
+                                         node::RowConsumer& consumer);
 
 struct DownloadOptions {
   std::string token;  // empty: none
   base::Duration dial_timeout{};
   std::optional<base::Duration> command_timeout;
   bool allows_corrupt = false;
+  bool allows_stale = false;
 };
 // Saves the backup of the first member that sends one in a temporary file. A member must keep old pages until it has sent its backup, so
 // the rows are not decoded meanwhile.

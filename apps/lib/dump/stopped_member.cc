@@ -1,6 +1,7 @@
 // Defines read_stopped_member() (sources.h).
 //
-// A starting member rewrites parts of its WAL and its store, and then applies the WAL. This reads both as they are, and applies nothing.
+// A starting member rewrites parts of its WAL and its store, and then applies the WAL. This reads both as they are. It applies nothing,
+// because that would run handlers, which may be of another build or may have crashed the member.
 #include <algorithm>
 #include <span>
 #include <utility>
@@ -27,7 +28,7 @@ namespace {
 struct LogSummary {
   base::MemberId member;
   base::StoreMark store;
-  base::LogIndex last;
+  base::LogIndex last_command;  // other entries change no row
 };
 
 base::Result<LogSummary> read_wal(io::Disk& disk) {
@@ -39,7 +40,7 @@ base::Result<LogSummary> read_wal(io::Disk& disk) {
     const std::optional<wal::FileName> file = wal::parse_file_name(name);
     if (!file || file->kind != wal::FileKind::segment) continue;
     base::Result<wal::SegmentScan> scan = wal::scan_file(disk, directory, *file, wal::Reads::confirmed);
-    // Only the IDs of the entries matter here.
+    // Only the IDs and kinds of the entries matter here.
     for (wal::ScannedBatch& batch : scan ? std::span(scan->batches) : std::span<wal::ScannedBatch>()) {
       for (base::Entry& entry : batch.contents.entries) entry.data.reset();
     }
@@ -51,8 +52,11 @@ base::Result<LogSummary> read_wal(io::Disk& disk) {
   if (!judged) return base::fail(judged.error());
   const base::Result<wal::Replayed> log = wal::replay(std::move(judged->batches));
   if (!log) return base::fail(log.error());
-  const base::EntryId last = log->entries.empty() ? log->start.last_dropped : log->entries.back().id;
-  return LogSummary{judged->last_header.identity.member, log->store_mark, last.index};
+  LogSummary summary{judged->last_header.identity.member, log->store_mark, {}};
+  for (const base::Entry& entry : log->entries) {
+    if (entry.kind == base::EntryKind::command) summary.last_command = entry.id.index;
+  }
+  return summary;
 }
 
 base::Status read_bucket(sqlite::Connection& connection, sqlite::ValueReader& values, sqlite::Bucket bucket, node::RowConsumer& consumer,
@@ -96,17 +100,20 @@ base::Result<base::LogIndex> read_store(io::Disk& disk, const base::StoreMark& m
   return meta->applied.index;
 }
 
-std::string wal_note(base::LogIndex applied, base::LogIndex last) {
-  if (last <= applied) return "the WAL has no later entries";
-  return "the WAL has later entries, up to index " + base::to_text(last) + ", whose changes are not in the dump";
-}
-
-base::Result<Origin> read_directory(io::Disk& disk, node::RowConsumer& consumer) {
+base::Result<Origin> read_directory(io::Disk& disk, bool allows_stale, node::RowConsumer& consumer) {
   const base::Result<LogSummary> log = read_wal(disk);
   if (!log) return base::fail(log.error());
   const base::Result<base::LogIndex> applied = read_store(disk, log->store, consumer);
   if (!applied) return base::fail(applied.error());
-  Origin origin{*applied, {wal_note(*applied, log->last)}};
+  Origin origin{*applied};
+  if (log->last_command > *applied) {
+    const std::string lag = "the store ends at index " + base::to_text(*applied) + ", but the WAL has later entries, up to index " +
+                            base::to_text(log->last_command) + ", which may have been acknowledged";
+    if (!allows_stale) {
+      return base::fail(base::Code::invalid, lag + "; start the member and dump it with --endpoints, or omit them with --allow-stale");
+    }
+    origin.notes.push_back(lag + "; their changes are not in the dump");
+  }
   const base::Result<std::vector<node::RepairRecord>> repairs = node::read_repairs(disk);
   if (!repairs) return base::fail(repairs.error());
   if (const node::RepairRecord* const fence = node::find_fence(*repairs, log->member, log->store.generation)) {
@@ -117,7 +124,8 @@ base::Result<Origin> read_directory(io::Disk& disk, node::RowConsumer& consumer)
 
 }  // namespace
 
-base::Result<Origin> read_stopped_member(const std::string& directory, const service::Schema& schema, node::RowConsumer& consumer) {
+base::Result<Origin> read_stopped_member(const std::string& directory, const service::Schema& schema, bool allows_stale,
+                                         node::RowConsumer& consumer) {
   const base::Result<io::real::DataDirectory> locked = io::real::DataDirectory::open_read_only(directory);
   if (!locked && locked.error().code == base::Code::unavailable) {
     return base::fail(base::Code::unavailable, "the member in " + directory + " is running; stop it, or dump it with --endpoints");
@@ -129,7 +137,7 @@ base::Result<Origin> read_stopped_member(const std::string& directory, const ser
   if (const base::Status ours = schema.check_data(directory, name, 0); !ours) return base::fail(ours.error());
 
   ReadOnlyDisk disk(*locked);
-  base::Result<Origin> origin = read_directory(disk, consumer);
+  base::Result<Origin> origin = read_directory(disk, allows_stale, consumer);
   if (origin || origin.error().code != base::Code::damaged) return origin;
   return base::fail(base::Code::damaged, directory + " is damaged, so dump another member or a backup: " + origin.error().detail);
 }

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
+#include "core/api/cluster.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/node/errors.h"
 #include "core/node/maintenance/snapshot_operation.h"
 
 namespace lockstep {
@@ -12,7 +15,7 @@ namespace {
 
 // A server may read its whole store to compute the size before it sends the first byte.
 constexpr std::chrono::minutes kSnapshotSilence(10);
-constexpr unsigned kSnapshotTriesMax = 4;  // while the server rejects the token
+constexpr unsigned kSnapshotTriesMax = 4;  // while the server rejects the token, or the leader changes
 
 // Formats the bytes as Go prints a byte slice: `[1 2 3]`.
 std::string as_numbers(std::string_view bytes) {
@@ -47,12 +50,12 @@ base::Status SnapshotChecksum::check() const {
   return {};
 }
 
-SnapshotFetch::SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file, bool allows_corrupt)
+SnapshotFetch::SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file, AllowedBackups allowed)
     : clock_(world.world().clock),
       client_(client),
       address_(client.endpoints.front()),
       file_(file),
-      allows_corrupt_(allows_corrupt),
+      allowed_(allowed),
       session_(world, address_, 0, kSnapshotSilence, *this),
       channel_(session_.connect()) {}
 
@@ -74,17 +77,38 @@ base::Status SnapshotFetch::perform() {
   return done;
 }
 
-void SnapshotFetch::request_snapshot() {
+// etcd ignores the metadata of request_snapshot(), and sends what it has applied. A linearizable read makes that everything.
+void SnapshotFetch::begin_attempt() {
   if (++tries_ == 1) set_timeout(client_.command_timeout);
+  if (allowed_.stale) return request_snapshot();
+  is_catching_up_ = true;
+  etcdserverpb::MemberListRequest request;
+  request.set_linearizable(true);
+  channel_.unary("/etcdserverpb.Cluster/MemberList", request.SerializeAsString(), session_.call_options(), *this);
+}
+
+void SnapshotFetch::on_caught_up(const rpc::Status& status) {
+  const bool has_new_leader = status.message == node::ErrorId::leader_changed.text;
+  if (has_new_leader && tries_ < kSnapshotTriesMax) return begin_attempt();
+  if (has_new_leader || status.message == node::ErrorId::timeout.text || status.message == node::ErrorId::no_leader.text) {
+    return session_.fail(base::Code::unavailable, to_text(address_) + ": " + to_text(node::unconfirmed_backup()));
+  }
+  // The member decides about any other error. A learner, for example, refuses the read, but takes a read index for its backup.
+  request_snapshot();
+}
+
+void SnapshotFetch::request_snapshot() {
   rpc::CallOptions options = session_.call_options();
-  if (allows_corrupt_) options.metadata.emplace_back(node::kAllowCorruptMetadata, "true");
+  options.metadata.emplace_back(node::kCheckedBackupMetadata, "true");
+  if (allowed_.stale) options.metadata.emplace_back(node::kAllowStaleMetadata, "true");
+  if (allowed_.corrupt) options.metadata.emplace_back(node::kAllowCorruptMetadata, "true");
   channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", options, *this);
   channel_.send(*this, etcdserverpb::SnapshotRequest().SerializeAsString());
   channel_.half_close(*this);
 }
 
 void SnapshotFetch::on_message(std::string_view message) {
-  if (session_.is_over()) return;
+  if (session_.is_over() || is_catching_up_) return;
   session_.note_progress();
   has_received_ = true;
   etcdserverpb::SnapshotResponse response;
@@ -100,6 +124,7 @@ void SnapshotFetch::on_message(std::string_view message) {
 
 void SnapshotFetch::on_status(const rpc::Status& status) {
   if (session_.is_over()) return;
+  if (std::exchange(is_catching_up_, false)) return on_caught_up(status);
   if (!has_received_ && session_.is_stale(status) && tries_ < kSnapshotTriesMax) return session_.log_in();
   if (status.code != rpc::StatusCode::ok) return session_.fail(base::Code::unavailable, to_text(address_) + ": " + to_text(status));
   if (const base::Status checked = checksum_.check(); !checked) return session_.fail(checked.error().code, checked.error().detail);

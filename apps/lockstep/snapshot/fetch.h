@@ -1,6 +1,6 @@
 // apps/lockstep/snapshot/fetch.h: downloads a snapshot from a member into a file.
 //
-//   connecting -> receiving -> over
+//   connecting -> (catching up, unless the backup may be stale) -> receiving -> over
 #pragma once
 
 #include <cstdint>
@@ -28,10 +28,16 @@ class SnapshotChecksum {
   std::uint64_t bytes_ = 0;
 };
 
+// The backups that the operator accepts, although they may lack acknowledged writes.
+struct AllowedBackups {
+  bool stale = false;
+  bool corrupt = false;
+};
+
 class SnapshotFetch final : private SessionListener, private rpc::ClientCall, private io::Timer {
  public:
   // All arguments must outlive this object. Requires: `client` has one endpoint.
-  SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file, bool allows_corrupt = false);
+  SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file, AllowedBackups allowed = {});
 
   // Blocks until the whole snapshot is written and verified.
   base::Status perform();
@@ -39,12 +45,14 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall, pr
   const std::string& version() const { return version_; }
 
  private:
-  void on_all_connected() override { request_snapshot(); }
-  void on_new_token() override { request_snapshot(); }
+  void on_all_connected() override { begin_attempt(); }
+  void on_new_token() override { begin_attempt(); }
   void on_stall() override;
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void on_timer() override;
+  void begin_attempt();
+  void on_caught_up(const rpc::Status& status);
   void request_snapshot();
   void set_timeout(std::optional<base::Duration> timeout);
 
@@ -52,11 +60,12 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall, pr
   const ClientOptions& client_;
   const io::Address address_;
   PartFile& file_;
-  const bool allows_corrupt_;
+  const AllowedBackups allowed_;
   SnapshotChecksum checksum_;
   std::string version_;
   std::uint64_t received_bytes_ = 0;
   runs::ProgressLine progress_{"saving", "MB", true};
+  bool is_catching_up_ = false;
   bool has_received_ = false;
   unsigned tries_ = 0;
   BenchSession session_;  // destroyed first, because it owns the call

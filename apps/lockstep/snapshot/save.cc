@@ -18,7 +18,7 @@ namespace {
 struct SaveOptions {
   std::string file;
   ClientOptions client;  // has one endpoint
-  bool allows_corrupt = false;
+  AllowedBackups allowed;
 };
 
 // [a b], as Go prints a list.
@@ -33,7 +33,7 @@ base::Result<SaveOptions> save_options(const runs::Flags& flags) {
   SaveOptions out;
   if (flags.words().size() != 1 || flags.words()[0].empty()) return runs::usage_error("snapshot save expects one argument <filename>");
   out.file = flags.words()[0];
-  out.allows_corrupt = flags.has(kAllowCorruptFlag);
+  out.allowed = {.stale = flags.has("allow-stale"), .corrupt = flags.has(kAllowCorruptFlag)};
   // Ignoring it would save whatever runs at the default endpoint.
   if (!flag_or_variable(flags, "discovery-srv").empty() && !flags.is_given("endpoints")) {
     return runs::usage_error("--discovery-srv is not supported; name one member with --endpoints");
@@ -59,7 +59,7 @@ base::Result<std::string> save(const SaveOptions& options) {
   if (!client.token.empty()) world.login().take_token(client.token);
   base::Result<PartFile> file = PartFile::create(options.file);
   if (!file) return base::fail(file.error());
-  SnapshotFetch fetch(world, client, *file, options.allows_corrupt);
+  SnapshotFetch fetch(world, client, *file, options.allowed);
   if (const base::Status fetched = fetch.perform(); !fetched) return base::fail(fetched.error());
   if (const base::Status finished = file->finish(); !finished) return base::fail(finished.error());
   return fetch.version();
@@ -86,15 +86,17 @@ runs::Command snapshot_save_command() {
       .arguments = "FILE",
       .summary = "save a backup from one member",
       .description =
-          "Downloads a backup from lockstepd, etcd or your own service. etcd's tools can read the backups of lockstepd too. The data goes "
-          "to FILE.part, which replaces FILE only when it is complete and durable." +
+          "Downloads a backup from lockstepd, etcd or your own service, with every write that the cluster has acknowledged before. "
+          "etcd's tools can read the backups of lockstepd too. "
+          "The data goes to FILE.part, which replaces FILE only when it is complete and durable." +
           std::string(kVariablesHelp),
       .flags = with_client_flags({
           {"endpoints", "HOST:PORT", "the one member to back up; also https://HOST:PORT, unix:///PATH or unixs:///PATH", "127.0.0.1:2379"},
           {"dial-timeout", "TIME", "timeout for connecting and logging in, such as 2s"},
           {"command-timeout", "TIME", "timeout for the transfer, such as 5m (default: none)"},
           {"auth-jwt-token", "TOKEN", "JWT to authenticate with, instead of --user"},
-          {kAllowCorruptFlag, "", "save a service's backup even if the CORRUPT alarm concerns the member; the file is marked"},
+          {"allow-stale", "", "save the member's own state without a quorum, although it may lack acknowledged writes"},
+          {kAllowCorruptFlag, "", "save the backup even if the CORRUPT alarm concerns the member; the file is marked"},
           {"discovery-srv", "DOMAIN", "not supported; name the member with --endpoints", "", 'd'},
       }),
       .example = "snapshot save backup.db --endpoints 127.0.0.1:2379",

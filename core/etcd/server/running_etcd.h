@@ -39,7 +39,7 @@ class RunningEtcd final : public node::RunningApplication, private InitialCheckL
   void add_status(etcdserverpb::StatusResponse& response) override;
   bool has_data_for_backup() const override { return !context_.refused_by_standby(true); }
   // As in etcd. The backup has the alarms, so a cluster that is restored from it takes no write until an operator disarms them.
-  bool serves_reads_if_corrupt() const override { return true; }
+  bool checks_every_backup() const override { return false; }
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
   void refuse_requests() override { lessor_.stop(); }

@@ -39,6 +39,12 @@ rpc::Status refusal_for_corruption(SnapshotContent content) {
 
 }  // namespace
 
+rpc::Status unconfirmed_backup() {
+  return {rpc::StatusCode::unavailable,
+          "lockstep: this member cannot confirm that it has all acknowledged writes, because it has no quorum, lags, or is blocked by a "
+          "crashed handler; use another member, or accept its own state with --allow-stale"};
+}
+
 rpc::StreamReceiver* SnapshotHandler::open(rpc::StreamCall& call) {
   if (const std::optional<ErrorId> refused = check_gates(context_, call)) {  // learners serve backups too
     call.finish(to_status(*refused));
@@ -58,7 +64,11 @@ void SnapshotOperation::start(rpc::StreamCall& call, SnapshotContent content) {
 
 void SnapshotOperation::on_message(std::string_view /*message*/) {
   if (std::exchange(has_request_, true)) return;  // the request is empty, and further messages are ignored
-  if (!context_.callers.is_ahead(*call_)) return begin();
+  // A token that is ahead can be checked only after the read index.
+  if (!context_.callers.is_ahead(*call_)) {
+    if (waives(kAllowStaleMetadata)) return begin();
+    if (const std::optional<rpc::Status> refused = refusal()) return finish(*refused);
+  }
   if (context_.is_stopped) return finish(to_status(ErrorId::stopped));  // it has stopped since check_gates()
   begin_waiting();
 }
@@ -67,15 +77,32 @@ void SnapshotOperation::on_half_close() {
   if (!has_request_) finish(to_status(ErrorId::unmarshal_failed));
 }
 
-void SnapshotOperation::begin() {
-  if (const std::optional<ErrorId> refused = context_.callers.refused_as_admin(*call_)) return finish(to_status(*refused));
+void SnapshotOperation::on_read_refused(ErrorId why) {
+  if (waives(kAllowStaleMetadata)) return finish(to_status(why));  // it has waited only for the token
+  // Backup jobs do not retry, and must not fail because of an election.
+  if (why == ErrorId::leader_changed && !context_.is_stopped) return begin_waiting();
+  const bool may_insist = why == ErrorId::timeout && content_ == SnapshotContent::backup;
+  finish(may_insist ? unconfirmed_backup() : to_status(why));
+}
+
+bool SnapshotOperation::waives(std::string_view metadata) const {
+  if (content_ != SnapshotContent::backup) return false;
+  const bool is_checked = context_.application->checks_every_backup() || call_->metadata(kCheckedBackupMetadata).has_value();
+  return !is_checked || call_->metadata(metadata).has_value();
+}
+
+std::optional<rpc::Status> SnapshotOperation::refusal() const {
+  if (const std::optional<ErrorId> refused = context_.callers.refused_as_admin(*call_)) return to_status(*refused);
   if (content_ == SnapshotContent::backup && !context_.application->has_data_for_backup()) {
-    return finish(
-        {rpc::StatusCode::unavailable, "lockstep: this new cluster or standby has no data for a backup yet; try again when it serves"});
+    return rpc::Status{rpc::StatusCode::unavailable,
+                       "lockstep: this new cluster or standby has no data for a backup yet; try again when it serves"};
   }
-  const bool insists = context_.application->serves_reads_if_corrupt() || call_->metadata(kAllowCorruptMetadata).has_value();
-  allows_corrupt_ = content_ == SnapshotContent::backup && insists;
-  if (!allows_corrupt_ && may_be_corrupt(context_.machine)) return finish(refusal_for_corruption(content_));
+  if (may_be_corrupt(context_.machine) && !waives(kAllowCorruptMetadata)) return refusal_for_corruption(content_);
+  return std::nullopt;
+}
+
+void SnapshotOperation::begin() {
+  if (const std::optional<rpc::Status> refused = refusal()) return finish(*refused);
   is_measured_ = false;
   began_at_ = context_.world.clock.now();
   sent_ = 0;
@@ -86,7 +113,7 @@ void SnapshotOperation::begin() {
 
 void SnapshotOperation::on_moment(base::EntryId applied) {
   const bool is_backup = content_ == SnapshotContent::backup;
-  is_marked_ = allows_corrupt_ && may_be_corrupt(context_.machine);
+  is_marked_ = may_be_corrupt(context_.machine) && waives(kAllowCorruptMetadata);
   file_ = is_backup ? context_.application->make_backup(applied) : std::make_unique<StoreSnapshot>(applied, state_hash());
   work_on();
 }

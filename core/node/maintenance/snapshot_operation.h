@@ -1,17 +1,21 @@
 // core/node/maintenance/snapshot_operation.h: Maintenance/Snapshot, which streams this member's state as a backup file
 // (backup reference §1).
 //
-//   idle -> waiting for the request -> (read index, if the token is ahead) -> measuring -> sending -> idle
+//   idle -> waiting for the request -> (read index) -> measuring -> sending -> idle
 //
 // The file is a consistent view that includes everything applied before the request. Its size must be known before the first byte is sent,
 // so the store is read twice. The file is produced only as fast as the client reads it. An open read keeps the store from discarding old
 // data, so the backup is aborted if the client reads nothing for a minute, or if too much old data builds up (storage/sqlite/sources.h).
 //
-// Invariant: no file ends with its checksum while the member may be corrupt, unless the file says so.
+// Invariants:
+//   - The file has every entry that was committed before the request, unless the client allows a stale backup.
+//   - No file ends with its checksum while the member may be corrupt, unless the client allows that, and the file says so.
+// A client of lockstepd allows both, as in etcd, unless it sends kCheckedBackupMetadata. The base of an archive allows neither.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,8 +27,16 @@
 
 namespace node::inline lockstep_internal {
 
-// With this metadata a client insists on the backup of a member that may be corrupt. Any value will do.
+// The metadata of the call. Any value will do.
+// The client insists on the backup of a member that may be corrupt.
 inline constexpr std::string_view kAllowCorruptMetadata = "lockstep-allow-corrupt";
+// The client accepts the member's own state, however old it is. The member then needs no quorum.
+inline constexpr std::string_view kAllowStaleMetadata = "lockstep-allow-stale";
+// The client of lockstepd requests the checks that a service always makes.
+inline constexpr std::string_view kCheckedBackupMetadata = "lockstep-checked-backup";
+
+// The error for a backup that has got no read index.
+rpc::Status unconfirmed_backup();
 
 enum class SnapshotContent : std::uint8_t {
   backup,
@@ -48,7 +60,7 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   void on_cancelled() override { leave(); }
 
   void on_read_allowed() override { begin(); }
-  void on_read_refused(ErrorId why) override { finish(to_status(why)); }
+  void on_read_refused(ErrorId why) override;
 
   // StoreReading
   void on_moment(base::EntryId applied) override;
@@ -62,6 +74,9 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   std::uint64_t connection() const override { return call_->connection(); }
   void on_timer() override;
 
+  // Whether the client does without the check that this metadata turns off.
+  bool waives(std::string_view metadata) const;
+  std::optional<rpc::Status> refusal() const;
   void begin();
   bool send_some();
   void send(std::string_view blob);
@@ -74,7 +89,6 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   rpc::StreamCall* call_ = nullptr;  // null: idle, or the client has gone
   SnapshotContent content_ = SnapshotContent::backup;
   bool has_request_ = false;
-  bool allows_corrupt_ = false;
   bool is_marked_ = false;  // the file says that the member may be corrupt
   base::Instant began_at_;
   std::unique_ptr<BackupSource> file_;

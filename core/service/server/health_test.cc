@@ -53,6 +53,29 @@ TEST_CASE("a member without a leader reports its services as not serving, but no
   CHECK(is_serving(cluster, 0, "script.Script"));
 }
 
+TEST_CASE("a member without a quorum gives no base, and a backup only if the operator allows a stale one") {
+  ScriptCluster cluster(3);
+  for (const auto& member : cluster.members) member->options.config.has_log_api = true;
+  cluster.start();
+  cluster.write(0, "put a early");
+  cluster[1].crash();
+  cluster[2].crash();
+
+  const rpc::CallOptions insisting{std::nullopt, {{std::string(node::kAllowStaleMetadata), "true"}}};
+  CHECK(Download(cluster, 0).wait() == node::unconfirmed_backup());
+  CHECK(Download(cluster, 0, insisting, node::kLogBasePath).wait().code == rpc::StatusCode::unavailable);
+  CHECK(save_backup(cluster, 0, insisting).contains("early"));
+}
+
+TEST_CASE("a backup waits for the next leader") {
+  ScriptCluster cluster(3);
+  cluster.start();
+  const std::size_t leader = cluster.leader();
+  cluster.write(leader, "put a acknowledged");
+  cluster[leader].crash();
+  CHECK(save_backup(cluster, (leader + 1) % 3).contains("acknowledged"));
+}
+
 TEST_CASE("a member that the CORRUPT alarm concerns gives no hash and no base, and a backup only if the operator insists") {
   ScriptCluster cluster(3);
   for (const auto& member : cluster.members) member->options.config.has_log_api = true;

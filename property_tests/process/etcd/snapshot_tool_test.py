@@ -56,6 +56,24 @@ class Tool(unittest.TestCase):
         Path('db').write_bytes(good[:-32].replace(b'\x18\x02\x20\x01\x2a\x08precious', b'\x18\x03\x20\x01\x2a\x08precious'))
         self.assertIn('revision 2/0', self.tool('snapshot status db', 1))
 
+    def test_a_member_that_the_corrupt_alarm_names_is_saved_only_with_a_flag(self) -> None:
+        member_id = json.loads(etcdctl(self.plain, 'endpoint', 'status', '-w', 'json'))[0]['Status']['header']['member_id']
+        alarm = json.dumps({'action': 'ACTIVATE', 'alarm': 'CORRUPT', 'memberID': str(member_id)})
+        subprocess.check_output(['curl', '-fs', '--noproxy', '*', '-d', alarm, f'{self.plain}/v3/maintenance/alarm'])
+        save = f'snapshot save file --endpoints {self.plain}'
+        for flags in ('', '--allow-stale'):
+            self.assertIn('--allow-corrupt', self.tool(f'{save} {flags}', 5))
+        self.assertFalse(os.path.exists('file'))
+        self.tool(f'{save} --allow-corrupt')
+        etcdctl(self.plain, 'snapshot', 'save', 'of-etcdctl')
+
+    def test_a_member_without_a_quorum_is_saved_only_with_a_flag(self) -> None:
+        etcdctl(self.plain, 'member', 'add', 'absent', '--peer-urls', f'http://127.0.0.1:{free_port()}')
+        save = f'snapshot save file --endpoints {self.plain}'
+        self.assertIn('--allow-stale', self.tool(save, 5))
+        self.tool(f'{save} --allow-stale')
+        self.assertIn(b'precious', Path('file').read_bytes())
+
     def flip(self, files: str, value: bytes) -> None:
         """Flips one bit in each copy of the value in those files of the store."""
         paths = [path for path in Path('data').glob(f'store-*/{files}') if value in path.read_bytes()]

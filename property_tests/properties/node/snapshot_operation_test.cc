@@ -3,11 +3,13 @@
 #include <doctest/doctest.h>
 
 #include <chrono>
+#include <initializer_list>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "core/etcd/testing/test_auth.h"
+#include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
 #include "core/node/backup/sha256.h"
 #include "storage/bbolt/test_walk.h"
@@ -94,6 +96,31 @@ TEST_CASE("a snapshot is chunked as in etcd, and contains every acknowledged wri
   CHECK(buckets.at("members").size() == 1);
   CHECK(test.has_logged("successfully sent database snapshot to client"));
   test.stop();
+}
+
+TEST_CASE("without a quorum lockstepd gives a snapshot as etcd does, unless the client requests its checks") {
+  testing::TestCluster cluster(3);
+  cluster.start();
+  cluster[1].crash(io::sim::CrashKind::process_kill);
+  cluster[2].crash(io::sim::CrashKind::process_kill);
+  const auto save = [&cluster](std::initializer_list<std::string_view> metadata) {
+    struct Download final : rpc::ClientCall {
+      void on_message(std::string_view /*bytes*/) override {}
+      void on_status(const rpc::Status& with) override { status = with; }
+      std::optional<rpc::Status> status;
+    } download;
+    rpc::CallOptions options;
+    for (const std::string_view name : metadata) options.metadata.emplace_back(name, "true");
+    rpc::Channel channel(cluster.client.world(), cluster[0].config.listen_client[0], {}, nullptr);
+    channel.open_stream(kSnapshotPath, options, download);
+    channel.send(download, "");
+    channel.half_close(download);
+    REQUIRE(cluster.sim.run_until([&] { return download.status.has_value(); }, 30s));
+    return *download.status;
+  };
+  CHECK(save({}).code == rpc::StatusCode::ok);
+  CHECK(save({node::kCheckedBackupMetadata}) == node::unconfirmed_backup());
+  CHECK(save({node::kCheckedBackupMetadata, node::kAllowStaleMetadata}).code == rpc::StatusCode::ok);
 }
 
 TEST_CASE("writes go on while a snapshot is taken slowly, and are not in it") {

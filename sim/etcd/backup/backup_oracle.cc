@@ -17,7 +17,6 @@
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/etcd/model/hash_model.h"
 #include "sim/etcd/model/user_records.h"
-#include "sim/exemptions.h"
 #include "sim/features.h"
 #include "storage/mvcc/compacted_row.h"
 
@@ -60,7 +59,6 @@ std::vector<std::string> texts_in(const Json& json, const char* name) {
 
 void BackupOracle::on_saved(std::string bytes, std::int64_t floor, Subject subject) {
   ++count_;
-  if (stale_ != StaleReads::nothing) findings_.exempt(Exemption::backup_may_be_stale);
   const std::string wrong = difference(std::move(bytes), floor);
   if (wrong.empty()) last_->subject = std::move(subject);
   else findings_.safety(kName, "a backup does not match the log: " + wrong, std::move(subject));

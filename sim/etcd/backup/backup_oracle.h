@@ -32,7 +32,10 @@ class BackupOracle final : public BackupChecker {
   void on_committed(const base::Entry& entry) override { log_.on_committed(entry, answers_.newest_refusal().has_value()); }
 
   // The lowest revision that a backup requested now may have. The client passes it to on_saved().
-  std::int64_t floor() const override { return stale_ == StaleReads::nothing ? answers_.revealed_revision() : 0; }
+  std::int64_t floor(bool allows_stale) const override {
+    return allows_stale && stale_ != StaleReads::nothing ? 0 : answers_.revealed_revision();
+  }
+  bool is_of_etcd() const override { return true; }
   void on_saved(std::string bytes, std::int64_t floor, Subject subject) override;
   void at_end() override;
 

@@ -99,14 +99,14 @@ struct BackupFixture {
     return out;
   }
   std::string judge(std::string file) {
-    oracle.on_saved(std::move(file), oracle.floor(), {});
+    oracle.on_saved(std::move(file), oracle.floor(false), {});
     return findings.verdict().message;
   }
 
   std::uint64_t index = 0;
   Findings findings;
   KvOracle answers{findings, StaleReads::nothing};
-  BackupOracle oracle{answers, StaleReads::nothing, findings};
+  BackupOracle oracle{answers, StaleReads::anything, findings};
 };
 
 }  // namespace

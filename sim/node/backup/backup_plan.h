@@ -1,6 +1,7 @@
 // sim/node/backup/backup_plan.h: the plan lines of clients that save backups.
 //
-//   save 20     saves a backup from some member, and pauses for 20 milliseconds after each chunk
+//   save 20         saves a backup from some member, and pauses for 20 milliseconds after each chunk
+//   save 20 stale   likewise, and accepts the member's own state, as --allow-stale and etcd's clients do
 #pragma once
 
 #include <cstdint>
@@ -18,6 +19,7 @@ struct SaveLine {
   std::uint32_t number = 0;  // the line's number
   base::Duration at{};
   base::Duration rest{};
+  bool allows_stale = false;
 };
 
 std::string to_text(const SaveLine& line);

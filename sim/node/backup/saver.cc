@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/api/maintenance.pb.h"
+#include "core/node/maintenance/snapshot_operation.h"
 #include "core/node/parse.h"
 
 namespace sim::inline lockstep_internal {
@@ -43,12 +44,22 @@ void Saver::on_timer() {
   request_snapshot();
 }
 
+// The backups of a service need no request for their checks, so that any client gets them.
+rpc::CallOptions Saver::call_options() const {
+  const bool allows_stale = lines_.front().allows_stale;
+  rpc::CallOptions options;
+  if (oracle_.is_of_etcd() && !allows_stale) options.metadata.emplace_back(node::kCheckedBackupMetadata, "true");
+  if (!oracle_.is_of_etcd() && allows_stale) options.metadata.emplace_back(node::kAllowStaleMetadata, "true");
+  if (allows_corrupt_) options.metadata.emplace_back(node::kAllowCorruptMetadata, "true");
+  return options;
+}
+
 void Saver::request_snapshot() {
   if (listener_ != nullptr) listener_->on_asked({client_, lines_.front().number}, to_text(lines_.front()));
   bytes_.clear();
-  floor_ = oracle_.floor();
+  floor_ = oracle_.floor(lines_.front().allows_stale);
   channel_ = std::make_unique<rpc::Channel>(world_, servers_.address(), channel_options_of(library_), nullptr);
-  channel_->open_stream("/etcdserverpb.Maintenance/Snapshot", {}, *this);
+  channel_->open_stream("/etcdserverpb.Maintenance/Snapshot", call_options(), *this);
   channel_->send(*this, "");
   channel_->half_close(*this);
   wake_at(world_.clock.now() + kSaverTimeout);
@@ -67,6 +78,7 @@ void Saver::on_message(std::string_view message) {
 
 void Saver::on_status(const rpc::Status& status) {
   const bool has_file = status.code == rpc::StatusCode::ok;
+  allows_corrupt_ = oracle_.is_of_etcd() && status.code == rpc::StatusCode::data_loss;
   if (listener_ != nullptr) {
     listener_->on_ended({client_, lines_.front().number}, has_file ? OperationEnd::answered : OperationEnd::refused, to_text(status));
   }

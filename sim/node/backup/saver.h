@@ -27,7 +27,9 @@ class BackupChecker {
 
   virtual void on_committed(const base::Entry& /*entry*/) {}
   // A measure of the oldest state that a backup requested now may have. The client passes it to on_saved().
-  virtual std::int64_t floor() const = 0;
+  virtual std::int64_t floor(bool allows_stale) const = 0;
+  // Whether the members run lockstepd. They then check a backup only if the client requests that, and serve during the CORRUPT alarm.
+  virtual bool is_of_etcd() const = 0;
   // Checks the bytes of a Snapshot call that ended with OK.
   virtual void on_saved(std::string bytes, std::int64_t floor, Subject subject) = 0;
   // Restores the last backup (restored_cluster.h).
@@ -51,6 +53,7 @@ class Saver final : private io::Timer, private io::EndOfTurn, private rpc::Clien
   void on_end_of_turn() override;
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
+  rpc::CallOptions call_options() const;
   void request_snapshot();
   void end(bool has_file);
   void wake_at(base::Instant at) { world_.clock.arm(*this, at); }
@@ -67,6 +70,7 @@ class Saver final : private io::Timer, private io::EndOfTurn, private rpc::Clien
   bool& is_finished_;
   std::unique_ptr<rpc::Channel> channel_;  // null: waiting
   bool is_resting_ = false;
+  bool allows_corrupt_ = false;  // lockstepd has refused the last attempt because of the CORRUPT alarm
   std::string bytes_;
   std::int64_t floor_ = 0;
   std::optional<bool> ended_;  // set in the turn in which the call ends: whether it produced a file

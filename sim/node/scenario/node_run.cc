@@ -49,7 +49,7 @@ void prepare_members(const Plan& plan, node::Config& config, node::Tuning& tunin
 
 std::string_view node_promise(std::string_view oracle) {
   if (oracle == ArchiveOracle::kName) return ArchiveOracle::kPromise;
-  if (oracle == BackupChecker::kName) return "a backup is complete and matches the state at the log index that it records";
+  if (oracle == BackupChecker::kName) return "a backup is complete, current, and matches the state at the log index that it records";
   if (oracle == CorruptionOracle::kName) {
     return "a member is reported as corrupt exactly when its files were corrupted, and a requested downgrade takes effect";
   }

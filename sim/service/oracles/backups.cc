@@ -10,7 +10,6 @@
 #include "core/service/backup/backup_file.h"
 #include "core/service/server/application.h"
 #include "lockstep/encoding.h"
-#include "sim/exemptions.h"
 #include "sim/features.h"
 #include "sim/service/oracles/inspection.h"
 #include "sim/service/oracles/restored_service.h"
@@ -39,15 +38,21 @@ base::LogIndex applied_index_of(const std::string& backup) {
 
 }  // namespace
 
+// A client that allows a stale backup accepts a member that lags, but no member lags for long after the faults.
+std::int64_t ServiceBackups::floor(bool allows_stale) const {
+  return static_cast<std::int64_t>(allows_stale ? oracle_.settled_index().value() : oracle_.entries().size());
+}
+
 void ServiceBackups::on_saved(std::string bytes, std::int64_t floor, Subject subject) {
   ++count_;
   Saved saved{std::move(bytes), std::move(subject)};
   const std::string wrong = check(saved);
   if (!wrong.empty()) return findings_.safety(kName, "a backup " + wrong, saved.subject);
 
-  if (std::cmp_less(saved.applied.value(), floor))
-    return findings_.safety(kName, "a backup lacks entry " + std::to_string(floor) + ", which was committed long before", saved.subject);
-  if (saved.applied.value() < oracle_.entries().size()) findings_.exempt(Exemption::backup_may_be_stale);
+  if (std::cmp_less(saved.applied.value(), floor)) {
+    const std::string entry = "entry " + std::to_string(floor);
+    return findings_.safety(kName, "a backup lacks " + entry + ", which was committed before its request", saved.subject);
+  }
 
   // The last backup is of an idle cluster. An earlier one may have due timers, failed work, or half of an upgrade.
   const bool prefers_old_version = plan_.sizes.contains(std::string(kOldVersionSize)) && base::mix64(plan_.seed, 99) % 4 != 0;

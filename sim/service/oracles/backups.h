@@ -1,7 +1,7 @@
 // sim/service/oracles/backups.h: checks a service's backups.
 //
-// A backup holds exactly the reference's rows at its log index. Members that are restored from one must go on from there
-// (restored_service.h).
+// A backup holds exactly the reference's rows at its log index, and every entry that was committed before its request. Members that are
+// restored from one must go on from there (restored_service.h).
 #pragma once
 
 #include <cstdint>
@@ -22,8 +22,8 @@ class ServiceBackups final : public BackupChecker {
   ServiceBackups(const Plan& plan, const Workload& workload, const ServiceOracle& oracle, Findings& findings)
       : plan_(plan), workload_(workload), oracle_(oracle), findings_(findings) {}
 
-  // Any member may lag, but not for long after the faults.
-  std::int64_t floor() const override { return static_cast<std::int64_t>(oracle_.settled_index().value()); }
+  std::int64_t floor(bool allows_stale) const override;
+  bool is_of_etcd() const override { return false; }
   void on_saved(std::string bytes, std::int64_t floor, Subject subject) override;
   void at_end() override;
   std::uint64_t count() const override { return count_; }

@@ -131,7 +131,7 @@ lockstep::Result<std::shared_ptr<OpenStream>> Caller::begin_stream(service::Stre
 
   auto stream = std::make_shared<OpenStream>(queue_, std::move(*permit));
   stream->options = std::move(stream_options);
-  stream->options.metadata = std::move(*metadata);
+  stream->options.metadata.append_range(*metadata);
   stream->request.reset(request.New());
   stream->request->CopyFrom(request);
   stream->response = sink.type;
