@@ -58,7 +58,7 @@ class Service {
   class MethodOptions {
    public:
     explicit MethodOptions(detail::Method& method) : method_(method) {}
-    // Declares that the method is new in this version. Calls fail with UNIMPLEMENTED until all members run it.
+    // Declares that the method is new in this version. Calls fail with UNIMPLEMENTED until the cluster has adopted it.
     MethodOptions& since(std::uint32_t version) {
       method_.since = version;
       return *this;
@@ -108,7 +108,8 @@ class Service {
   // `name` is the service's name in the .proto file, with its package. Data directories and backups record it.
   //
   // Raise `version` whenever a release adds a method or an index, or changes what a write handler does, and keep the old behaviour while
-  // Read::version is lower. The cluster adopts a version once all members run it. After that, older builds refuse to start.
+  // Read::version is lower. The cluster adopts a version once all members run it, and an operator has finalized the upgrade. After that,
+  // older builds refuse to start.
   explicit Service(std::string name, std::uint32_t version = 1) {
     definition_.name = std::move(name);
     definition_.version = version;
@@ -236,7 +237,7 @@ class Service {
   void reads_may_throw() { definition_.reads_may_throw = true; }
 
   // From this version on, a write may have the header `Idempotency-Key`, and its retries then get its first response
-  // (docs/service/clients.md). Builds without this call ignore the header, so a released service needs a new version.
+  // (docs/service/clients.md). A build without this call refuses such a write. A released service needs a new version.
   void idempotency_keys(Since first, KeyOptions options = {}) {
     definition_.keys_since = first.version;
     definition_.keys = options;

@@ -107,6 +107,16 @@ void Call::retire() { connection_->core().calls.give_back(std::unique_ptr<Call>(
 
 // --- the request ---
 
+namespace {
+
+// gRPC's own headers are no metadata, except for the one that marks a retry.
+bool is_metadata(std::string_view name) {
+  if (name.starts_with("grpc-")) return is_named(name, "grpc-previous-rpc-attempts");
+  return !is_named(name, "te") && !is_named(name, "user-agent");
+}
+
+}  // namespace
+
 void Call::on_header(std::string_view name, std::string_view value) {
   if (stage_ != Stage::headers) return;  // trailers of a request mean nothing in gRPC
   if (name.starts_with(':')) {
@@ -122,7 +132,7 @@ void Call::on_header(std::string_view name, std::string_view value) {
     set_header(encoding_, value);
   } else if (is_named(name, "grpc-accept-encoding")) {
     refuses_gzip_ = value.find(kGzip) == std::string_view::npos;
-  } else if (!name.starts_with("grpc-") && !is_named(name, "te") && !is_named(name, "user-agent")) {
+  } else if (is_metadata(name)) {
     metadata_too_large_ = !metadata_.add(name, value) || metadata_too_large_;
   }
 }

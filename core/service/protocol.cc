@@ -68,6 +68,19 @@ rpc::Status invalid_key() {
   return failure(rpc::StatusCode::invalid_argument, "an Idempotency-Key must have 1 to 255 printable ASCII characters, such as a UUID");
 }
 
+rpc::Status keys_not_enabled() {
+  return failure(rpc::StatusCode::unimplemented,
+                 "this service takes no Idempotency-Key, so a retry could execute again; call idempotency_keys() in the service's "
+                 "constructor, or send the write without a key");
+}
+
+// UNAVAILABLE would cause further retries, and most other codes would claim that the write has had no effect.
+rpc::Status unsafe_retry() {
+  return failure(rpc::StatusCode::unknown,
+                 "gRPC has retried this write, and an earlier attempt may have taken effect; send an Idempotency-Key with each write, or "
+                 "remove writes from the channel's retry policy");
+}
+
 rpc::Status method_retired(std::string_view method) {
   return failure(rpc::StatusCode::unimplemented, "the service has retired the method " + std::string(method) + "; upgrade the client");
 }

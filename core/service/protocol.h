@@ -20,6 +20,8 @@ inline constexpr std::string_view kOpenSessionPath = "/lockstep.Sessions/Open";
 inline constexpr std::string_view kCloseSessionPath = "/lockstep.Sessions/Close";
 
 inline constexpr std::string_view kKeyHeader = "idempotency-key";
+// gRPC's libraries add this header to each attempt of a call after the first (gRFC A6).
+inline constexpr std::string_view kPreviousAttemptsHeader = "grpc-previous-rpc-attempts";
 // A call asks for a stale read with the value `true`.
 inline constexpr std::string_view kStaleHeader = "lockstep-stale";
 // A service that has stale reads sends this header in its responses. A stale read that sends one back sees no older state.
@@ -57,6 +59,8 @@ rpc::Status too_many_keys_of_caller();
 rpc::Status command_too_old();
 rpc::Status key_reused();
 rpc::Status invalid_key();
+rpc::Status keys_not_enabled();
+rpc::Status unsafe_retry();
 rpc::Status foreign_position();
 rpc::Status invalid_position();
 rpc::Status no_such_work();

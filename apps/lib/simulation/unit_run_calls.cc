@@ -69,7 +69,9 @@ lockstep::Result<sim::service::Call> UnitRun::make_call(std::string_view method,
   sim::service::Call call{.method = own, .request = sim::service::parse_as(*own->request, bytes), .caller = *caller, .metadata = metadata_};
   if (call.request == nullptr)
     return lockstep::Error{lockstep::Code::invalid_argument, service::malformed(*own->request->GetDescriptor()).message};
-  if (!read_key(definition(), call)) return lockstep::Error{lockstep::Code::invalid_argument, service::invalid_key().message};
+  if (const std::optional<rpc::Status> refused = read_key(definition(), call)) {
+    return lockstep::Error{static_cast<lockstep::Code>(refused->code), refused->message};
+  }
   return call;
 }
 

@@ -106,12 +106,12 @@ std::optional<rpc::Status> Methods::check_version(const Method& method, const rp
   const std::uint32_t since = machine.declared_schema().keys_since;
   if (since == kNoVersion || !method.is_write) return std::nullopt;
 
-  // The stored schema keeps out the builds that ignore keys, also if a release without a schema had the same version.
+  // The stored schema keeps out the builds without keys, also if a release without a schema had the same version.
   const StoredSchema* const stored = machine.stored_schema();
   const bool has_keys = stored != nullptr && stored->keys_since <= stored->version;
   if (has_keys || !call.metadata(kKeyHeader)) return std::nullopt;
 
-  // UNAVAILABLE would send the client to a member that ignores the key.
+  // UNAVAILABLE would send the client to a member of the previous build, which cannot honour the key either.
   return failure(rpc::StatusCode::unimplemented, "Idempotency-Key needs this release (version " + std::to_string(since) +
                                                      ") on every member; finish the upgrade, and start the members that are down");
 }
@@ -121,13 +121,7 @@ std::optional<rpc::Status> Methods::read_key(const rpc::CallContext& call, std::
   const std::optional<std::string_view> header = call.metadata(kKeyHeader);
   if (!header) return std::nullopt;
   const lockstep::detail::Definition& definition = context_.machine.schema().definition();
-  if (definition.keys_since == kNoVersion) {
-    if (std::exchange(has_ignored_key_, true)) return std::nullopt;
-    context_.world.observer.log(io::Level::warn,
-                                "a client sends Idempotency-Key, which this service ignores, so a retry may execute again; "
-                                "call idempotency_keys() in the service's constructor");
-    return std::nullopt;
-  }
+  if (definition.keys_since == kNoVersion) return keys_not_enabled();
 
   const std::optional<std::string_view> key = parse_key(*header);
   if (!key) return invalid_key();
@@ -185,6 +179,7 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   Command command{CommandKind::call, 0, 0, method.name};
   if (const std::optional<rpc::Status> wrong = read_session(call, command)) return call.fail(*wrong);
   if (const std::optional<rpc::Status> wrong = read_key(call, caller, command)) return call.fail(*wrong);
+  if (!command.key && command.session == 0 && call.metadata(kPreviousAttemptsHeader)) return call.fail(unsafe_retry());
   google::protobuf::Message& message = *requests_[position];
   if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
   // A later build knows more fields. It could fail to parse what this one has not checked, or store it with other bytes.

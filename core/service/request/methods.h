@@ -72,7 +72,6 @@ class Methods {
   std::deque<StreamHandler> stream_handlers_;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
   std::uint64_t opened_count_ = 0;
-  bool has_ignored_key_ = false;
   node::Pool<EarlyCall> early_calls_;
   node::Pool<WriteCall> writes_;
   node::Pool<ReadCall> reads_;

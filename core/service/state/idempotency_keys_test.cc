@@ -54,6 +54,18 @@ TEST_CASE("a key belongs to one request of one caller, on every member and after
   CHECK_EQ(cluster.take(keyed("other")), "3");
 }
 
+TEST_CASE("a write that gRPC marks as a retry needs a key or a session") {
+  KeyedCluster cluster(1, with_keys());
+  const auto retried = [](rpc::CallOptions options) {
+    options.metadata.emplace_back(kPreviousAttemptsHeader, "1");
+    return options;
+  };
+  CHECK_EQ(cluster.take(retried({})), rpc::to_text(unsafe_retry()));
+  CHECK_EQ(cluster.run(0, "Get", row("job1"), retried({})), "1");
+  CHECK_EQ(cluster.take(retried(keyed("k"))), "1");
+  CHECK_EQ(cluster.take(retried(in_session(cluster.open_session(0), 1))), "2");
+}
+
 TEST_CASE("a malformed key is refused") {
   KeyedCluster cluster(1, with_keys());
   for (const std::string& key : Texts{"", "\"\"", "caf\xc3\xa9", std::string(256, 'k')})
@@ -191,9 +203,10 @@ TEST_CASE("a member that is cut off refuses a write with a key at once") {
 
 TEST_CASE("keys begin with a new version on all members, and never end") {
   KeyedCluster cluster(3, [] { return std::make_unique<Features>(1); });
-  CHECK_EQ(cluster.take(keyed("k")), "1");
-  CHECK_EQ(cluster.take(keyed("k")), "2");
-  CHECK(cluster[0].has_logged("call idempotency_keys()"));
+  CHECK_EQ(cluster.take(keyed("k")), rpc::to_text(keys_not_enabled()));
+  CHECK_EQ(cluster.run(0, "Get", row("job1"), keyed("k")), "1");
+  CHECK_EQ(cluster.take({}), "1");
+  CHECK_EQ(cluster.take({}), "2");
 
   const auto refusal_of = [&cluster](const lockstep::ServiceFactory& make_service) {
     cluster.sim.run_for(10s);

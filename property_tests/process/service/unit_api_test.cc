@@ -102,6 +102,12 @@ TEST_CASE("a unit test follows the authenticator and idempotency keys") {
   CHECK(test.call<Row>("Send")->key() != first);
 }
 
+TEST_CASE("a service without idempotency keys refuses a write that has one") {
+  lockstep::TestService<Features> test;
+  test.set_metadata("idempotency-key", "k");
+  CHECK(test.call<Row>("Put").error().code == lockstep::Code::unimplemented);
+}
+
 TEST_CASE("a wrong step of a unit test says what is wrong") {
   lockstep::TestService<Features> test;
   CHECK_FAILS(test.call<Row>("Putt"), "no handler for the method");

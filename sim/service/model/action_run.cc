@@ -120,7 +120,9 @@ Call ActionRun::make_call(std::string_view method, const google::protobuf::Messa
   if (call.request == nullptr) fail("sends a " + name + " request with a string that is not UTF-8; declare that field as bytes");
   call.caller = memory_.caller;
   call.metadata = metadata_;
-  if (!read_key(workload_.definition(), call)) fail("sets an idempotency key that is empty or too long");
+  if (const std::optional<rpc::Status> refused = read_key(workload_.definition(), call)) {
+    fail("sets an idempotency key that members refuse (" + refused->message + ")");
+  }
   workload_.authenticate(call);
   return call;
 }

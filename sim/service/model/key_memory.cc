@@ -18,14 +18,16 @@ std::string method_and_request(const Call& call) { return call.method->name + " 
 
 }  // namespace
 
-bool read_key(const Definition& definition, Call& call) {
-  if (!call.method->is_write || definition.keys_since == lockstep::detail::kNoVersion) return true;
+std::optional<rpc::Status> read_key(const Definition& definition, Call& call) {
+  if (!call.method->is_write) return std::nullopt;
   for (const auto& [name, value] : call.metadata) {
     if (name != ::service::kKeyHeader) continue;
+    if (definition.keys_since == lockstep::detail::kNoVersion) return ::service::keys_not_enabled();
     call.key = ::service::parse_key(value).value_or("");
-    return !call.key.empty();
+    if (call.key.empty()) return ::service::invalid_key();
+    break;
   }
-  return true;
+  return std::nullopt;
 }
 
 std::optional<Execution> KeyMemory::find(const Call& call, lockstep::Time now, std::uint64_t count_max) const {

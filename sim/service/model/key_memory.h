@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "core/rpc/status.h"
 #include "sim/service/model/execution.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -15,8 +16,8 @@ namespace sim::service::inline lockstep_internal {
 // The count of writes that were executed again because their key had expired.
 inline constexpr const char* kLateRetries = "retries_after_their_key_expired";
 
-// Sets the call's key from its metadata, as a member does. Returns false if that key is invalid.
-bool read_key(const Definition& definition, Call& call);
+// Sets the call's key from its metadata, as a member does. Returns the error if the member refuses that key.
+std::optional<rpc::Status> read_key(const Definition& definition, Call& call);
 
 // Each call must have a key.
 class KeyMemory {
