@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,12 +13,16 @@
 #include "core/service/batch_limits.h"
 #include "core/service/protocol.h"
 #include "core/service/request/callers.h"
+#include "core/service/request/credential_checks.h"
 #include "core/service/request/held_calls.h"
 #include "core/service/request/known_time.h"
 #include "core/service/request/waiters.h"
 #include "core/service/state/machine.h"
 
 namespace service::inline lockstep_internal {
+
+// Whether the answer is the error for a handler's exception, and quotes that exception.
+bool has_exception_text(std::string_view answer);
 
 struct CallContext : node::Context {
   // `parts` refers to the same machine.
@@ -31,6 +34,8 @@ struct CallContext : node::Context {
 
   // Runs a read handler as Machine::read() does, if this member may serve reads now. Every failure is returned as an answer.
   std::string read(std::size_t method, std::string& request, std::string_view caller);
+  // An exception may quote rows that the caller must not read, so only the log gets its text. Requires: has_exception_text(answer).
+  void move_exception_text_to_log(std::string_view handler, std::string& answer) const;
   // The error for a method that the cluster does not have yet.
   std::optional<rpc::Status> check_version(const Method& method) const;
   // Whether a command of this size may add to the store now.
@@ -49,9 +54,9 @@ struct CallContext : node::Context {
   base::Instant suspect_runs_until = {};          // the timeout of a running delivery during which an earlier process has died
   std::optional<base::Instant> leaderless_since = {};
   KnownTime known_time{std::min<base::Duration>(machine.schema().definition().keys.lifetime / 32, std::chrono::seconds(1))};
-  std::map<std::string, std::string> index_faults;  // what the sample at this start has found, by index
   Waiters waiters{loop, limits};
-  HeldCalls held{*this, waiters};
+  CredentialChecks credentials{world, callers, machine.schema().definition().authenticator.has_value()};
+  HeldCalls held{*this, waiters, credentials};
 };
 
 }  // namespace service

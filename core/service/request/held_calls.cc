@@ -16,7 +16,15 @@ constexpr int kUnansweredLooksMax = 3;
 
 }  // namespace
 
-std::optional<rpc::Status> HeldCalls::hold(HeldCall& call, std::size_t request_bytes) {
+// A write that is not watched has been proposed, so only its entry can decide its result.
+void HeldCall::Check::on_credentials_rejected(const rpc::Status& status) {
+  if (!call.is_linked()) return;
+  call.unlink();
+  call.on_cut_off(status);
+}
+
+std::optional<rpc::Status> HeldCalls::hold(HeldCall& call, const rpc::CallContext& rpc_call, std::string_view caller,
+                                           std::size_t request_bytes) {
   if (context_.is_stopping) return status_of(node::ErrorId::stopped);
   const std::uint64_t bytes = kHeldCallBytes + request_bytes;
   if (bytes > call.bytes_) {
@@ -26,12 +34,14 @@ std::optional<rpc::Status> HeldCalls::hold(HeldCall& call, std::size_t request_b
     }
   }
   if (!call.is_linked()) watched_.push_back(call);
+  credentials_.add(call.check_, rpc_call, caller);
   if (!is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
   return std::nullopt;
 }
 
 void HeldCalls::release(HeldCall& call) {
   call.unlink();
+  call.check_.unlink();
   ASSERT(context_.held_bytes >= call.bytes_);
   context_.held_bytes -= std::exchange(call.bytes_, 0);
 }

@@ -37,7 +37,8 @@ void ReadCall::run_slice() {
     if (!context_.is_stopped) context_.send_position(*call_);
     return node::respond(finish(), answer);
   }
-  if (const std::optional<rpc::Status> refused = context_.held.hold(*this, request_.size())) return finish().fail(*refused);
+  const std::optional<rpc::Status> refused = context_.held.hold(*this, *call_, caller_, request_.size());
+  if (refused) return finish().fail(*refused);
   context_.waiters.park(*this, Waiters::Kind::read, std::string_view(answer).substr(1));
 }
 

@@ -16,7 +16,7 @@ rpc::StreamReceiver* Stream::open(rpc::StreamCall& call, std::string caller, std
   caller_ = std::move(caller);
   method_ = method;
   has_request_ = false;
-  const std::optional<rpc::Status> refused = context_.held.hold(*this, 0);
+  const std::optional<rpc::Status> refused = context_.held.hold(*this, call, caller_, 0);
   if (!refused) return this;
   end(*refused);
   return nullptr;
@@ -24,7 +24,7 @@ rpc::StreamReceiver* Stream::open(rpc::StreamCall& call, std::string caller, std
 
 void Stream::on_message(std::string_view request) {
   if (std::exchange(has_request_, true)) return;  // as a unary call does
-  if (const std::optional<rpc::Status> refused = context_.held.hold(*this, request.size())) return end(*refused);
+  if (const std::optional<rpc::Status> refused = context_.held.hold(*this, *call_, caller_, request.size())) return end(*refused);
   request_ = request;
   begin_waiting();
 }

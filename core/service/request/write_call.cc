@@ -6,6 +6,7 @@
 #include "core/base/mark.h"
 #include "core/base/release.h"
 #include "core/node/answer.h"
+#include "core/service/command.h"
 #include "core/service/protocol.h"
 #include "core/service/state/sessions.h"
 
@@ -50,10 +51,17 @@ void WriteCall::attempt() {
 }
 
 void WriteCall::park(std::string_view reads) {
-  if (const std::optional<rpc::Status> refused = context_.held.hold(*this, command_.size())) return finish().fail(*refused);
+  const std::optional<rpc::Status> refused = context_.held.hold(*this, *call_, caller_, command_.size());
+  if (refused) return finish().fail(*refused);
   may_wait_ = true;  // any handler waits for an index that is being filled
   call_->on_cancel(holder_);
   context_.waiters.park(*this, Waiters::Kind::write, reads, session_);
+}
+
+// From any other code than UNAVAILABLE the client would conclude that a withdrawn proposal has no effect.
+void WriteCall::on_cut_off(const rpc::Status& status) {
+  if (was_withdrawn_ && status.code != rpc::StatusCode::unavailable) return fail(node::ErrorId::timeout);
+  finish().fail(status);
 }
 
 void WriteCall::on_woken() { context_.slices.add(*this); }
@@ -76,6 +84,7 @@ void WriteCall::applied(rpc::UnaryCall& call, std::string answer) {
   }
   // The client would conclude that this attempt had no effect.
   if (was_withdrawn_ && answer == answer_of(session_expired())) return fail(node::ErrorId::timeout);
+  if (has_exception_text(answer)) context_.move_exception_text_to_log(decode(command_)->name, answer);
   context_.send_position(call);
   if (large_.is_large(answer)) return large_.begin(stop(), std::move(answer));
   finish();

@@ -46,7 +46,7 @@ class WriteCall final : private node::LogWrite,
   void run_slice() override { attempt(); }
   std::uint64_t connection() const override { return call_->connection(); }
   void on_woken() override;
-  void on_cut_off(const rpc::Status& status) override { finish().fail(status); }
+  void on_cut_off(const rpc::Status& status) override;
   void on_new_leader(base::MemberId leader) override;
   rpc::Status status_of(node::ErrorId id) const override;
   std::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& /*call*/, std::string_view /*command*/) override {

@@ -97,12 +97,13 @@ TEST_CASE("a task leaves the disk the space that erasing needs") {
   CHECK_EQ(cluster.write(0, "take first"), "1");
 }
 
-TEST_CASE("a retry gets no exception's text, because builds may word it differently") {
+TEST_CASE("only the member's log has an exception's text, and neither the first attempt nor a retry") {
   ScriptCluster cluster(1);
   cluster.set_custom([](Script& /*script*/, lockstep::Write& /*at*/) { return std::to_string(std::stoi("x")); });
   cluster.start();
   const rpc::CallOptions first = in_session(cluster.open_session(0), 1);
-  CHECK_EQ(cluster.write(0, "custom", first), "INTERNAL: the handler threw an exception: stoi");
+  CHECK_EQ(cluster.write(0, "custom", first), "INTERNAL: the handler threw an exception");
+  CHECK(cluster[0].has_logged("the handler threw an exception: stoi"));
   CHECK_EQ(cluster.write(0, "custom", first), "INTERNAL: the handler threw an exception");
 }
 

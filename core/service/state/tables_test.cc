@@ -33,7 +33,7 @@ TEST_CASE("a write that fails, waits or throws changes nothing") {
   cluster.start();
   cluster.write(0, "put a 1 put b 2 timer t 1000");
   CHECK_EQ(cluster.write(0, "put a 9 erase b put c 3 put c 4 erase a add cancel t timer u 1 fail"), "ABORTED: failed");
-  CHECK_EQ(cluster.write(0, "erase a timer u soon"), "INTERNAL: the handler threw an exception: stoll");
+  CHECK_EQ(cluster.write(0, "erase a timer u soon"), "INTERNAL: the handler threw an exception");
   const auto waiting = cluster.begin_write(0, "erase a add take missing");
   cluster.sim.run_for(2s);
   CHECK_EQ(cluster.read(0), "a=1 b=2 t=! ");

@@ -298,6 +298,8 @@ bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, co
   const Answer answer{static_cast<std::uint8_t>(status.code), response};
   if (open.call.rejection) {
     check_rejection(open.name, open.call, status);
+  } else if (status.message.starts_with(lockstep::detail::kExceptionText) && status.message != lockstep::detail::kExceptionText) {
+    reject(open, "the text of a handler's exception (" + rpc::to_text(status) + ")");
   } else if (open.call.method->is_write && is_refusal_in_log(status)) {
     check_write(open, answer);
     return false;  // no action expects these
