@@ -41,6 +41,7 @@ test('hosting', executable('hosting_test',
   'log_directory_test.cc',
   '../settings/dns/discovery_dns_test.cc', '../settings/dns/service_records_test.cc',
   '../settings/machine_memory_test.cc', 'process/process_files_test.cc',
+  'service_help_test.cc', 'service_settings_test.cc',
   '../settings/urls_test.cc', '../settings/values_test.cc',
   '../flight/replay/child_text_test.cc',
   implicit_include_directories: false, dependencies: [serve_dep, test_dep]))

@@ -19,7 +19,7 @@ std::string check_definition(const FlagDefinition& flag, const Program& program)
   const bool is_name = flag.name.size() >= 2 && flag.name.front() != '-' &&
                        flag.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
   if (!is_name) return "needs a name of two or more lower-case letters, digits and `-`, without the leading dashes";
-  if (program.find_flag(flag.name) != nullptr) return "is one of the daemon's own; choose another name";
+  if (program.find_flag(flag.name) != nullptr || flag.name == "help-all") return "is one of the daemon's own; choose another name";
   if (flag.is_secret && !std::holds_alternative<std::string>(flag.fallback)) return "is secret, so its variable must be a std::string";
   return {};
 }

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "apps/lib/settings/config_keys.h"
 #include "apps/lib/settings/values.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
@@ -18,7 +19,7 @@ namespace {
 struct Normalised {
   std::vector<std::string> arguments;  // `--name=value` each; `--name` when the value is missing or the flag unknown
   std::vector<std::string> warnings;
-  bool wants_help = false;
+  std::string_view help;  // the value of the flag `help`; empty if it is not given
 };
 
 // Follows the rules of Go's package flag. A flag has one or two dashes, and a boolean takes a value only after `=`. The first argument that
@@ -42,8 +43,8 @@ Parsed<Normalised> normalise(const Program& program, std::span<const std::string
     std::string name(rest.substr(0, equals));
     std::optional<std::string> value;
     if (equals != std::string_view::npos) value = rest.substr(equals + 1);
-    if (name == "help" || name == "h") {
-      result.wants_help = true;
+    if (name == "help" || name == "h" || (name == "help-all" && !program.is_etcd())) {
+      result.help = name == "help-all" ? kHelpAll : "true";
       return result;
     }
     const std::optional<Successor> successor = program.successor_of(name);
@@ -99,13 +100,40 @@ Parsed<std::vector<std::pair<const Flag*, std::string>>> run_cxxopts(const Progr
 
 using Variables = std::map<std::string, std::string, std::less<>>;
 
+std::string flag_name_of(const Program& program, std::string_view variable) {
+  std::string name = base::lower(variable.substr(program.variable_prefix().size()));
+  std::replace(name.begin(), name.end(), '_', '-');
+  return name;
+}
+
+// Whether a variable with a service's prefix is meant for another program. `name` is its flag_name_of().
+bool is_for_other_program(std::string_view name) {
+  // Lockstep's build scripts, tests and simulators read these.
+  constexpr std::string_view kOfTools[] = {"bug", "checks", "mutant", "packages", "python", "survey"};
+  if (std::ranges::contains(kOfTools, name) || name.starts_with("test-")) return true;
+
+  // Kubernetes sets …_SERVICE_HOST, …_SERVICE_PORT…, …_PORT and …_PORT_2379_TCP… for each Service whose name begins with "lockstep".
+  const std::string words = "-" + std::string(name) + "-";
+  return words.ends_with("-service-host-") || (words.contains("-port-") && !words.starts_with("-socket-"));
+}
+
+Parsed<bool> refuse_unknown_variables(const Program& program, const Variables& unknown) {
+  for (const auto& [variable, value] : unknown) {
+    const std::string name = flag_name_of(program, variable);
+    if (is_for_other_program(name)) continue;
+    // The value may be a secret.
+    const Flag* const guess = guess_of_flag(program, name);
+    return refuse(ExitCode::failed, "unknown environment variable " + variable + " has no effect; " +
+                                        (guess != nullptr ? "did you mean " + program.variable_of(*guess) + "?" : "unset or rename it"));
+  }
+  return true;
+}
+
 // ETCD_EXPERIMENTAL_…, which set what other variables set since. etcd ignores them, so they yield to their successors and never end the start.
 void add_renamed(Variables& ours, Settings& settings) {
   const Program& program = *settings.program;
   for (auto next = ours.begin(); next != ours.end();) {
-    std::string name = base::lower(next->first.substr(program.variable_prefix().size()));
-    std::replace(name.begin(), name.end(), '_', '-');
-    const std::optional<Successor> successor = program.successor_of(name);
+    const std::optional<Successor> successor = program.successor_of(flag_name_of(program, next->first));
     if (!successor) {
       ++next;
       continue;
@@ -138,8 +166,8 @@ Parsed<Settings> parse_arguments(const Program& program, std::span<const std::st
   if (!normalised) return std::unexpected(normalised.error());
   Settings settings(program);
   settings.warnings = normalised->warnings;
-  if (normalised->wants_help) {
-    settings.values["help"] = "true";
+  if (!normalised->help.empty()) {
+    settings.values["help"] = normalised->help;
     return settings;
   }
   Parsed<std::vector<std::pair<const Flag*, std::string>>> values = run_cxxopts(program, normalised->arguments);
@@ -207,11 +235,14 @@ Parsed<Settings> add_environment(Settings settings, std::span<const std::string>
     if (!checked) return std::unexpected(checked.error());
     settings.values[std::string(flag.name)] = std::move(*checked);
   }
+  if (!program.is_etcd()) {
+    if (const Parsed<bool> checked = refuse_unknown_variables(program, ours); !checked) return std::unexpected(checked.error());
+    return settings;
+  }
   add_renamed(ours, settings);
   ours.erase("ETCD_UNSUPPORTED_ARCH");  // there is no architecture that we refuse
   for (const auto& [variable, value] : ours) {
-    // etcd shows the value. In a service it may be a secret whose name is misspelled.
-    settings.warnings.push_back(("unrecognized environment variable " + variable).append(program.is_etcd() ? "=" + value : ""));
+    settings.warnings.push_back(("unrecognized environment variable " + variable).append("=" + value));
   }
   return settings;
 }

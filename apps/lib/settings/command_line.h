@@ -18,6 +18,9 @@
 
 namespace hosting::inline lockstep_internal {
 
+// The value of the flag `help` after a service's --help-all.
+inline constexpr std::string_view kHelpAll = "all";
+
 // What was set and where, every value checked by check_value(). What is not here has its default.
 struct Settings {
   explicit Settings(const Program& of) : program(&of) {}
@@ -30,7 +33,7 @@ struct Settings {
   std::string file = {};
   std::map<std::string, std::size_t, std::less<>> lines = {};               // by flag name
   std::map<std::string, std::vector<std::string>, std::less<>> lists = {};  // written as lists; `values` has the items joined by commas
-  bool has_unknown_keys = false;                                            // or others that a start would ignore
+  bool has_unknown_keys = false;                                            // or others that lockstepd would ignore
 
   bool is_set(std::string_view flag) const { return values.find(flag) != values.end(); }
   bool has_flag(std::string_view flag) const { return program->find_flag(flag) != nullptr; }
@@ -48,8 +51,9 @@ Parsed<Settings> parse_arguments(const Program& program, std::span<const std::st
 // Returns the end of a warning that says why it is ignored, or nothing.
 std::string add_renamed_value(Settings& settings, const Successor& successor, const std::string& value, Origin origin);
 
-// Adds what `environment` (lines `NAME=value`) sets. A flag and its variable together are refused; an unknown name with the prefix is
-// a warning; an empty value is none (behaviour reference §11.3). With a configuration file, variables are listed but not checked.
+// Adds what `environment` (lines `NAME=value`) sets. A flag and its variable together are refused; an empty value is none
+// (behaviour reference §11.3). A service refuses an unknown name with the prefix, and lockstepd warns of it. With a configuration file,
+// variables are listed but not checked.
 Parsed<Settings> add_environment(Settings settings, std::span<const std::string> environment);
 
 }  // namespace hosting

@@ -25,6 +25,7 @@ namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kGuessesMax = 50;  // each takes about a millisecond
+constexpr std::string_view kRemoveOne = "; remove one of them";
 
 bool is_any_of(std::string_view text, std::initializer_list<std::string_view> words) {
   return std::find(words.begin(), words.end(), base::lower(text)) != words.end();
@@ -78,6 +79,7 @@ class Reader {
   Parsed<Settings> read() {
     std::optional<Refusal> refused = read_map(document_.root, "");
     if (!refused) refused = ignore_rest();
+    if (!refused) refused = first_ignored_;
     if (refused) return std::unexpected(std::move(*refused));
     // Each renamed key is inserted before the feature gates that are already set, so iterate in reverse.
     std::for_each(renamed_.rbegin(), renamed_.rend(), [this](const Setting* setting) { read_renamed(*setting); });
@@ -89,6 +91,12 @@ class Reader {
   std::string place(std::size_t line) const { return settings_.file + ":" + std::to_string(line) + ": "; }
   Refusal refusal(const Setting& setting, const std::string& why) const { return {ExitCode::failed, place(setting.line) + why}; }
   void warn(const Setting& setting, const std::string& what) { settings_.warnings.push_back(place(setting.line) + what); }
+
+  // The file says something that has no effect. lockstepd must accept that, as etcd does. `remedy` is for a service, which refuses it.
+  void ignore(std::size_t line, const std::string& what, std::string_view remedy) {
+    if (program_.is_etcd()) settings_.warnings.push_back(place(line) + what);
+    else if (!first_ignored_) first_ignored_ = Refusal{ExitCode::failed, (place(line) + what).append(remedy)};
+  }
 
   // As in etcd, a repeated key replaces the earlier one as a whole, and keys that differ only in case are applied in byte order.
   std::optional<Refusal> read_map(const Setting& map, const std::string& section) {
@@ -112,7 +120,8 @@ class Reader {
   std::optional<Refusal> ignore_replaced(const Setting& earlier, const Setting& last, bool is_known_map) {
     const std::string line = "line " + std::to_string(earlier.line);
     if (!earlier.is_merged) {
-      warn(last, last.key + (last.is_merged ? " is merged by a later <<" : " appears twice") + "; this value overrides the one on " + line);
+      const std::string what = last.key + (last.is_merged ? " is merged by a later <<" : " appears twice");
+      ignore(last.line, what + "; this value overrides the one on " + line, last.is_merged ? "; write << first" : kRemoveOne);
     }
     if (!is_known_map) return std::nullopt;
     for (const Setting& part : earlier.parts) {
@@ -123,18 +132,18 @@ class Reader {
       if (std::any_of(last.parts.begin(), last.parts.end(), is_same)) continue;
       const std::string what = part.key + " has no effect, since line " + std::to_string(last.line) + " replaces all of " + last.key;
       if (!earlier.is_merged && !last.is_merged) return refusal(part, what + "; join the two maps");
-      warn(part, what);
+      ignore(part.line, what, "; repeat it there");
     }
     return std::nullopt;
   }
 
   std::optional<Refusal> ignore_rest() {
     if (document_.rest_line == 0) return std::nullopt;
-    const std::string what = place(document_.rest_line) + "a second YAML document starts here, but only the first one is read";
+    const std::string what = "a second YAML document starts here, but only the first one is read";
     if (base::lower(document_.rest).find("-transport-security") != std::string::npos) {
-      return Refusal{ExitCode::failed, what + "; move its TLS settings into the first one, or remove them"};
+      return Refusal{ExitCode::failed, place(document_.rest_line) + what + "; move its TLS settings into the first one, or remove them"};
     }
-    settings_.warnings.push_back(what);
+    ignore(document_.rest_line, what, "; join the two");
     if (document_.rest.find(':') != std::string::npos) settings_.has_unknown_keys = true;
     return std::nullopt;
   }
@@ -192,7 +201,8 @@ class Reader {
     std::string value = value_for(flag.kind, setting.text);
     // For these two, the empty text is a value other than the default.
     if (setting.text.empty() && name != "auth-token" && name != "initial-cluster-token") {
-      if (settings_.values.erase(name) > 0) warn(setting, setting.key + " appears twice; this empty value overrides the earlier one");
+      if (settings_.values.erase(name) > 0)
+        ignore(setting.line, setting.key + " appears twice; this empty value overrides the earlier one", kRemoveOne);
       settings_.lines.erase(name);
       settings_.lists.erase(name);
       return std::nullopt;
@@ -230,7 +240,8 @@ class Reader {
   void ignore_unknown(const Setting& setting, const std::string& section) {
     const std::string guess = ++unknown_count_ <= kGuessesMax ? guess_of_key(program_, section, setting.key) : "";
     if (guess.empty() && holds_used_anchors(setting)) return;
-    warn(setting, "unknown key " + setting.key + " has no effect" + (guess.empty() ? "" : "; " + guess));
+    ignore(setting.line, "unknown key " + setting.key + " has no effect" + (guess.empty() ? "" : "; " + guess),
+           guess.empty() ? "; remove it" : "");
     settings_.has_unknown_keys = true;
   }
 
@@ -247,7 +258,9 @@ class Reader {
     warn_of_nanoseconds(setting, flag, value);
     const std::string name(flag.name);
     const auto [line, is_new] = settings_.lines.try_emplace(name, setting.line);
-    if (!is_new) warn(setting, setting.key + " appears twice; this value overrides the one on line " + std::to_string(line->second));
+    if (!is_new)
+      ignore(setting.line, setting.key + " appears twice; this value overrides the one on line " + std::to_string(line->second),
+             kRemoveOne);
     line->second = setting.line;
     settings_.values[name] = std::move(*checked);
     settings_.lists.erase(name);
@@ -260,6 +273,7 @@ class Reader {
   std::vector<const Setting*> renamed_;                               // keys that begin with `experimental-`
   std::set<std::tuple<const Setting*, std::string, bool>> compared_;  // keeps ignore_replaced() from taking quadratic time
   std::size_t unknown_count_ = 0;
+  std::optional<Refusal> first_ignored_;
 };
 
 }  // namespace
@@ -291,8 +305,12 @@ Parsed<Settings> with_config_file(Settings given) {
   for (const auto& [name, value] : given.values) {
     if (name != "config-file" && name != "check") others.push_back("--" + name);
   }
-  if (!others.empty())
-    settings->warnings.push_back("all settings come from " + path + ", so these flags are ignored: " + base::joined(others));
+  if (others.empty()) return settings;
+  if (!given.program->is_etcd()) {
+    return refuse(ExitCode::failed, "all settings come from " + path + ", so these flags or their variables have no effect: " +
+                                        base::joined(others) + "; move them into the file");
+  }
+  settings->warnings.push_back("all settings come from " + path + ", so these flags are ignored: " + base::joined(others));
   return settings;
 }
 

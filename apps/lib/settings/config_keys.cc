@@ -159,4 +159,17 @@ std::string guess_of_key(const Program& program, std::string_view section, std::
          "?";
 }
 
+const Flag* guess_of_flag(const Program& program, std::string_view name) {
+  if (name.size() > 100) return nullptr;  // no name is this long, and comparing would be slow
+  const Flag* nearest = nullptr;
+  std::size_t letters_max = name.size() / 4 + 1;
+  for (const Flag& flag : program.flags()) {
+    const std::size_t letters = distance(name, flag.name);
+    if (letters > letters_max || (nearest != nullptr && letters == letters_max)) continue;
+    nearest = &flag;
+    letters_max = letters;
+  }
+  return nearest;
+}
+
 }  // namespace hosting

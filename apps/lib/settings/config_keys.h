@@ -28,5 +28,7 @@ bool is_go_section(std::string_view path);
 
 // Returns a suggestion for an unknown key, or an empty string if no known key is similar.
 std::string guess_of_key(const Program& program, std::string_view section, std::string_view key);
+// Returns the flag whose name is most similar, or null if none is similar.
+const Flag* guess_of_flag(const Program& program, std::string_view name);
 
 }  // namespace hosting

@@ -64,7 +64,7 @@ Parsed<std::uint64_t> whole_number(const std::string& key, const nlohmann::json&
   return value.get<std::uint64_t>();
 }
 
-Parsed<io::real::LogRotation> read_rotation(std::string_view text) {
+Parsed<io::real::LogRotation> read_rotation(std::string_view text, bool is_etcd) {
   constexpr std::uint64_t kMegabyte = 1U << 20U;
   constexpr std::uint64_t kMegabytesMax = UINT64_MAX / kMegabyte;
   const nlohmann::json json = nlohmann::json::parse(text, nullptr, false);
@@ -84,6 +84,8 @@ Parsed<io::real::LogRotation> read_rotation(std::string_view text) {
       if (key == "maxage") rotation.days_max = *number;
       else if (key == "maxbackups") rotation.backups_max = *number;
       else if (*number > 0) rotation.bytes_max = std::min(*number, kMegabytesMax) * kMegabyte;
+    } else if (!is_etcd) {
+      return refused_log(std::string(kInvalid) + "unknown key " + name + "; use maxsize, maxage, maxbackups, localtime or compress");
     }
   }
   return rotation;
@@ -103,11 +105,11 @@ Parsed<LogOptions> read_log(const Settings& settings) {
   if (parse_boolean(settings.get("enable-log-rotation")) == true) {
     const auto files =
         std::count_if(options.outputs.begin(), options.outputs.end(), [](const std::string& output) { return !is_stream(output); });
-    if (files > 1 || (files == 0 && !is_several)) {
+    if (files > 1 || (files == 0 && !(is_several && settings.program->is_etcd()))) {
       return refused_log(settings.program->is_etcd() ? "--log-outputs requires a single file path when --log-rotate-config-json is defined"
                                                      : "--enable-log-rotation requires a single file path in --log-outputs");
     }
-    const Parsed<io::real::LogRotation> rotation = read_rotation(settings.get("log-rotation-config-json"));
+    const Parsed<io::real::LogRotation> rotation = read_rotation(settings.get("log-rotation-config-json"), settings.program->is_etcd());
     if (!rotation) return std::unexpected(rotation.error());
     options.rotation = *rotation;
   }

@@ -9,7 +9,7 @@ settings_deps = [node_dep, io_real_dep, flight_files_dep]
 settings_lib = static_library('lockstep_settings',
   'command_line.cc', 'config_file.cc', 'config_keys.cc', 'discovery_options.cc', 'file_text.cc', 'flags.cc', 'foreign_variables.cc',
   'log_options.cc', 'open_administration.cc', 'options.cc', 'program.cc', 'small_file.cc', 'tls_options.cc', 'tracing_options.cc', 'urls.cc',
-  'machine_memory.cc', 'usage.cc', 'values.cc', 'yaml_document.cc', 'yaml_repairs.cc',
+  'ignored_settings.cc', 'machine_memory.cc', 'usage.cc', 'values.cc', 'yaml_document.cc', 'yaml_repairs.cc',
   '../directory/data_directory_check.cc',
   '../directory/log_directory.cc', '../directory/markers.cc', '../directory/paths.cc', '../directory/volume_names.cc',
   'dns/discovery_dns.cc', 'dns/host_names.cc', 'dns/service_records.cc',

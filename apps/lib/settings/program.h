@@ -47,6 +47,8 @@ class Program {
 
   // Returns the flags in the order in which --help shows them.
   std::span<const Flag> flags() const { return flags_; }
+  // Returns the first of flags(), which the service itself has declared.
+  std::span<const Flag> own_flags() const { return flags().first(static_cast<std::size_t>(own_flag_count_)); }
   // Returns null if the program has no such flag.
   const Flag* find_flag(std::string_view name) const;
   // Whether the flag's value must stay out of messages, /debug/ and flight recordings. The program need not have the flag.

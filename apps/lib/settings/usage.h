@@ -1,4 +1,4 @@
-// apps/lib/settings/usage.h: what --help prints.
+// apps/lib/settings/usage.h: what --help and --help-all print.
 #pragma once
 
 #include <string>
@@ -7,6 +7,9 @@
 
 namespace hosting::inline lockstep_internal {
 
+// lockstepd lists all flags, as etcd does. A service lists its own, and those that most clusters need.
 std::string help_text(const Program& program);
+// All flags of a service, under headings.
+std::string full_help_text(const Program& program);
 
 }  // namespace hosting

@@ -8,10 +8,12 @@ import hmac
 import json
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 from pathlib import Path
 from typing import Any
@@ -155,7 +157,9 @@ class OrdersTest(unittest.TestCase):
                     channel.unary_unary('/shop.Orders/Place')(b'\x08\x05', metadata=[('authorization', f'Bearer {token}')])
                 self.assertEqual(failure.exception.code(), grpc.StatusCode.UNAUTHENTICATED)
         self.assertEqual(cluster.metric(name, 'etcd_server_proposals_applied_total'), applied)
-        self.assertNotIn(API_KEY, cluster.page(name, '/debug/vars'))
+        words = json.loads(cluster.page(name, '/debug/vars'))['cmdline']
+        self.assertIn('--payment-url=…', words)
+        self.assertEqual([word for word in words[1:] if not word.endswith('=…') and not word.startswith('--heartbeat-interval=')], [])
 
         root = make_token(SECRET, 'root')
         save = [LOCKSTEP, 'snapshot', 'save', str(self.folder / 'backup'), '--endpoints', cluster.client_url(name), '--auth-jwt-token']
@@ -227,8 +231,46 @@ class OrdersTest(unittest.TestCase):
         self.assertIn('lockstep-cursor', dict(events.initial_metadata()))
         self.assertTrue(events.is_active())
 
+    def open_web_socket(self, name: str, method: str, token: str) -> Any:
+        """Sends an empty request, and returns the connection as a file."""
+        connection = self.enterContext(socket.create_connection(('127.0.0.1', self.cluster.client_ports[name]), 60))
+        lines = [f'GET /shop.Orders/{method} HTTP/1.1', 'Host: 127.0.0.1', 'Upgrade: websocket', 'Connection: Upgrade',
+                 'Sec-WebSocket-Version: 13', 'Sec-WebSocket-Key: ' + 'a' * 22 + '==', f'Sec-WebSocket-Protocol: Bearer, {token}', '', '']
+        connection.sendall('\r\n'.join(lines).encode())
+        file = self.enterContext(connection.makefile('rb'))
+        self.assertIn(b' 101 ', b''.join(iter(file.readline, b'\r\n')))
+        connection.sendall(b'\x81\x82\0\0\0\0{}')  # a text frame with a mask of zeros
+        return file
+
+    @staticmethod
+    def next_message(web_socket: Any) -> Any:
+        size = web_socket.read(2)[1]
+        return json.loads(web_socket.read(size if size < 126 else int.from_bytes(web_socket.read(2))))
+
+    def test_a_stream_of_any_transport_ends_when_its_token_expires(self) -> None:
+        self.start(1)
+        self.place('m0', 100)
+        # The token outlives the first check, which shows that each transport still has its headers then.
+        self.token = make_token(SECRET, 'ann', exp=int(time.time()) + 9)
+        events = self.events('m0', 0)
+        curl = self.curl_stream('m0', 'Events', {})
+        web_socket = self.open_web_socket('m0', 'Events', self.token)
+        assert curl.stdout is not None
+
+        self.assertEqual(next(events).order.cents, 100)
+        with self.assertRaises(grpc.RpcError) as failure:
+            list(events)
+        self.assertEqual(failure.exception.code(), grpc.StatusCode.UNAUTHENTICATED)
+        self.assertIn('expired', failure.exception.details())
+
+        for messages in (map(json.loads, curl.stdout), iter(lambda: self.next_message(web_socket), None)):
+            self.assertIn('result', next(messages))
+            error = next(message['error'] for message in messages if 'error' in message)
+            self.assertEqual((error['code'], error['message']), (16, failure.exception.details()))
+
     def test_flags_come_from_three_places_and_wrong_ones_are_named(self) -> None:
         self.assertRegex(run(ORDERSD, '--help').stdout, r"--jwt-sign-method 'RS256' +algorithm")
+        self.assertIn('--cert-file', run(ORDERSD, '--help-all').stdout)
         check = [ORDERSD, '--check', f'--data-dir={self.folder / "data"}']
         self.assertIn('--payment-url is required', run(*check).stderr)
         for flag, error in ((f'--jwt-key-file={self.folder / "none"}', 'none: '), ('--jwt-sign-method=none', 'use one of RS256'),
@@ -236,8 +278,11 @@ class OrdersTest(unittest.TestCase):
             done = run(*check, *self.flags, flag)
             self.assertEqual(done.returncode, 1)
             self.assertIn(error, done.stderr)
-        done = run(*check, *self.flags[2:], LOCKSTEP_PAYMENT_URL='http://a.invalid', LOCKSTEP_PAYMENT_KEY=API_KEY,
-                   LOCKSTEP_PAYMENTKEY=API_KEY)
+        done = run(*check, *self.flags, LOCKSTEP_PAYMENTKEY=API_KEY)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn('did you mean LOCKSTEP_PAYMENT_KEY?', done.stderr)
+        self.assertNotIn(API_KEY, done.stdout + done.stderr)
+        done = run(*check, *self.flags[2:], LOCKSTEP_PAYMENT_URL='http://a.invalid', LOCKSTEP_PAYMENT_KEY=API_KEY)
         self.assertIn('--payment-url=http://a.invalid', done.stdout)
         self.assertNotIn(API_KEY, done.stdout + done.stderr)
         lines = [flag[2:].replace('=', ': ', 1) for flag in (*self.flags, check[2])]

@@ -4,13 +4,29 @@
 
 #include <algorithm>
 #include <fstream>
+#include <span>
 #include <string_view>
 
+#include "apps/lib/settings/command_line.h"
 #include "io/real/log_line.h"
 #include "io/real/profile_text.h"
 #include "io/real/symbols.h"
 
 namespace hosting::inline lockstep_internal {
+
+namespace {
+
+// Any value may be a secret, such as a password in a URL. `lockstep doctor` needs only the heartbeat interval.
+std::vector<std::string> without_values(const Program& program, std::span<const std::string> words) {
+  if (words.empty()) return {};
+  std::vector<std::string> shown = {words.front()};
+  const Parsed<Settings> settings = parse_arguments(program, words.subspan(1));
+  if (!settings) return shown;
+  for (const auto& [name, value] : settings->values) shown.push_back("--" + name + "=" + (name == "heartbeat-interval" ? value : "…"));
+  return shown;
+}
+
+}  // namespace
 
 void ProcessTools::set_log_level(io::Level level) {
   io::real::RealObserver& observer = world_.observer();
@@ -21,20 +37,22 @@ void ProcessTools::set_log_level(io::Level level) {
   observer.set_level(level);
 }
 
-// The endpoint needs no authentication, so secrets are redacted.
+// The endpoint needs no authentication, so a service shows no values, and lockstepd no secrets.
 std::vector<std::string> ProcessTools::command_line() const {
   if (is_guest_) return {program_.name()};
   std::vector<std::string> words;
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
+  for (std::string word; std::getline(file, word, '\0');) words.push_back(std::move(word));
+  if (!program_.is_etcd()) return without_values(program_, words);
+
   bool is_secret = false;
-  for (std::string word; std::getline(file, word, '\0');) {
+  for (std::string& word : words) {
     const std::size_t equals = std::min(word.find('='), word.size());
     const std::size_t dashes = std::min(word.find_first_not_of('-'), equals);
     const bool names_secret = dashes > 0 && program_.is_secret(word.substr(dashes, equals - dashes));
     if (is_secret) word = "…";
     else if (names_secret && equals < word.size()) word.replace(equals + 1, std::string::npos, "…");
     is_secret = names_secret && equals == word.size();
-    words.push_back(std::move(word));
   }
   return words;
 }
