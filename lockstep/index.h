@@ -143,7 +143,7 @@ class UniqueIndex final : public detail::BasicIndex<Key, Mapped, IndexKey, true>
   using detail::BasicIndex<Key, Mapped, IndexKey, true>::BasicIndex;
 
   // Returns the row with this index key, or nullopt. If there are duplicates, it returns the row with the smallest key.
-  std::optional<std::pair<Key, Mapped>> get(const IndexKey& index_key) const { return this->find(index_key).first(); }
+  detail::Copy<std::optional<std::pair<Key, Mapped>>> get(const IndexKey& index_key) const { return this->find(index_key).first(); }
 };
 
 }  // namespace lockstep

@@ -13,6 +13,11 @@
 
 namespace lockstep::detail {
 
+// `table.get(key)->set_x(1)` would change only a copy. That copy is const, so the line does not compile. To change a row, keep the result in a
+// variable, change that, and store it again.
+template <typename T>
+using Copy = const T;
+
 // The encoded keys in [first, end). Without `end`, the range has no upper limit.
 struct KeyRange {
   std::string first;
@@ -62,7 +67,7 @@ class Scan {
   Iterator begin() const { return {*source_, range_}; }
   std::default_sentinel_t end() const { return {}; }
   Scan reversed() const { return {*source_, {range_.first, range_.end, !range_.is_reversed}}; }
-  std::optional<Element> first() const {
+  Copy<std::optional<Element>> first() const {
     const Iterator at = begin();
     return at == end() ? std::nullopt : std::optional<Element>(*at);
   }

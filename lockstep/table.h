@@ -101,8 +101,8 @@ class Ordered : protected RawTable {
   std::size_t size() const { return rows().size(id_); }
   bool empty() const { return size() == 0; }
   bool contains(const Key& key) const { return rows().contains(id_, encode(key)); }
-  std::optional<Element> first() const { return all().first(); }
-  std::optional<Element> last() const { return all().reversed().first(); }
+  Copy<std::optional<Element>> first() const { return all().first(); }
+  Copy<std::optional<Element>> last() const { return all().reversed().first(); }
 
   // A scan visits the rows in the order of their keys. A handler blocks its member while it runs, so stop after a few thousand rows.
   Iterator begin() const { return all().begin(); }
@@ -153,15 +153,6 @@ constexpr bool check_value_type() {
   static_assert(Encodable<T> || ProtobufMessage<T>, "a value must be a protobuf message, or a type that could be a key");
   return true;
 }
-
-// `table.get(key)->set_x(1)` changes only a copy. With LOCKSTEP_STRICT that copy is const, so the line does not compile.
-#ifdef LOCKSTEP_STRICT
-template <typename T>
-using Copy = const T;
-#else
-template <typename T>
-using Copy = T;
-#endif
 
 }  // namespace detail
 

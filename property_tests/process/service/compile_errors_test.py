@@ -46,10 +46,10 @@ def compile_source(source: str, *flags: str) -> subprocess.CompletedProcess[str]
 
 
 class CompileErrors(unittest.TestCase):
-    def test_a_change_to_a_copy_is_an_error_in_strict_mode(self) -> None:
+    def test_a_change_to_a_copy_is_an_error(self) -> None:
         source = HEADERS + 'void f(lockstep::Table<int, Empty>& t) { auto row = t.get(1); row->Clear(); t.get(1)->ByteSizeLong();\n'
-        done = compile_source(source + 't.get(2)->Clear(); }\n', '-DLOCKSTEP_STRICT')
-        self.assertEqual([line.split(':')[1] for line in done.stderr.splitlines() if 'error: ' in line], ['5'], done.stderr)
+        done = compile_source(source + 't.get(2)->Clear();\nt.first()->second.Clear();\nt.from(2).first()->second.Clear(); }\n')
+        self.assertEqual([line.split(':')[1] for line in done.stderr.splitlines() if 'error: ' in line], ['5', '6', '7'], done.stderr)
 
     def test_each_wrong_use_gets_one_readable_error(self) -> None:
         source = HEADERS
