@@ -9,6 +9,7 @@ namespace sqlite::inline lockstep_internal {
 namespace {
 
 std::atomic<int> guest_count = 0;
+std::atomic<bool> keeps_statistics = false;
 
 }  // namespace
 
@@ -16,6 +17,9 @@ GuestOfLibrary::GuestOfLibrary() { ++guest_count; }
 GuestOfLibrary::~GuestOfLibrary() { --guest_count; }
 
 bool GuestOfLibrary::exists() { return guest_count > 0; }
+
+void keep_memory_statistics() { keeps_statistics = true; }
+bool needs_memory_statistics() { return keeps_statistics || GuestOfLibrary::exists(); }
 
 bool allows_threads() {
   sqlite3* probe = nullptr;

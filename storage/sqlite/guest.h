@@ -15,6 +15,11 @@ class GuestOfLibrary {
   static bool exists();
 };
 
+// Stores turn off SQLite's memory statistics, which cost a lock per allocation, but SQLite's heap limits need them. Call this before the first
+// store opens if other code in the process may use SQLite.
+void keep_memory_statistics();
+bool needs_memory_statistics();
+
 // False if the program has configured SQLite for a single thread.
 bool allows_threads();
 

@@ -250,8 +250,8 @@ sqlite3_vfs make_vfs() {
 }
 
 bool initialise_once() {
-  // Memory statistics cost a lock per allocation. This fails if the program has already used SQLite.
-  if (!GuestOfLibrary::exists()) static_cast<void>(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0));
+  // This fails if the program has already used SQLite.
+  if (!needs_memory_statistics()) static_cast<void>(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0));
   ASSERT(sqlite3_initialize() == SQLITE_OK);
   static sqlite3_vfs vfs = make_vfs();
   ASSERT(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK);

@@ -26,6 +26,7 @@
 #include "io/real/log_target.h"
 #include "io/real/workers.h"
 #include "lockstep/service.h"
+#include "storage/sqlite/guest.h"
 
 namespace {
 
@@ -95,6 +96,7 @@ int run_offline_command(const std::string& name, const lockstep::ServiceFactory&
 int lockstep::serve(int argc, char** argv, const ServiceFactory& make_service) { return serve(argc, argv, Flags(), make_service); }
 
 int lockstep::serve(int argc, char** argv, const Flags& flags, const ServiceFactory& make_service) {
+  sqlite::keep_memory_statistics();
   std::string name = argc > 0 ? std::filesystem::path(argv[0]).filename().string() : "";
   if (name.empty()) name = "service";
   const auto refuse = [&name](const std::string& why) {

@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <exception>
@@ -187,6 +188,18 @@ TEST_CASE("the child of a fork() keeps neither the directory nor the port of a s
   ::kill(child, SIGKILL);
   ::waitpid(child, &status, 0);
   CHECK_MESSAGE(static_cast<bool>(again), (again ? "" : again.error().message));
+}
+
+TEST_CASE("no file of a member takes the place of a closed standard stream") {
+  const Rig rig;
+  const int saved = ::dup(STDIN_FILENO);
+  ::close(STDIN_FILENO);
+  {
+    const lockstep::Member member = rig.start();
+    CHECK(std::filesystem::read_symlink("/proc/self/fd/0") == "/dev/null");
+  }
+  ::dup2(saved, STDIN_FILENO);
+  ::close(saved);
 }
 
 TEST_CASE("a member works while the program shares SQLite's cache") {

@@ -73,6 +73,14 @@ class ProcessesTest(unittest.TestCase):
                          ['before: SQLite works', 'serve() has returned 130', 'after: SQLite works', 'serve() has returned 143',
                           'after: SQLite works', 'static objects are destroyed'])
 
+    def test_serve_leaves_the_program_the_heap_limit_of_sqlite(self) -> None:
+        [settings] = cluster_settings(self.folder, 1)
+        flags = [f'--{name}={value}' for name, value in settings.items() if name != 'log-outputs']
+        with ServerProcess([SERVE_MAIN, 'heap-limit', *flags]) as daemon:
+            daemon.wait_for_log()
+            daemon.stop()
+        self.assertIn('the heap limit holds', daemon.output())
+
     def log(self) -> str:
         return (self.folder / 'm0.log').read_text(encoding='utf-8')
 
