@@ -115,6 +115,29 @@ class AddProtoTest(unittest.TestCase):
             done = subprocess.run(['cmake', *arguments], cwd=project, capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    @unittest.skipUnless(shutil.which('ninja'), 'ninja is not installed')
+    def test_in_a_path_with_a_space_only_a_changed_import_generates_code_again(self) -> None:
+        project = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'my project'
+        write(project / 'money.proto', 'syntax = "proto3"; message Money {}')
+        write(project / 'order.proto', 'syntax = "proto3"; import "money.proto"; message Order { Money price = 1; }')
+        write(project / 'CMakeLists.txt', f'''
+            cmake_minimum_required(VERSION 4.4)
+            project(shop CXX)
+            add_library(Lockstep::protobuf INTERFACE IMPORTED)
+            include("{HERE}/cmake/LockstepProto.cmake")
+            lockstep_add_proto(order order.proto)''')
+        header = 'order.lockstep_proto/order.pb.h'
+
+        def generates() -> bool:
+            return 'Generating' in subprocess.check_output(['cmake', '--build', 'build', '--target', header], cwd=project, text=True)
+
+        subprocess.check_output(['cmake', '-G', 'Ninja', '-B', 'build'], cwd=project)
+        self.assertTrue(generates())
+        self.assertFalse(generates())
+        later = (project / 'build' / header).stat().st_mtime + 10
+        os.utime(project / 'money.proto', (later, later))
+        self.assertTrue(generates())
+
 
 if __name__ == '__main__':
     enter_namespace()

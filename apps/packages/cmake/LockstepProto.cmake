@@ -32,6 +32,7 @@ function(lockstep_add_proto target)
     add_custom_command(
       OUTPUT "${out}/${stem}.cc" "${out}/${stem}.h"
       COMMAND "${protoc}" "${proto_paths}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
+      COMMAND "${CMAKE_COMMAND}" "-DDEPFILE=${out}/${stem}.d" -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
       DEPENDS "${file}" "${protoc}"
       DEPFILE "${out}/${stem}.d"
       COMMAND_EXPAND_LISTS
@@ -47,3 +48,14 @@ function(lockstep_add_proto target)
   # A member finds its service by name, so no code may refer to the file that declares it. From an archive the linker would drop that file.
   target_link_libraries(${target} PUBLIC Lockstep::protobuf INTERFACE $<TARGET_OBJECTS:${target}>)
 endfunction()
+
+# As a script, this file escapes the spaces in the paths of DEPFILE, which protoc does not. Each build would otherwise generate the code again.
+# protoc writes one path on each line, so a space separates paths only if it is beside a line break or follows the targets' colon.
+if(CMAKE_SCRIPT_MODE_FILE STREQUAL CMAKE_CURRENT_LIST_FILE)
+  file(READ "${DEPFILE}" rule)
+  string(REPLACE " " "\\ " rule "${rule}")
+  string(REPLACE "\\ \\\n" " \\\n" rule "${rule}")
+  string(REPLACE "\n\\ " "\n " rule "${rule}")
+  string(REGEX REPLACE "(\\.pb\\.(h|cc)):\\\\ " "\\1: " rule "${rule}")
+  file(WRITE "${DEPFILE}" "${rule}")
+endif()
