@@ -2,12 +2,14 @@
 
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <string>
 
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/format.h"
 #include "core/base/number.h"
 #include "core/base/text.h"
+#include "core/base/utf8.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -18,6 +20,40 @@ using Json = nlohmann::ordered_json;
 constexpr int kFormat = 1;
 
 std::string hex16(std::uint64_t value) { return base::format("{:016x}", value); }
+
+// Keeps the parser's message, which names the line and the column.
+class SyntaxErrorFinder final : public Json::json_sax_t {
+ public:
+  const std::string& message() const { return message_; }
+
+  bool null() override { return true; }
+  bool boolean(bool /*value*/) override { return true; }
+  bool number_integer(number_integer_t /*value*/) override { return true; }
+  bool number_unsigned(number_unsigned_t /*value*/) override { return true; }
+  bool number_float(number_float_t /*value*/, const string_t& /*text*/) override { return true; }
+  bool string(string_t& /*value*/) override { return true; }
+  bool binary(binary_t& /*value*/) override { return true; }
+  bool start_object(std::size_t /*size*/) override { return true; }
+  bool key(string_t& /*name*/) override { return true; }
+  bool end_object() override { return true; }
+  bool start_array(std::size_t /*size*/) override { return true; }
+  bool end_array() override { return true; }
+  bool parse_error(std::size_t /*offset*/, const std::string& /*token*/, const Json::exception& error) override {
+    constexpr std::size_t kSyntaxErrorBytesMax = 300;  // it quotes the last token, which may be a whole binary file
+    const std::string_view text = error.what();  // "[json.exception.parse_error.101] parse error at line 3, column 7: …"
+    message_ = base::to_valid_utf8(text.substr(text.find(' ') + 1, kSyntaxErrorBytesMax));
+    return false;
+  }
+
+ private:
+  std::string message_;
+};
+
+std::string syntax_error_in(std::string_view text) {
+  SyntaxErrorFinder finder;
+  Json::sax_parse(text.begin(), text.end(), &finder);
+  return finder.message();
+}
 
 // Reads members of untrusted JSON; the first thing that is not as it should be is kept as the error.
 class Reader {
@@ -245,7 +281,8 @@ std::string encode(const Trace& trace) {
 
 base::Result<Trace> decode_trace(std::string_view text) {
   const Json json = Json::parse(text.begin(), text.end(), nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded() || !json.is_object()) return base::fail(base::Code::invalid, "not a trace: this is not a JSON object");
+  if (json.is_discarded()) return base::fail(base::Code::invalid, "not a trace: " + syntax_error_in(text));
+  if (!json.is_object()) return base::fail(base::Code::invalid, "not a trace: this is not a JSON object");
   Reader reader;
   if (const std::uint64_t format = reader.number(json, "lockstep_trace"); reader.ok() && format != kFormat) {
     return base::fail(base::Code::invalid, "the trace has format " + std::to_string(format) + "; this version reads format 1");

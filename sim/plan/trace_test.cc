@@ -134,7 +134,8 @@ TEST_CASE("a trace without a turn cost is one of before it was drawn") {
 TEST_CASE("a trace that was edited into nonsense is refused with a reason") {
   struct Case { const char* name; const char* from; const char* to; const char* reason; };
   const Case cases[] = {
-      {"not JSON", "{", "", "not a JSON object"},
+      {"not JSON", "{", "", "parse error at line 2, "},
+      {"a missing comma", "\"lockstep_trace\": 1,", "\"lockstep_trace\": 1", "parse error at line 3, "},
       {"newer format", "\"lockstep_trace\": 1", "\"lockstep_trace\": 2", "format 2"},
       {"unknown kind", "power_loss", "power_less", "power_less"},
       {"client out of range", "\"clients\": 2", "\"clients\": 1", "client that does not exist"},
