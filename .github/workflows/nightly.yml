@@ -27,14 +27,14 @@ jobs:
         # GitHub ends a job after six hours, so the long tests run in four parts.
         stages: [long-1, long-2, long-3, long-4, slowest-full digests, asan-unit asan-sim, asan-process, tsan-embedded, fuzzers, file-by-file, conda-gcc, conda-clang]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the upgrade test builds the previous release
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.stages }}
       - run: ./test --nightly ${{ matrix.stages }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs of ${{ matrix.stages }}
@@ -50,12 +50,12 @@ jobs:
     runs-on: ubuntu-24.04
     container: buildpack-deps:bookworm-scm
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
         with:
           cache: campaign
       - run: .ci/campaign.sh 480
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: campaign

@@ -25,14 +25,14 @@ jobs:
       image: buildpack-deps:bookworm-scm  # Debian 12 with git
       options: --privileged  # for buildah
     steps:
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2  # the script gets GCC and Python from conda-forge
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3  # the script gets GCC and Python from conda-forge
         with:
           init-shell: none
       - run: .ci/release.sh "$TAG"
         env:
           TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: lockstep-${{ runner.arch }}
           path: build/release
@@ -44,8 +44,8 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           path: build/releases
       - run: .ci/attach.sh "$TAG" build/releases/*

@@ -21,17 +21,17 @@ jobs:
       contents: read
       pages: read
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/configure-pages@v5
+      - uses: actions/checkout@v7
+      - uses: actions/configure-pages@v6
         id: pages
         if: github.ref == 'refs/heads/main'
-      - uses: mamba-org/setup-micromamba@v2  # the script gets Python from conda-forge
+      - uses: mamba-org/setup-micromamba@v3  # the script gets Python from conda-forge
         with:
           init-shell: none
       - run: docs/site/build.sh
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: build/site
 
@@ -46,5 +46,5 @@ jobs:
       name: github-pages
       url: ${{ steps.deployment.outputs.page_url }}
     steps:
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
         id: deployment

@@ -31,14 +31,14 @@ jobs:
       matrix:
         stages: [tree clang-tidy, tsan, asan, gcc slowest, promises]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the linters and the test of the previous release read the history
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.stages }}
       - run: ./test --all ${{ matrix.stages }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs of ${{ matrix.stages }}
@@ -54,14 +54,14 @@ jobs:
       image: buildpack-deps:trixie-scm  # Debian 13 with git
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - uses: ./.github/actions/setup
         with:
           cache: debian-13
       - run: ./test --full
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs of Debian 13
