@@ -35,6 +35,12 @@ bool has_moved(const StoredMessage& before, const StoredMessage& after, int numb
   return old != before.end() && (old->first > number || after.contains(old->first));
 }
 
+bool is_reserved(const StoredSchema& build, const std::string& type, int number) {
+  const auto ranges = build.reserved.find(type);
+  const auto has_number = [number](const std::pair<int, int>& range) { return range.first <= number && number < range.second; };
+  return ranges != build.reserved.end() && std::ranges::any_of(ranges->second, has_number);
+}
+
 class SchemaComparison {
  public:
   SchemaComparison(const StoredSchema& stored, const StoredSchema& build, SchemaAge age = SchemaAge::current)
@@ -269,9 +275,11 @@ class SchemaComparison {
       }
       const auto moved = numbers.find(before.name);
       if (moved == numbers.end() || (fields.contains(moved->second) && fields.at(moved->second).name == before.name)) continue;
-      doubts.push_back({base::format("the field {} of {} has moved from number {} to {}, but its stored values have not", before.name,
-                                     shown_type(build_type), number, moved->second),
-                        "give it its old number"});
+      // compare_names() refuses another field at the old number.
+      if (age_ != SchemaAge::current || now.contains(number) || is_reserved(build_, build_type, number)) continue;
+      add(base::format("has moved the field {} of {} from number {} to {}, but the stored values stay at the old number", before.name,
+                       shown_type(build_type), number, moved->second),
+          base::format("give it its old number; if the field is meant to begin empty, add `reserved {};` to the message", number));
     }
   }
 

@@ -112,7 +112,7 @@ TEST_CASE("each breaking change is named with its remedy") {
       {"2", "3; hook on_version(2) version=2", "the hook on_version(2) would never run"},
       {"2; hook on_version(2,a) version=2", "2; hook on_version(2,b) version=2", "give it the version 3"},
       {"2; hook on_version(2) version=2", "2; hook on_version(2,b) version=2", "has run as on_version(2), keep that name"},
-      {message + "field 1 a bool singular; field 2 b bool singular", message + "field 2 a bool singular", ""},
+      {message + "field 1 a bool singular; field 2 b bool singular", message + "field 2 a bool singular", "add `reserved 1;`"},
       {message + "field 1 a bool singular; field 2 b bool singular", message + "field 1 b bool singular", "the values of a"},
       {message + "field 1 a bool singular; field 2 b bool singular", message + "field 2 a bool singular; field 3 b bool singular",
        "the values of b"},
@@ -202,11 +202,32 @@ TEST_CASE("tables that have shared a message may go different ways") {
   CHECK_NE(refusal_of(stored, shared + "; field 1 x bool singular"), "");
 }
 
-TEST_CASE("a renumbered field and a drop of an unknown name are doubtful until they are merged") {
-  const std::string before = "1; value v value=.M; message .M; field 1 a bool singular";
-  const std::string after = "2; unknown w dropped=2; value v value=.M; message .M; field 2 a bool singular";
-  CHECK_EQ(doubtful_changes(schema_from(before), schema_from(after)).size(), 2);
-  CHECK(doubtful_changes(after_builds({before, after}), schema_from(after)).empty());
+TEST_CASE("a drop of an unknown name is doubtful until it is merged") {
+  const std::string after = "2; unknown w dropped=2";
+  CHECK_EQ(doubtful_changes(schema_from("1"), schema_from(after)).size(), 1);
+  CHECK(doubtful_changes(after_builds({"1", after}), schema_from(after)).empty());
+}
+
+TEST_CASE("a field gets another number only if the build reserves the old one, wherever its message is stored") {
+  for (const std::string place : {"table t value=.M", "write W request=.M", "outbox o value=.M", "outbox o response=.M",
+                                  "value v value=.Outer; message .Outer; field 1 inner .M repeated"}) {
+    const std::string without = "1; " + place + "; message .M";
+    const std::string before = without + "; field 2 credit int64 singular";
+    const std::string after = without + "; field 3 credit int64 singular";
+    // A release without the field does not hide the move.
+    for (const StoredSchema& stored : {after_builds({before}), after_builds({before, without})}) {
+      CAPTURE(to_text(stored));
+      CHECK(refusal_of(stored, after).contains("has moved the field credit of M from number 2 to 3"));
+      StoredSchema build = schema_from(after);
+      CHECK(check_fit(stored, build, SchemaAge::any).has_value());
+      build.reserved[".M"] = {{1, 2}};
+      CHECK_FALSE(check_fit(stored, build).has_value());
+      build.reserved[".M"] = {{1, 3}};
+      CHECK(check_fit(stored, build).has_value());
+      // Once the cluster has accepted the move, later builds need not repeat the reservation.
+      CHECK_EQ(refusal_of(merge_schemas(stored, build, 1), "2" + after.substr(1)), "");
+    }
+  }
 }
 
 TEST_CASE("a damaged schema is refused") {

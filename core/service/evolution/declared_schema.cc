@@ -113,6 +113,8 @@ std::string declare_type(const google::protobuf::Descriptor& message, StoredSche
   const auto [added, is_new] = schema.messages.try_emplace("." + std::string(message.full_name()));
   if (!is_new) return added->first;
 
+  for (int i = 0; i < message.reserved_range_count(); ++i)
+    schema.reserved[added->first].emplace_back(message.reserved_range(i)->start, message.reserved_range(i)->end);
   std::vector<const google::protobuf::FieldDescriptor*> fields;
   if (message.extension_range_count() > 0) message.file()->pool()->FindAllExtensions(&message, &fields);
   for (int i = 0; i < message.field_count(); ++i) fields.push_back(message.field(i));

@@ -238,6 +238,27 @@ PROPERTY("a build that the comparison accepts reads the rows of all earlier buil
   CHECK_GT(refused, 100);
 }
 
+TEST_CASE("a `reserved` number permits the move of its field, and does not change the schema's hash") {
+  FileDescriptorProto file;
+  file.set_name("generated.proto");
+  google::protobuf::DescriptorProto& message = *file.add_message_type();
+  message.set_name("M0");
+  FieldDescriptorProto& field = *message.add_field();
+  field.set_name("credit");
+  field.set_type(FieldDescriptorProto::TYPE_INT64);
+  field.set_number(2);
+  const Build first(file);
+  field.set_number(3);
+  const Build moved(file);
+  message.add_reserved_range()->set_start(2);
+  message.mutable_reserved_range(0)->set_end(3);
+  const Build reserving(file);
+
+  CHECK_EQ(breaking_changes(first.schema, moved.schema).size(), 1);
+  CHECK(breaking_changes(first.schema, reserving.schema).empty());
+  CHECK_EQ(reserving.schema.hash(), moved.schema.hash());
+}
+
 TEST_CASE("a row may be nested exactly as deeply as protobuf reads") {
   const RowCheck check(schema_with(lockstep::detail::shape_of<google::protobuf::Value>), {"t"});
   for (const int maps : {0, 1, 2, 33}) {

@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
@@ -104,6 +105,9 @@ struct StoredSchema {
   SchemaFormat format = SchemaFormat::first;
   std::map<std::string, std::uint32_t> hooks = {};              // (2) their versions; those up to `version` have been started
   std::map<std::string, StoredMethod, std::less<>> reads = {};  // (2) those of the last build
+
+  // The ranges [first, last) of field numbers that each message reserves. Only a declared schema has them, and its text and hash do not.
+  std::map<std::string, std::vector<std::pair<int, int>>, std::less<>> reserved = {};
 
   // Returns null if the schema has no such table.
   const StoredTable* find(std::string_view table) const;
