@@ -12,6 +12,7 @@
 // - It adds a VFS named "lockstep" to SQLite, and initializes SQLite and OpenSSL. Do not shut them down. If a member is the first user of
 //   OpenSSL, that library frees nothing at exit.
 // - SQLite's heap limit and automatic extensions apply to the member's connections too. start() refuses SQLITE_CONFIG_SINGLETHREAD.
+// - start() opens /dev/null in place of a standard stream that is closed, so that no file of the member takes that descriptor.
 // - A failed assertion aborts the process, and so does a handler that crashes. A service that uses a table in its constructor ends the
 //   process with the exit code 2.
 // - If the system has no thread or descriptor for the member's own work, the member logs that and waits. start() and stop() wait too.
@@ -61,6 +62,16 @@ struct Leadership {
   std::uint64_t leader_id = 0;  // 0: there is no known leader
   std::uint64_t term = 0;       // Raft's; each term has at most one leader
   friend bool operator==(const Leadership&, const Leadership&) = default;
+};
+
+// How far the cluster is behind the newest build that one of its members runs (docs/operating/upgrading.md).
+struct UpgradeInfo {
+  std::uint32_t version = 0;  // the cluster's version of the service
+  std::uint32_t build_version = 0;
+  std::uint32_t feature_level = 0;  // the cluster's
+  std::uint32_t build_feature_level = 0;
+  bool awaits_finalization = false;  // a member waits for Member::finalize_upgrade()
+  std::string obstacle;              // why that would be refused now, such as "m2 runs another build"; empty if it would not
 };
 
 // All callbacks but `log` run on the member's callback thread, one at a time and in the order of their events. So do those of calls and
@@ -216,11 +227,17 @@ class Member {
   [[nodiscard]] std::optional<Error> remove_member(std::uint64_t id) const;
   // Only the leader can do this.
   [[nodiscard]] std::optional<Error> transfer_leadership(std::uint64_t id) const;
+  // Asks all members for their builds. It needs no quorum.
+  Result<UpgradeInfo> upgrade_status() const;
+  // Makes the upgrade to this member's build irreversible, for the whole cluster. It fails with `failed_precondition` unless all members
+  // respond and run that build. It returns when the cluster has risen, or only unfinished work holds it back. It may be called again.
+  [[nodiscard]] std::optional<Error> finalize_upgrade() const;
   // Returns this member's metrics in the text format of Prometheus, without those of the process. It fails while the member first joins its
   // cluster, loads its data or repairs itself.
   Result<std::string> metrics() const;
   // Writes a backup for `lockstep snapshot restore`, with all writes that the cluster has acknowledged before. The file replaces `path`
-  // only when it is complete and durable. The transfer has no timeout unless `options` has one.
+  // only when it is complete and durable. The transfer has no timeout unless `options` has one. With `is_stale` it needs no quorum, and
+  // saves this member's own state, however old that is.
   [[nodiscard]] std::optional<Error> save_backup(const std::string& path, CallOptions options = {}) const;
 
  private:

@@ -1,9 +1,8 @@
 // lockstep upgrade: shows what the members run, and makes an upgrade irreversible.
 #include <algorithm>
+#include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "apps/lockstep/cluster/admin_options.h"
@@ -11,79 +10,72 @@
 #include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/report.h"
 #include "core/api/upgrade.pb.h"
-#include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/text.h"
+#include "core/node/cluster/finalization.h"
 #include "core/node/level.h"
 
 namespace lockstep {
 
 namespace {
 
-struct MemberUpgrade {
-  ListedMember listed;
-  std::optional<UpgradeStatus> status = {};  // nullopt if it has not responded
+using node::MemberUpgrades;
+using node::newest_status;
+using node::obstacle_to_finalizing;
 
-  bool has_responded() const { return status.has_value(); }
+MemberUpgrade& member_with_id(MemberUpgrades& members, std::uint64_t id, const std::string& name, bool is_learner) {
+  const auto known = std::ranges::find(members, id, &MemberUpgrade::id);
+  if (known != members.end()) return *known;
+  MemberUpgrade& added = *members.Add();
+  added.set_id(id);
+  added.set_name(name);
+  added.set_is_learner(is_learner);
+  return added;
+}
+
+struct ClusterUpgrade {
+  MemberUpgrades members;             // also those that have not responded
+  std::vector<std::string> failures;  // of endpoints, each with its advice
 };
 
-// Asks each endpoint for its status, or finalizes it. The result has all members, also those that are not among the endpoints.
-base::Result<std::vector<MemberUpgrade>> visit_upgrades(AdminClient& client, const FinalizeRequest* finalize) {
-  std::vector<MemberUpgrade> all;
-  const std::vector<std::string> failures = client.visit_all([&](const MemberList& members) -> rpc::Status {
-    for (const ListedMember& listed : members.members) {
-      if (std::ranges::none_of(all, [&listed](const MemberUpgrade& known) { return known.listed.id == listed.id; }))
-        all.push_back({listed});
-    }
+// One endpoint reports all members that it reaches. The others are asked too while a status is missing, because a member of 0.6.0 reports
+// only itself, and only to a client.
+base::Result<ClusterUpgrade> list_upgrades(AdminClient& client) {
+  ClusterUpgrade cluster;
+  UpgradeStatusRequest request;
+  request.set_lists_members(true);
+  cluster.failures = client.visit_all([&](const MemberList& list) -> rpc::Status {
+    if (!cluster.members.empty() && node::have_all_responded(cluster.members)) return {};
     UpgradeStatus own;
-    rpc::Status status = finalize != nullptr ? client.call("/lockstep.Upgrades/Finalize", *finalize, own)
-                                             : client.call("/lockstep.Upgrades/Status", UpgradeStatusRequest(), own);
+    rpc::Status status = client.call("/lockstep.Upgrades/Status", request, own);
     if (status.code == rpc::StatusCode::unimplemented) return AdminClient::refusal("this is neither lockstepd nor a service");
     if (status.code != rpc::StatusCode::ok) return status;
 
-    for (MemberUpgrade& member : all) {
-      if (member.listed.id == own.member_id()) member.status = own;
+    for (const ListedMember& listed : list.members) {
+      MemberUpgrade& member = member_with_id(cluster.members, listed.id, name_of(listed), listed.is_learner);
+      if (listed.id == own.member_id()) *member.mutable_status() = own;
+    }
+    for (const MemberUpgrade& other : own.members()) {
+      MemberUpgrade& member = member_with_id(cluster.members, other.id(), printable(other.name()), other.is_learner());
+      if (other.has_status()) *member.mutable_status() = other.status();
     }
     return {};
   });
-  if (std::ranges::none_of(all, &MemberUpgrade::has_responded))
-    return base::fail(base::Code::unavailable, "no endpoint can serve the request: " + base::joined(failures, "; "));
-  return all;
+  if (std::ranges::none_of(cluster.members, &MemberUpgrade::has_status))
+    return base::fail(base::Code::unavailable, "no endpoint can serve the request: " + base::joined(cluster.failures, "; "));
+  return cluster;
 }
 
-// The status of the member that is furthest ahead. Requires: a member has responded.
-const UpgradeStatus* newest_status(const std::vector<MemberUpgrade>& all) {
-  const auto rank = [](const UpgradeStatus& one) {
-    return std::tuple(one.supported_level(), one.supported_version(), one.level(), one.version());
-  };
-  const UpgradeStatus* newest = nullptr;
-  for (const MemberUpgrade& member : all) {
-    if (member.status && (newest == nullptr || rank(*member.status) > rank(*newest))) newest = &*member.status;
-  }
-  ASSERT(newest != nullptr);
-  return newest;
+// Returns the failures.
+std::vector<std::string> send_finalization(AdminClient& client, const FinalizeRequest& request) {
+  return client.visit_all([&](const MemberList& /*list*/) {
+    UpgradeStatus own;
+    return client.call("/lockstep.Upgrades/Finalize", request, own);
+  });
 }
 
-// A cluster below the floor (core/node/level.h) serves nothing, so it cannot remove a lost member. A majority may therefore raise it.
-bool can_rise_to_floor(const std::vector<MemberUpgrade>& all) {
-  const auto is_voter = [](const MemberUpgrade& one) { return !one.listed.is_learner; };
-  const auto has_voted = [&](const MemberUpgrade& one) { return is_voter(one) && one.has_responded(); };
-  const bool has_majority = 2 * std::ranges::count_if(all, has_voted) > std::ranges::count_if(all, is_voter);
-  return has_majority && newest_status(all)->level() < node::to_number(node::floor_level());
-}
-
-// Why the members cannot be finalized now, or an empty string.
-std::string obstacle_to_finalizing(const std::vector<MemberUpgrade>& all) {
-  const UpgradeStatus* const newest = newest_status(all);
-  for (const MemberUpgrade& member : all) {
-    const std::string name = name_of(member.listed);
-    if (!member.status && can_rise_to_floor(all)) continue;
-    if (!member.status && member.listed.client_urls.empty()) return name + " has not started, or has no client port";
-    if (!member.status) return name + " does not respond, or is not in --endpoints";
-    if (member.status->supported_level() != newest->supported_level() || member.status->schema_hash() != newest->schema_hash())
-      return name + " runs another build";
-  }
-  return {};
+std::string in_parentheses(const std::vector<std::string>& failures) {
+  return failures.empty() ? "" : " (" + base::joined(failures, "; ") + ")";
 }
 
 // What the cluster lacks of this member's build, such as `the feature level from 19 to 21`.
@@ -103,8 +95,8 @@ std::string rollback_text(const UpgradeStatus& status) {
   return "a build that supports feature level " + std::to_string(status.level()) + version;
 }
 
-std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
-  const UpgradeStatus* const newest = newest_status(all);
+std::string upgrade_summary(const MemberUpgrades& all) {
+  const UpgradeStatus* const newest = &newest_status(all);
   const std::string obstacle = obstacle_to_finalizing(all);
   const std::vector<std::string> rises = rises_of(*newest);
   if (rises.empty()) {
@@ -112,7 +104,7 @@ std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
            rollback_text(*newest) + " can run in this cluster.\n";
   }
 
-  const bool is_held = std::ranges::any_of(all, [](const MemberUpgrade& one) { return one.status && one.status->awaits_operator(); });
+  const bool is_held = std::ranges::any_of(all, [](const MemberUpgrade& one) { return one.status().awaits_operator(); });
   const std::string rollback = newest->is_under_way() ? "It has begun, so members refuse a build that lacks its tables or methods"
                                                       : "Until then you can roll back to " + rollback_text(*newest);
   std::string text = "The upgrade will raise " + base::joined(rises, " and ") + ". " + rollback + ".\n";
@@ -123,21 +115,22 @@ std::string upgrade_summary(const std::vector<MemberUpgrade>& all) {
          (is_held ? "It waits for `lockstep upgrade finalize`.\n" : "No member that responds waits for `lockstep upgrade finalize`.\n");
 }
 
-int print_upgrade(const AdminOptions& options, const std::vector<MemberUpgrade>& all) {
-  const UpgradeStatus* const newest = newest_status(all);
+int print_upgrade(const AdminOptions& options, const ClusterUpgrade& cluster) {
+  const MemberUpgrades& all = cluster.members;
+  const UpgradeStatus* const newest = &newest_status(all);
   const bool is_service = newest->supported_version() != 0;
   Json json = {{"members", Json::array()}, {"can_finalize", obstacle_to_finalizing(all).empty()}};
   std::vector<TableRow> rows = {{"MEMBER", "FINALIZATION", "SUPPORTED LEVEL"}};
   if (is_service) rows.back().emplace_back("VERSION OF BUILD");
   for (const MemberUpgrade& member : all) {
-    const std::string name = name_of(member.listed);
-    json["members"].push_back({{"member", name}, {"responds", member.has_responded()}});
-    if (!member.status) {
+    const std::string& name = member.name();
+    json["members"].push_back({{"member", name}, {"responds", member.has_status()}});
+    if (!member.has_status()) {
       rows.push_back({name, "-", "no response"});
       if (is_service) rows.back().emplace_back("-");
       continue;
     }
-    const UpgradeStatus& own = *member.status;
+    const UpgradeStatus& own = member.status();
     const std::string mode = own.is_manual() ? "manual" : "automatic";
     rows.push_back({name, mode, std::to_string(own.supported_level())});
     if (is_service) rows.back().push_back(std::to_string(own.supported_version()));
@@ -152,39 +145,35 @@ int print_upgrade(const AdminOptions& options, const std::vector<MemberUpgrade>&
 base::Result<int> run_upgrade_status(const runs::Flags& flags) {
   const base::Result<AdminOptions> options = options_with_argument(flags, "");
   if (!options) return base::fail(options.error());
-  return with_client(
-      *options, [](AdminClient& client) { return visit_upgrades(client, nullptr); }, std::bind_front(print_upgrade, *options));
+  return with_client(*options, list_upgrades, std::bind_front(print_upgrade, *options));
+}
+
+std::string finalized_text(const MemberUpgrades& members) {
+  const UpgradeStatus& status = newest_status(members);
+  std::string done = "Finalized: only " + rollback_text(status) + " can run in this cluster.";
+  if (!node::have_all_responded(members))
+    return done + " Start or remove the members that do not respond, and check `lockstep upgrade status`.";
+  if (!status.lacks_schema()) return done;
+  return done + " Version " + std::to_string(status.supported_version()) +
+         " follows the work that `lockstep crashes list` shows. If a member restarts before that, check `lockstep upgrade status`.";
 }
 
 // It repeats the request until the cluster has risen, because a member that restarts forgets it.
 base::Result<std::string> finalize_upgrade(AdminClient& client) {
-  const base::Result<std::vector<MemberUpgrade>> before = visit_upgrades(client, nullptr);
+  const base::Result<ClusterUpgrade> before = list_upgrades(client);
   if (!before) return base::fail(before.error());
-  if (const std::string obstacle = obstacle_to_finalizing(*before); !obstacle.empty())
-    return base::fail(base::Code::invalid, "nothing was finalized, because " + obstacle);
-  FinalizeRequest request;
-  request.set_supported_level(newest_status(*before)->supported_level());
-  request.set_schema_hash(newest_status(*before)->schema_hash());
+  if (const std::string obstacle = obstacle_to_finalizing(before->members); !obstacle.empty())
+    return base::fail(base::Code::invalid, "nothing was finalized, because " + obstacle + in_parentheses(before->failures));
 
-  const auto has_risen = [](const MemberUpgrade& one) {
-    return one.status && one.status->level() >= one.status->supported_level() && (!one.status->lacks_schema() || one.status->awaits_work());
-  };
-  const bool lacks_member = !std::ranges::all_of(*before, &MemberUpgrade::has_responded);
+  const FinalizeRequest request = node::finalize_request(newest_status(before->members));
+  std::vector<std::string> failures;
   do {
-    const base::Result<std::vector<MemberUpgrade>> all = visit_upgrades(client, &request);
-    if (all && lacks_member && newest_status(*all)->level() >= node::to_number(node::floor_level())) {
-      return "Finalized: only " + rollback_text(*newest_status(*all)) +
-             " can run in this cluster. Start or remove the members that do not respond, and check `lockstep upgrade status`.";
-    }
-    if (!all || !std::ranges::all_of(*all, has_risen)) continue;
-    const UpgradeStatus& status = *newest_status(*all);
-    std::string done = "Finalized: only " + rollback_text(status) + " can run in this cluster.";
-    if (!status.lacks_schema()) return done;
-    return done + " Version " + std::to_string(status.supported_version()) +
-           " follows the work that `lockstep crashes list` shows. If a member restarts before that, check `lockstep upgrade status`.";
+    failures = send_finalization(client, request);
+    const base::Result<ClusterUpgrade> after = list_upgrades(client);
+    if (after && node::has_finalization_ended(before->members, after->members)) return finalized_text(after->members);
   } while (client.pause_before_retry());
-  const std::string advice = lacks_member ? "add each running member to --endpoints" : "see `lockstep upgrade status`";
-  return base::fail(base::Code::outcome_unknown, "the cluster has not risen yet, but may still; " + advice);
+  return base::fail(base::Code::outcome_unknown,
+                    "the cluster has not risen yet, but may still; see `lockstep upgrade status`" + in_parentheses(failures));
 }
 
 base::Result<int> run_upgrade_finalize(const runs::Flags& flags) {
@@ -202,9 +191,9 @@ runs::Command upgrade_status_command() {
           .summary = "show what each member runs, and whether you can still roll back",
           .description =
               "Shows the feature level and the service's version that each member supports, what an upgrade would raise, and what it "
-              "waits for. Pass all members in --endpoints. It needs an administrator, but no quorum.",
+              "waits for. It needs an administrator of one member, but no quorum.",
           .flags = admin_flags(),
-          .example = "upgrade status --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+          .example = "upgrade status --endpoints /var/lib/member",
           .exit_codes = "0 success; 1 no endpoint responded; 2 invalid command line.",
           .run = run_upgrade_status};
 }
@@ -214,11 +203,11 @@ runs::Command upgrade_finalize_command() {
           .arguments = "",
           .summary = "make an upgrade irreversible, and turn on its features",
           .description =
-              "Lets members with --upgrade-finalization=manual raise the feature level and the service's version. Earlier builds cannot "
-              "run in the cluster afterwards. It is refused unless all members are in --endpoints, respond, and run the same build. "
+              "Lets the cluster raise the feature level and the service's version. Earlier builds cannot run in it afterwards. It needs "
+              "an administrator of one member, and is refused unless all members respond to that one and run the same build. "
               "A cluster of release 0.5.0 or earlier needs only its running members, if they are a majority.",
           .flags = admin_flags(),
-          .example = "upgrade finalize --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+          .example = "upgrade finalize --endpoints /var/lib/member",
           .exit_codes = kChangeExitCodes,
           .run = run_upgrade_finalize};
 }

@@ -6,6 +6,8 @@
 namespace node::inline lockstep_internal {
 
 inline constexpr std::string_view kPeerLevelPath = "/lockstep.etcd.Peers/Level";
+inline constexpr std::string_view kPeerUpgradePath = "/lockstep.etcd.Peers/UpgradeStatus";
+inline constexpr std::string_view kPeerFinalizePath = "/lockstep.etcd.Peers/Finalize";
 inline constexpr std::string_view kPeerMembersPath = "/lockstep.etcd.Peers/Members";
 inline constexpr std::string_view kPeerRemovedPath = "/lockstep.etcd.Peers/Removed";
 inline constexpr std::string_view kPeerChangeMemberPath = "/lockstep.etcd.Peers/ChangeMember";

@@ -41,6 +41,8 @@ class RunningApplication {
   // error stops the member.
   virtual bool begin_initial_check(io::Completion& /*done*/) { return false; }
 
+  // The client port listens for administrators, because the cluster stays below the floor (cluster/founding.h). Called at most once.
+  virtual void on_held_below_floor() {}
   // The member has caught up, and its client port listens. An error stops it.
   virtual base::Status on_serving() { return {}; }
   // Why no client may propose a command of this kind now.
@@ -56,8 +58,9 @@ class RunningApplication {
   virtual void add_upgrade_status(lockstep::UpgradeStatus& /*status*/) const {}
   // Returns false while a new cluster, or a standby before its first copy, serves only administrators.
   virtual bool has_data_for_backup() const { return true; }
-  // Whether a member that may be corrupt (corrupt_alarm.h) still serves reads. If it does not, it refuses backups too.
-  virtual bool serves_reads_if_corrupt() const { return false; }
+  // Whether a member refuses a backup that may lack acknowledged writes, even if the client does not request that check
+  // (maintenance/snapshot_operation.h).
+  virtual bool checks_every_backup() const = 0;
   // Creates a backup source for the store's rows as they are after the entry `applied`. If the member may be corrupt, the file says so.
   virtual std::unique_ptr<BackupSource> make_backup(base::EntryId applied) = 0;
 

@@ -6,9 +6,11 @@
 #include "core/api/checks.pb.h"
 #include "core/node/cluster/founding.h"
 #include "core/node/cluster/member_list.h"
+#include "core/node/cluster/upgrade_operation.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
+#include "core/node/request/upgrade_status.h"
 #include "core/node/state/response_header.h"
 #include "core/peer/sealed.h"
 
@@ -16,7 +18,9 @@ namespace node::inline lockstep_internal {
 
 void PeerService::add_to(rpc::Server& server) {
   server_ = &server;
-  add_handler(kPeerLevelPath, kPeerLevelPath, std::bind_front(&PeerService::respond_with_level, this));
+  add_level(kPeerLevelPath, to_number(understood_), [this] { return to_number(context_->machine.members().level()); });
+  add(kPeerUpgradePath, std::bind_front(&PeerService::respond_with_upgrade_status, this));
+  add(kPeerFinalizePath, std::bind_front(&PeerService::finalize, this));
   add(kPeerDamagedPath, std::bind_front(&PeerService::report_damage, this));
   add(kPeerStatePath, std::bind_front(&PeerService::respond_with_state_hashes, this));
   add_ungated(kPeerLineagePath, [this](std::string_view /*request*/) { return lineage_.report(); });
@@ -56,14 +60,31 @@ void PeerService::add_ungated(std::string_view path, UngatedMethod method) {
   });
 }
 
-void PeerService::respond_with_level(rpc::UnaryCall& call, std::string_view request) {
-  Level allowed = understood_;
-  if (finalizes_manually_ && peer::unseal(request, kPeerLevelPath) != kFoundingRequest) {
-    // No operator could finalize a member that repairs itself, so it must count as silent.
-    if (context_ == nullptr) return call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
-    if (context_->awaits_finalization()) allowed = std::min(allowed, context_->machine.members().level());
-  }
-  call.respond(peer::seal(std::to_string(to_number(allowed)), kPeerLevelPath));
+void PeerService::add_level(std::string_view path, std::uint32_t supported, std::function<std::uint32_t()> current) {
+  if (!finalizes_manually_) return add_constant(path, std::to_string(supported));
+  add_handler(path, kPeerLevelPath, [this, path, supported, held = std::move(current)](rpc::UnaryCall& call, std::string_view request) {
+    std::uint32_t allowed = supported;
+    if (peer::unseal(request, path) != kFoundingRequest) {
+      // No operator could finalize a member that repairs itself, so it must count as silent.
+      if (context_ == nullptr) return call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
+      if (context_->awaits_finalization()) allowed = std::min(allowed, held());
+    }
+    call.respond(peer::seal(std::to_string(allowed), path));
+  });
+}
+
+void PeerService::respond_with_upgrade_status(rpc::UnaryCall& call, std::string_view /*request*/) {
+  if (context_->is_stopped) return call.fail(to_status(ErrorId::stopped));
+  call.respond(peer::seal(upgrade_status(*context_).SerializeAsString(), kPeerUpgradePath));
+}
+
+void PeerService::finalize(rpc::UnaryCall& call, std::string_view request) {
+  if (context_->is_stopped) return call.fail(to_status(ErrorId::stopped));
+  const std::optional<std::string_view> bytes = peer::unseal(request, kPeerFinalizePath);
+  lockstep::FinalizeRequest wanted;
+  if (!bytes || !parse(wanted, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
+  if (!finalize_process(*context_, wanted)) return call.fail({rpc::StatusCode::failed_precondition, "this member runs another build"});
+  call.respond(peer::seal(upgrade_status(*context_).SerializeAsString(), kPeerFinalizePath));
 }
 
 void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*/) {

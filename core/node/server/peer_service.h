@@ -2,6 +2,8 @@
 //
 //   /lockstep.etcd.Peers/Level          () -> the newest feature level that this member understands (level.h), in digits; or
 //                                       the current one while an upgrade is not finalized (cluster/upgrade_service.h)
+//   /lockstep.etcd.Peers/UpgradeStatus  () -> lockstep.UpgradeStatus of this member
+//   /lockstep.etcd.Peers/Finalize       lockstep.FinalizeRequest -> the same, once this process is finalized
 //   /lockstep.etcd.Peers/Damaged        lockstep.records.DamagedMember -> () when the alarm CORRUPT is active for it, and otherwise raised
 //   /lockstep.etcd.Peers/State          () -> lockstep.records.StateHashes
 //   /lockstep.etcd.Peers/Members        () -> etcdserverpb.MemberListResponse, of what can no longer be undone, as far as this member knows
@@ -17,6 +19,7 @@
 // its files, except for Level. So is GET /members (cluster/members_page.h). The application adds its own methods.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -47,6 +50,9 @@ class PeerService {
   void add(std::string_view path, Method method);
   // A method that always responds with this text.
   void add_constant(std::string_view path, std::string_view text);
+  // A method that responds with `supported`, in digits. While the member awaits a finalization, it responds with `current` if that is
+  // lower, except to the leader of a new cluster.
+  void add_level(std::string_view path, std::uint32_t supported, std::function<std::uint32_t()> current);
   // A method that is called at any time, with the unsealed request. If it returns nullopt, the call fails as unavailable.
   using UngatedMethod = std::function<std::optional<std::string>(std::string_view request)>;
   void add_ungated(std::string_view path, UngatedMethod method);
@@ -67,7 +73,8 @@ class PeerService {
   };
 
   void add_handler(std::string_view path, std::string_view like, Method method);
-  void respond_with_level(rpc::UnaryCall& call, std::string_view request);
+  void respond_with_upgrade_status(rpc::UnaryCall& call, std::string_view request);
+  void finalize(rpc::UnaryCall& call, std::string_view request);
   void list_members(rpc::UnaryCall& call, std::string_view request);
   void report_damage(rpc::UnaryCall& call, std::string_view request);
   void respond_with_state_hashes(rpc::UnaryCall& call, std::string_view request);

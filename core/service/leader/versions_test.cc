@@ -1,11 +1,15 @@
 // When a service's version rises.
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/api/upgrade.pb.h"
+#include "core/node/cluster/finalization.h"
 #include "core/node/level_list.h"
 #include "core/service/crash/crashes.pb.h"
+#include "core/service/local/client_pool.h"
+#include "core/service/local/local_port.h"
 #include "core/service/testing/features_cluster.h"
 
 namespace service::testing {
@@ -57,6 +61,18 @@ struct RelayCluster : FeaturesCluster {
   double deploy(std::uint32_t version) {
     for (std::size_t member = 0; member < members.size(); ++member) restart(member, release(version));
     return settled_version();
+  }
+  void wait_for_operator() {
+    for (const auto& member : members) member->options.config.finalizes_manually = true;
+  }
+  lockstep::UpgradeStatus list_members(std::size_t member) {
+    lockstep::UpgradeStatusRequest request;
+    request.set_lists_members(true);
+    return *call<lockstep::UpgradeStatus>(member, "/lockstep.Upgrades/Status", request);
+  }
+  bool try_to_finalize(std::size_t member) {
+    const lockstep::FinalizeRequest request = node::finalize_request(list_members(member));
+    return static_cast<bool>(call<lockstep::UpgradeStatus>(member, "/lockstep.Upgrades/Finalize", request));
   }
   bool ignore(const std::string& tasks) {
     lockstep::IgnoreTasksRequest request;
@@ -177,6 +193,77 @@ TEST_CASE("one member that waits to be finalized keeps the feature level and the
   CHECK_EQ(cluster.metric(0, "lockstep_service_version"), 4);
   CHECK_EQ(cluster.metric(0, "lockstep_feature_level"), node::to_number(node::kNewestLevel));
   CHECK_EQ(cluster.metric(2, "lockstep_upgrade_unfinalized"), 0);
+}
+
+TEST_CASE("one call at any member finalizes the whole cluster, but no later upgrade") {
+  for (std::size_t called = 0; called < 3; ++called) {
+    CAPTURE(called);
+    RelayCluster cluster(3);
+    cluster.wait_for_operator();
+    cluster.start();
+    cluster.put(0, row("stop"));
+    CHECK(cluster.try_to_finalize(called));  // nothing is pending
+    REQUIRE_EQ(cluster.deploy(3), 2);
+    CHECK(cluster[called].has_logged("run `lockstep upgrade finalize`"));
+    const lockstep::UpgradeStatus status = cluster.list_members(called);
+    REQUIRE_EQ(status.members_size(), 3);
+    for (const lockstep::MemberUpgrade& member : status.members()) CHECK(member.status().awaits_operator());
+
+    cluster.finalize(called);
+    CHECK_EQ(cluster.settled_version(), 3);
+    CHECK_EQ(cluster.deploy(4), 3);
+  }
+}
+
+TEST_CASE("a finalization that is refused has no effect, also once its obstacle is gone") {
+  RelayCluster cluster(3);
+  cluster[0].options.config.finalizes_manually = true;
+  cluster.start();
+  cluster.put(0, row("stop"));
+  for (const std::size_t member : {0U, 1U}) cluster.restart(member, RelayCluster::release(3));
+  std::string obstacle = "runs another build";
+  SUBCASE("a member runs another build") {}
+  SUBCASE("a member is down") {
+    cluster[2].crash();
+    obstacle = "does not respond";
+  }
+  CHECK(node::obstacle_to_finalizing(cluster.list_members(1).members()).contains(obstacle));
+  CHECK_FALSE(cluster.try_to_finalize(0));
+  CHECK_FALSE(cluster.try_to_finalize(1));
+
+  cluster.restart(2, RelayCluster::release(3));
+  CHECK_EQ(cluster.settled_version(), 2);
+  CHECK(cluster.try_to_finalize(1));
+  CHECK_EQ(cluster.settled_version(), 3);
+}
+
+TEST_CASE_FIXTURE(RelayCluster, "the program of an embedded member finalizes a cluster that waits below the floor") {
+  TestMember& member = *members[0];
+  member.run_at(node::Level::release_0_5);
+  start();
+  put(0, row("old", "kept"));
+  member.crash();
+  member.machine.restart();
+  member.run_at(node::kNewestLevel);
+  wait_for_operator();
+  const auto port = std::make_shared<LocalPort>(member.machine.world());
+  member.options.local_port = port;
+  member.start();
+  sim.run_for(5s);
+  CHECK_FALSE(member.is_ready);
+  CHECK(member.has_logged("run `lockstep upgrade finalize`"));
+  CHECK_EQ(metric(0, "lockstep_feature_level_needed"), node::to_number(node::kFloorLevel));
+
+  ClientPool program(member.machine.world(), *port, {});
+  const std::string request = node::finalize_request(list_members(0)).SerializeAsString();
+  std::optional<rpc::Status> result;
+  program.call({ClientPool::Kind::once, "/lockstep.Upgrades/Finalize", request},
+               [&result](const rpc::Status& status, const std::string& /*response*/) { result = status; });
+  wait_until([&] { return result && member.is_ready; });
+  CHECK(result->code == rpc::StatusCode::ok);
+  CHECK_EQ(get(0, "old"), "kept");
+  member.crash();
+  member.options.local_port.reset();
 }
 
 TEST_CASE_FIXTURE(RelayCluster, "an upgrade that has taken its first step needs no second finalization") {

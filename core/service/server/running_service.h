@@ -54,6 +54,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   node::RequestObserver& request_observer() override { return observer_; }
   void add_to(node::ClientPort& port) override;
   bool begin_initial_check(io::Completion& done) override;
+  void on_held_below_floor() override { open_local_port(); }
   base::Status on_serving() override;
   void add_status(etcdserverpb::StatusResponse& response) override;
   void add_upgrade_status(lockstep::UpgradeStatus& status) const override;
@@ -61,6 +62,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void add_metrics(node::MetricsText& text) override;
   void add_stored_metrics(node::MetricsText& text) override;
   bool has_data_for_backup() const override { return context_.machine.is_founded(); }
+  bool checks_every_backup() const override;
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
   void on_port_closing() override;
@@ -75,6 +77,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
 
   void schedule_leader_work();
   void update_health();
+  void open_local_port();
+  void report_failed_hook();
 
   const bool has_ui_rows_;
   const bool has_edits_;
@@ -84,6 +88,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
   Callers callers_;
   rpc::HealthService* health_ = nullptr;  // while the client port exists
   rpc::Server* server_ = nullptr;         // likewise
+  bool is_local_port_open_ = false;
+  bool has_reported_hook_ = false;
   CallContext context_;
   const std::string version_path_;
   const node::AgreedLevel version_;

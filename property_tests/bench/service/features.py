@@ -176,7 +176,7 @@ def long() -> None:
         wait_until(condition, 'the end of the work', 900, interval=0.5)
 
     os.environ['FEATURES_VERSION'] = '1'
-    with started(FEATURESD, 3) as cluster:
+    with started(FEATURESD, 3, '--upgrade-finalization=automatic') as cluster:
         loader = connect(cluster, cluster.leader())
         for part in range(1000):
             assert loader.call(ROWS + 'Load', row(key=f'k{part:03}/', value='x' * 100, owner='owner', count=1000))

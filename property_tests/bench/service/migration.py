@@ -69,7 +69,7 @@ def turns(cluster: PeopleCluster, member: str) -> dict[float, float]:
 
 
 def main() -> None:
-    flags = '--upgrade-finalization=manual', '--heartbeat-interval=100', '--election-timeout=1000'
+    flags = '--heartbeat-interval=100', '--election-timeout=1000'
     with tempfile.TemporaryDirectory(dir='/var/tmp') as folder, PeopleCluster(folder, MEMBERS, *flags) as cluster:
         cluster.wait_until_ready()
         cluster.load(ROWS)
@@ -86,7 +86,7 @@ def main() -> None:
         time.sleep(10)
         writer.finish('before')
         memory, turns_before = anonymous_mib(cluster, watched), turns(cluster, watched)
-        cluster.tool('upgrade', 'finalize')
+        cluster.finalize()
         began = time.monotonic()
         writer = Writer(cluster, watched)
         wait_for_rows(ROWS // 2)

@@ -43,12 +43,20 @@ class ReleasedData(unittest.TestCase):
             program, '--name', name, '--data-dir', self.folder / f'{name}.{suffix}', '--listen-client-urls', client,
             '--advertise-client-urls', client, '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, *flags]))
 
+    def finalize(self, directory: str) -> None:
+        """A service of a release before 0.6.0 serves only its administrator until then."""
+        def succeeds() -> bool:
+            return subprocess.run([LOCKSTEP, 'upgrade', 'finalize', '--endpoints', self.folder / directory], check=False).returncode == 0
+        wait_until(succeeds, 'the finalization', interval=0.5)
+
     def start_cluster(self, program: Path, release: Path, suffix: str, ports: tuple[int, ...], fills_disk: bool = False) -> None:
         with tarfile.open(release / 'three-members.tar.xz') as archive:
             archive.extractall(self.folder)
         if fills_disk:
             fill(str(self.folder / 'other data'))
         members = [self.start_member(program, name, suffix, port) for name, port in zip('abc', ports)]
+        if program != LOCKSTEPD:
+            self.finalize(f'a.{suffix}')
         for member in members:
             member.wait_for_log()
         if release.relative_to(DATA).parts[0] in WITHOUT_LINEAGE:
@@ -136,7 +144,9 @@ class ReleasedData(unittest.TestCase):
     def check_idempotency_keys(self, commit: str) -> None:
         with tarfile.open(DATA / commit / 'counter/member.tar.xz') as archive:
             archive.extractall(self.folder)
-        self.start_member(COUNTERD, 'a', 'counter', COUNTER_PORT, '--key-lifetime=1000h').wait_for_log()
+        member = self.start_member(COUNTERD, 'a', 'counter', COUNTER_PORT, '--key-lifetime=1000h')
+        self.finalize('a.counter')
+        member.wait_for_log()
 
         def call(method: str, headers: dict[str, str]) -> int:
             request = urllib.request.Request(f'http://127.0.0.1:{COUNTER_PORT}/counter.Counters/{method}', b'{"name": "visits"}', headers)
@@ -171,6 +181,7 @@ class ReleasedData(unittest.TestCase):
         self.addCleanup(payments.shutdown)
         member = self.start_member(ORDERSD, 'a', 'orders', ORDERS_PORT, f'--payment-url=http://127.0.0.1:{payments.server_port}/',
                                    f'--jwt-key-file={self.folder / "jwt.key"}', '--jwt-sign-method=HS256')
+        self.finalize('a.orders')
         undelivered = {row['value']['delivery_key'] for row in rows if row['table'] == 'charges'}
         self.assertEqual(len(undelivered), 10)
         wait_until(lambda: set(payments.statuses) == undelivered, 'the delivery of each charge with its key', details=member.output)

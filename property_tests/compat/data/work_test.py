@@ -19,6 +19,7 @@ from property_tests.support.member import wait_until
 DATA, WORKD = (Path(path).resolve() for path in sys.argv[1:3])
 RECORDING_COUNT = 9
 ARCHIVE_COUNT = 4
+AUTOMATIC = '--upgrade-finalization=automatic'
 
 
 class ReleasedWork(unittest.TestCase):
@@ -50,7 +51,7 @@ class ReleasedWork(unittest.TestCase):
     def test_killed_members(self) -> None:
         for name, folder in self.recordings():
             member = WorkMember(folder)
-            with self.subTest(name), member.spawn(WORKD) as process:
+            with self.subTest(name), member.spawn(WORKD, AUTOMATIC) as process:
                 process.wait_for_log()
                 self.check_member(member, json.loads((folder / 'expected.json').read_bytes()))
 
@@ -65,7 +66,7 @@ class ReleasedWork(unittest.TestCase):
 
     def test_the_listed_work_of_the_fifth_release_can_be_retried(self) -> None:
         member = WorkMember(self.unpack(DATA / 'c1a1efbd/failed-work/failures.tar.xz'))
-        self.enterContext(member.spawn(WORKD)).wait_for_log()
+        self.enterContext(member.spawn(WORKD, AUTOMATIC)).wait_for_log()
         names = {f'{action} {cause} at 19' for action in ('SET', 'START', 'SEND') for cause in ('throws', 'crashes')}
         self.assertFalse(names & set(member.state().rows))
 

@@ -24,11 +24,11 @@ def newest_level(cluster: Cluster, program: Path) -> float:
         return float(metric(member.client_url, LEVEL))
 
 
-def upgrade(cluster: Cluster, current: Path, before_last_member: Callable[[], None] = lambda: None) -> None:
+def upgrade(cluster: Cluster, current: Path, tool: Path, before_last_member: Callable[[], None] = lambda: None) -> None:
     """The caller keeps writing meanwhile. `current` may have the feature level of the release, or a higher one.
 
-    With manual finalization all three members are upgraded, and go back to the release. Without it two members go back, and then all three
-    are upgraded for good.
+    With manual finalization all three members are upgraded, and go back to the release. With the defaults two members go back, and then all
+    three are upgraded for good. A service then waits for its operator.
     """
     def levels() -> list[float]:
         return [metric(cluster.client_url(name), LEVEL) for name in cluster.names]
@@ -58,17 +58,19 @@ def upgrade(cluster: Cluster, current: Path, before_last_member: Callable[[], No
         restart(name, program)
     before_last_member()
     restart('m1', current)
+    if metric(cluster.client_url('m1'), 'lockstep_service_version'):
+        subprocess.run([tool, 'upgrade', 'finalize', '--endpoints', cluster.admin_endpoint('m1')], check=True)
     wait_until(lambda: levels() == [wanted_level] * 3, f'the feature level {wanted_level}', details=levels)
     wait_for_entries(cluster)
     print(f'{current.name} is at the levels {levels()}')
 
 
-def upgrade_while_driven(cluster: Cluster, current: Path, driver: Path) -> None:
+def upgrade_while_driven(cluster: Cluster, current: Path, tool: Path, driver: Path) -> None:
     """The command `drive` of `driver` runs 16 clients throughout, and then checks their history."""
     drive = Drive(driver, cluster.endpoints, Path(cluster.directory) / 'history.jsonl', 1000, '--rate', '500')
     with drive.process:
         try:
-            upgrade(cluster, current)
+            upgrade(cluster, current, tool)
             drive.process.send_signal(signal.SIGINT)
             code, output, errors = drive.finish(5 * WAIT_SECONDS_MAX)
         finally:

@@ -63,6 +63,22 @@ def orders_in(*source: object) -> list[Any]:
     return [json.loads(line)['value'] for line in lines if line.startswith('{')]
 
 
+class SocketCluster(Cluster):
+    """Its members admit administrators on a socket of their own, which a release without `admin.sock` can do too."""
+
+    def socket_url(self, name: str) -> str:
+        return f'unix://{self.directory}/{name}.sock'
+
+    def command(self, name: str) -> list[str]:
+        command: list[str] = super().command(name)
+        command[command.index('--listen-client-urls') + 1] += ',' + self.socket_url(name)
+        return [*command, '--admin-names=unix:']
+
+    @property
+    def endpoints(self) -> str:
+        return ','.join(map(self.socket_url, self.names))
+
+
 class UpgradeUnderLoadTest(unittest.TestCase):
     builds: ClassVar[Path]
 
@@ -73,18 +89,18 @@ class UpgradeUnderLoadTest(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def start(self, target: str, *flags: str) -> Cluster:
+    def start(self, target: str, *flags: str, kind: type[Cluster] = Cluster) -> Cluster:
         released = build_released(SOURCE, RELEASE, self.builds, target)
-        cluster: Cluster = self.enterContext(Cluster(str(released), str(self.folder), 3, flags=flags))
+        cluster: Cluster = self.enterContext(kind(str(released), str(self.folder), 3, flags=flags))
         cluster.wait_until_ready()
         return cluster
 
     def test_lockstepd(self) -> None:
-        upgrade_while_driven(self.start('apps/lockstepd/lockstepd'), LOCKSTEPD, LOCKSTEP)
+        upgrade_while_driven(self.start('apps/lockstepd/lockstepd'), LOCKSTEPD, LOCKSTEP, LOCKSTEP)
 
     def test_the_job_queue(self) -> None:
-        cluster = self.start('apps/examples/queue/queued', '--enable-log-api')
-        upgrade_while_driven(cluster, QUEUED, JOBS_SIM)
+        cluster = self.start('apps/examples/queue/queued', '--enable-log-api', kind=SocketCluster)
+        upgrade_while_driven(cluster, QUEUED, LOCKSTEP, JOBS_SIM)
         wait_for_schema(cluster)
 
     def test_the_orders_with_their_archiver(self) -> None:
@@ -108,7 +124,7 @@ class UpgradeUnderLoadTest(unittest.TestCase):
                 wait_for_entries(cluster)
 
         with placing_orders(cluster) as acknowledged:
-            upgrade(cluster, ORDERSD, upgrade_archiver)
+            upgrade(cluster, ORDERSD, LOCKSTEP, upgrade_archiver)
         wait_for_schema(cluster)
         wait_until(lambda: all(order['status'] == 'PAID' for order in orders_in('--endpoints', cluster.endpoints, AS_ADMIN)),
                    'all payments')

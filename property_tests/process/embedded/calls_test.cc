@@ -45,7 +45,6 @@ TEST_CASE("start() returns what is wrong") {
   CHECK(says(refusal("handler-timeout", "1s"), "needs a process of its own"));
   CHECK(says(refusal("flight-recorder-bytes", "100000000"), "needs a process of its own"));
   CHECK(says(refusal("listen-client-http-urls", rig.free_url()), "requires --listen-client-urls"));
-  CHECK(says(refusal("upgrade-finalization", "manual"), "listen-client-urls"));
   CHECK(says(error_of(lockstep::start(rig.options(), nullptr)), "factory"));
 
   const lockstep::Member running = rig.start();
@@ -265,6 +264,16 @@ TEST_CASE("a member without a quorum has metrics") {
   Result<std::string> metrics = member.metrics();
   while (!metrics) metrics = member.metrics();
   CHECK(metrics->find("has_leader 0\n") != std::string::npos);
+}
+
+TEST_CASE("a member without a quorum saves a backup only if it may be stale") {
+  const Rig rig(2);
+  std::array<lockstep::Member, 2> members = {rig.start(0), rig.start(1)};
+  value_of(members[0].call<Row>("Put", row("a")).get());
+  members[1].stop();
+  const std::string backup = rig.directory / "backup";
+  CHECK(says(members[0].save_backup(backup, {.timeout = 1s}).value(), "CallOptions::is_stale"));
+  CHECK(text_of(members[0].save_backup(backup, {.is_stale = true})) == "none");
 }
 
 TEST_CASE("the log and a delivery function may ask their member to stop") {

@@ -47,6 +47,35 @@ void overwrite_files(const std::filesystem::path& directory) {
   }
 }
 
+TEST_CASE("an upgrade waits until the program finalizes it at one member") {
+  const Rig rig(3);
+  std::array<std::optional<lockstep::Member>, 3> members;
+  const auto deploy = [&](std::size_t member, std::uint32_t version) {
+    members[member].reset();
+    members[member] = value_of(lockstep::start(rig.options(member), [version] { return std::make_unique<Features>(version); }));
+  };
+  const auto wait_until_ready = [&members] {
+    for (const std::optional<lockstep::Member>& member : members) REQUIRE(text_of(member->wait_until_ready()) == "none");
+  };
+  for (std::size_t member = 0; member < 3; ++member) deploy(member, 1);
+  wait_until_ready();
+  CHECK_FALSE(value_of(members[0]->upgrade_status()).awaits_finalization);
+
+  deploy(0, 2);
+  wait_until_ready();
+  CHECK(value_of(members[1]->upgrade_status()).obstacle.contains("runs another build"));
+  CHECK(members[0]->finalize_upgrade().value().code == lockstep::Code::failed_precondition);
+
+  deploy(1, 2);
+  deploy(2, 2);
+  wait_until_ready();
+  const lockstep::UpgradeInfo waiting = value_of(members[1]->upgrade_status());
+  CHECK((waiting.awaits_finalization && waiting.obstacle.empty() && waiting.version == 1 && waiting.build_version == 2));
+  CHECK(text_of(members[1]->finalize_upgrade()) == "none");
+  const lockstep::UpgradeInfo risen = value_of(members[2]->upgrade_status());
+  CHECK((!risen.awaits_finalization && risen.version == 2));
+}
+
 TEST_CASE("the program changes the membership, and hears of it and of the leader") {
   const Rig rig;
   Watched first(rig.options(0));

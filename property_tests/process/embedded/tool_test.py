@@ -21,7 +21,7 @@ class ToolTest(unittest.TestCase):
         del all_settings[2]['listen-client-urls']
         for settings in all_settings:
             self.enterContext(Host(PROGRAM, settings))
-        endpoints = ','.join(settings['listen-client-urls'] for settings in all_settings[:2])
+        endpoints = ','.join(settings['data-dir'] for settings in all_settings[:2])
 
         def tool(*words: str) -> str:
             done = subprocess.run([LOCKSTEP, *words, '--endpoints', endpoints], capture_output=True, text=True, check=False)
@@ -29,7 +29,8 @@ class ToolTest(unittest.TestCase):
 
         wait_until(lambda: 'm2 is running but has no client port' in tool('doctor'), 'the finding', details=lambda: tool('doctor'))
         self.assertIn('m2 has no client port, so its crashes are left out', tool('crashes', 'list'))
-        self.assertIn('m2 has not started, or has no client port', tool('upgrade', 'finalize'))
+        finalize = [LOCKSTEP, 'upgrade', 'finalize', '--endpoints', all_settings[0]['data-dir']]
+        self.assertIn('Finalized', subprocess.check_output(finalize, text=True))
 
 
 if __name__ == '__main__':

@@ -15,11 +15,11 @@ from property_tests.process.evolution.profiles_cluster import LOCKSTEP, Profiles
 class FinalizeTest(unittest.TestCase):
     def setUp(self) -> None:
         directory = self.enterContext(tempfile.TemporaryDirectory())
-        self.cluster = self.enterContext(ProfilesCluster(directory, 3, '--upgrade-finalization=manual'))
+        self.cluster = self.enterContext(ProfilesCluster(directory, 3))
         self.cluster.wait_for_version(1)
 
     def tool(self, *words: str) -> Any:
-        return run(LOCKSTEP, *words, '--endpoints', self.cluster.endpoints)
+        return run(LOCKSTEP, *words, '--endpoints', self.cluster.admin_endpoint('m1'))
 
     def test_all_members_roll_back_until_the_upgrade_is_finalized(self) -> None:
         cluster = self.cluster
@@ -35,10 +35,12 @@ class FinalizeTest(unittest.TestCase):
         self.assertIn("will raise the service's version from 1 to 3", status)
         self.assertIn('It waits for `lockstep upgrade finalize`', status)
         self.assertIn('An upgrade is not finalized', self.tool('doctor').stdout)
-        self.assertIn('m1 does not respond, or is not in --endpoints',
-                      run(LOCKSTEP, 'upgrade', 'finalize', '--endpoints', cluster.client_url('m0') + ',' + cluster.client_url('m2')).stderr)
+        self.assertIn('An upgrade waits for `lockstep upgrade finalize`', self.tool('status').stdout)
+        self.assertIn('permission denied', run(LOCKSTEP, 'upgrade', 'finalize', '--endpoints', cluster.endpoints).stderr)
+        cluster.processes['m2'].stop()
+        self.assertIn('nothing was finalized, because m2 does not respond', self.tool('upgrade', 'finalize').stderr)
 
-        cluster.deploy('1')
+        cluster.deploy('1', 'm2', 'm1', 'm0')
         self.assertEqual(cluster.call('Get', count=7)['value'], 'written by version 3')
 
         cluster.deploy('3')

@@ -235,6 +235,9 @@ class QueueTest(unittest.TestCase):
             self.assertEqual(self.cluster.processes[name].wait(60), -signal.SIGTERM)
             self.start(name)
             self.assertEqual(self.size(name), (number + 1, 0))
+        self.assertEqual(self.post('m0', '/jobs.Queue/Peek', {})['code'], 12)
+        finalized = run(LOCKSTEP, 'upgrade', 'finalize', '--endpoints', self.cluster.admin_endpoint('m1'))
+        self.assertEqual(finalized.returncode, 0, finalized.stderr)
         wait_until(lambda: self.post('m0', '/jobs.Queue/Peek', {}).get('body') == 'm0', 'the new method')
         self.cluster.kill('m0')
         self.cluster.program = QUEUED

@@ -116,7 +116,7 @@ TEST_CASE("an old cluster that waits for its operator writes nothing, and its le
     CHECK_EQ(cluster.status(0).raftindex(), last_index);
     CHECK(testing::upgrade_status_at(cluster, manual).awaits_operator());
 
-    cluster.finalize(manual);
+    cluster.finalize(0);
     cluster.wait_until_ready();
     etcdserverpb::LeaseTimeToLiveRequest lease;
     lease.set_id(7);

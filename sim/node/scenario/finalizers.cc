@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/api/upgrade.pb.h"
+#include "core/node/cluster/finalization.h"
 #include "core/node/parse.h"
 #include "sim/addresses.h"
 #include "sim/alarms.h"
@@ -22,6 +23,7 @@ namespace {
 constexpr std::string_view kFinalizeAllLine = "finalize all";
 constexpr std::string_view kFinalizeFirstLine = "finalize first";
 constexpr base::Duration kFinalizerInterval = std::chrono::seconds(1);
+constexpr base::Duration kFinalizeTimeout = std::chrono::seconds(5);  // the member waits for the others
 constexpr base::Duration kFinalizerStaysAfterFaults = std::chrono::seconds(25);
 
 // The operator's dealings with one machine.
@@ -40,20 +42,20 @@ class MemberFinalizer {
 
  private:
   base::Duration now() const { return node_.host().now().since_start(); }
+  // A late change of the membership may remove the last obstacle, so the operator stays while its member waits.
   void poll_later() {
-    if (now() < until_) alarms_.after(kFinalizerInterval, [this] { poll(); });
+    if (now() < until_ || is_waiting_) alarms_.after(kFinalizerInterval, [this] { poll(); });
   }
 
   void poll() {
     caller_.ask("/lockstep.Upgrades/Status", {}, [this](const rpc::Status& status, std::string_view bytes) {
       lockstep::UpgradeStatus own;
-      if (status.code != rpc::StatusCode::ok || !node::parse(own, bytes) || !own.awaits_operator()) return poll_later();
-      lockstep::FinalizeRequest request;
-      request.set_supported_level(own.supported_level());
-      request.set_schema_hash(own.schema_hash());
+      is_waiting_ = status.code == rpc::StatusCode::ok && node::parse(own, bytes) && own.awaits_operator();
+      if (!is_waiting_) return poll_later();
       on_finalizing_();
-      caller_.ask("/lockstep.Upgrades/Finalize", request.SerializeAsString(),
-                  [this](const rpc::Status& /*status*/, std::string_view /*bytes*/) { poll_later(); });
+      caller_.ask_and_wait(
+          "/lockstep.Upgrades/Finalize", node::finalize_request(own).SerializeAsString(),
+          [this](const rpc::Status& /*status*/, std::string_view /*bytes*/) { poll_later(); }, kFinalizeTimeout);
     });
   }
 
@@ -62,13 +64,29 @@ class MemberFinalizer {
   const std::function<void()> on_finalizing_;
   Alarms alarms_;
   Caller caller_;
+  bool is_waiting_ = false;  // by the member's last response
 };
 
 struct Finalizer final : io::sim::Program {
   std::deque<MemberFinalizer> members;
 };
 
+bool plans_upgrade(const Plan& plan) { return size_or(plan, kOldLevelSize, 0) > 0 || !plan.speaks_later.empty(); }
+
 }  // namespace
+
+void draw_service_finalizer(io::sim::Decisions& decisions, Plan& plan) {
+  if (!plans_upgrade(plan) || size_or(plan, kOldClusterSize, 0) > 0) return;
+  const std::uint32_t clients = plan.clients;
+  if (plan.scenario == kLifeScenario) draw_finalizer(decisions, plan);
+  if (plan.clients > clients) return;
+
+  // Half of the operators finalize as soon as they can, so that the version rises amid the restarts.
+  const base::Duration upgrade_at = std::chrono::milliseconds(size_or(plan, kUpgradeAtSize, 0));
+  const bool is_hasty = plan.scenario == kLifeScenario || decisions.below("plan-finalizes", {}, 2) == 0;
+  const base::Duration delay = is_hasty ? base::Duration() : decisions.between("plan-finalize-at", {}, {}, plan.faults_until / 3);
+  append_client({{plan.clients, 0, upgrade_at + delay, std::string(kFinalizeAllLine)}}, plan);
+}
 
 void draw_finalizer(io::sim::Decisions& decisions, Plan& plan) {
   if (size_or(plan, kOldLevelSize, 0) == 0 || decisions.below("plan-finalizes", {}, 2) == 0) return;
@@ -101,7 +119,8 @@ std::unique_ptr<io::sim::Program> Finalizers::start(io::sim::Node& node, ClientS
 }
 
 void Finalizers::configure(node::Config& config) const {
-  config.finalizes_manually = line_ && (line_->what == kFinalizeAllLine || starting_machine_ == 0);
+  if (line_) config.finalizes_manually = line_->what == kFinalizeAllLine || starting_machine_ == 0;
+  else if (plans_upgrade(plan_)) config.finalizes_manually = false;
 }
 
 void Finalizers::add_counts(std::map<std::string, std::uint64_t>& counts) const {

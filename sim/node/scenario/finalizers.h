@@ -3,8 +3,10 @@
 //   finalize all     every member has --upgrade-finalization=manual
 //   finalize first   only the first one has
 //
-// From the line's time on, the operator finalizes each member that waits, again after each restart, and without looking at the others.
-// Until then the cluster must stay where the earlier build can run (upgrades.h).
+// From the line's time on, the operator asks each member that waits to finalize the cluster, and does so again after each restart. Until then
+// the cluster must stay where the earlier build can run (upgrades.h).
+//
+// Without such a line, members have their program's default. But if the plan has an upgrade, they finalize it by themselves, as under `dev`.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +21,8 @@ namespace sim::inline lockstep_internal {
 
 // Appends the operator to half of the plans that have an upgrade.
 void draw_finalizer(io::sim::Decisions& decisions, Plan& plan);
+// For members that wait by default: appends it to every such plan, except that of a cluster below the floor.
+void draw_service_finalizer(io::sim::Decisions& decisions, Plan& plan);
 
 class Finalizers final : public ClientKind {
  public:

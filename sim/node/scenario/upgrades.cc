@@ -105,7 +105,8 @@ void Upgrades::on_committed(const base::Entry& entry, const Roster& roster, base
   lockstep::FeatureLevel features;
   if (const auto raise = message_of(entry, node::kRaiseLevelCommand); raise && node::parse(features, *raise)) {
     feature_level_ = std::max(feature_level_, node::Level{features.level()});
-    forbids_old_build_ = forbids_old_build_ || features.level() > size_or(plan_, kOldLevelSize, 0);
+    const std::uint64_t old_level = size_or(plan_, kOldLevelSize, 0);
+    forbids_old_build_ = forbids_old_build_ || (old_level > 0 && features.level() > old_level);
     for (const auto& [machine, is_old] : is_old_) {
       if (!levels_.are_feature_levels && !is_founded_ && is_old && size_or(plan_, kOldLevelSize, 0) > 0) late_founders_.insert(machine);
       // An old cluster rises without the members that are down.

@@ -202,8 +202,8 @@ class ServiceScenario final : public Scenario {
     if (plan.scenario == "cluster" || plan.scenario == kLifeScenario) draw_long_freezes(decisions, plan);
     draw_looks(decisions, plan);
     if (covers_all_versions) draw_old_version(decisions, plan);
-    if (plan.scenario == kLifeScenario) draw_finalizer(decisions, plan);
     if (plan.scenario == "single" || plan.scenario == "cluster") add_unhindered_waits(workload_, decisions, plan);
+    if (versions.oldest < versions.newest || size_or(plan, kOldLevelSize, 0) > 0) draw_service_finalizer(decisions, plan);
     return plan;
   }
 

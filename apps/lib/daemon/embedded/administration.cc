@@ -1,6 +1,9 @@
-// Defines the functions of lockstep::Member that block: membership, metrics and backups (lockstep/member.h).
+// Defines the functions of lockstep::Member that block: membership, upgrades, metrics and backups (lockstep/member.h).
+#include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <future>
+#include <thread>
 #include <utility>
 
 #include "apps/lib/client/call_check.h"
@@ -8,6 +11,9 @@
 #include "apps/lib/daemon/embedded/embedded_member.h"
 #include "core/api/cluster.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/api/upgrade.pb.h"
+#include "core/node/cluster/finalization.h"
+#include "core/node/maintenance/snapshot_operation.h"
 #include "lockstep/member.h"
 
 namespace lockstep {
@@ -38,6 +44,24 @@ Result<etcdserverpb::MemberListResponse> list_members(detail::EmbeddedMember* me
   etcdserverpb::MemberListRequest request;
   request.set_linearizable(true);
   return administer<etcdserverpb::MemberListResponse>(member, "/etcdserverpb.Cluster/MemberList", request, std::move(options));
+}
+
+Result<UpgradeStatus> list_upgrades(detail::EmbeddedMember* member, CallOptions options) {
+  UpgradeStatusRequest request;
+  request.set_lists_members(true);
+  return administer<UpgradeStatus>(member, "/lockstep.Upgrades/Status", request, std::move(options));
+}
+
+// A download has no default timeout, so it would wait for ever for a member that is not ready, or has no quorum. This read has one.
+std::optional<Error> check_can_back_up(detail::EmbeddedMember* member, const CallOptions& options) {
+  etcdserverpb::MemberListRequest request;
+  request.set_linearizable(!options.is_stale);
+  std::optional<Error> error = error_in(administer<etcdserverpb::MemberListResponse>(member, "/etcdserverpb.Cluster/MemberList", request,
+                                                                                     {.timeout = options.timeout, .stop = options.stop}));
+  if (error && !options.is_stale && (error->code == Code::deadline_exceeded || error->code == Code::unavailable)) {
+    error->message += "; to save this member's own state, which may lack acknowledged writes, set CallOptions::is_stale";
+  }
+  return error;
 }
 
 Error file_error(const base::Error& error) { return client::client_error(Code::internal, "cannot save the backup: " + error.detail); }
@@ -111,6 +135,46 @@ std::optional<Error> Member::transfer_leadership(std::uint64_t id) const {
   return error_in(administer<etcdserverpb::MoveLeaderResponse>(member_.get(), "/etcdserverpb.Maintenance/MoveLeader", request));
 }
 
+Result<UpgradeInfo> Member::upgrade_status() const {
+  const Result<UpgradeStatus> status = list_upgrades(member_.get(), {});
+  if (!status) return status.error();
+  const UpgradeStatus& newest = node::newest_status(status->members());
+  const auto waits = [](const MemberUpgrade& one) { return one.status().awaits_operator(); };
+  return UpgradeInfo{.version = newest.version(),
+                     .build_version = newest.supported_version(),
+                     .feature_level = newest.level(),
+                     .build_feature_level = newest.supported_level(),
+                     .awaits_finalization = std::ranges::any_of(status->members(), waits),
+                     .obstacle = node::obstacle_to_finalizing(status->members())};
+}
+
+// It repeats the request until the cluster has risen, because a member that restarts forgets it.
+std::optional<Error> Member::finalize_upgrade() const {
+  constexpr Duration kPollInterval = std::chrono::milliseconds(100);
+  if (member_ == nullptr) return detail::member_moved_from();
+  const hosting::Deadline deadline = hosting::deadline_after(member_->caller().default_timeout());
+  const auto until_deadline = [&deadline] {
+    return CallOptions{.timeout = deadline ? Duration(*deadline - std::chrono::steady_clock::now()) : Duration::max()};
+  };
+  const Result<UpgradeStatus> before = list_upgrades(member_.get(), until_deadline());
+  if (!before) return before.error();
+  const auto finalize = [&] {
+    const FinalizeRequest request = node::finalize_request(*before);
+    return error_in(administer<UpgradeStatus>(member_.get(), "/lockstep.Upgrades/Finalize", request, until_deadline()));
+  };
+  if (std::optional<Error> refusal = finalize()) return refusal;
+
+  std::string advice = "see upgrade_status()";
+  while (!deadline || std::chrono::steady_clock::now() < *deadline) {
+    const Result<UpgradeStatus> status = list_upgrades(member_.get(), until_deadline());
+    if (!status && status.error().code != Code::deadline_exceeded) return status.error();
+    if (status && node::has_finalization_ended(before->members(), status->members())) return std::nullopt;
+    if (const std::optional<Error> failure = finalize()) advice = "the last failure was: " + failure->message;
+    std::this_thread::sleep_for(kPollInterval);
+  }
+  return client::client_error(Code::deadline_exceeded, "the cluster has not risen yet, but may still; " + advice);
+}
+
 Result<std::string> Member::metrics() const {
   if (member_ == nullptr) return detail::member_moved_from();
   if (std::optional<Error> error = hosting::check_calling_thread()) return std::move(*error);
@@ -134,16 +198,14 @@ std::optional<Error> Member::save_backup(const std::string& path, CallOptions op
   if (member_ != nullptr && member_->is_in_own_directory(path)) {
     return client::bad_use("cannot save the backup in a directory of the member; choose another path than " + path);
   }
-  // A backup has what this member has applied. A linearizable read makes that everything.
-  const Result<etcdserverpb::MemberListResponse> caught_up =
-      list_members(member_.get(), {.timeout = options.timeout, .stop = options.stop});
-  if (!caught_up) return caught_up.error();
+  if (std::optional<Error> error = check_can_back_up(member_.get(), options)) return error;
+  service::StreamClient::Options download{.path = "/etcdserverpb.Maintenance/Snapshot", .can_resume = false};
+  if (std::exchange(options.is_stale, false)) download.metadata.emplace_back(node::kAllowStaleMetadata, "true");
 
   base::Result<PartFile> file = PartFile::create(path);
   if (!file) return file_error(file.error());
-  const auto stream =
-      member_->caller().begin_stream({.path = "/etcdserverpb.Maintenance/Snapshot", .can_resume = false}, etcdserverpb::SnapshotRequest(),
-                                     std::move(options), {&etcdserverpb::SnapshotResponse::default_instance()});
+  const auto stream = member_->caller().begin_stream(std::move(download), etcdserverpb::SnapshotRequest(), std::move(options),
+                                                     {&etcdserverpb::SnapshotResponse::default_instance()});
   if (!stream) return stream.error();
   if (std::optional<Error> error = copy_backup(**stream, *file)) {
     (*stream)->cancel(*error);

@@ -50,9 +50,6 @@ Parsed<Settings> read_embedded_settings(const Program& program, const std::map<s
   if (settings) settings = with_config_file(std::move(*settings));
   if (!settings) return settings;
   if (const Parsed<bool> checked = check_needs_no_process(*settings); !checked) return std::unexpected(checked.error());
-  if (settings->get("upgrade-finalization") == "manual" && !settings->is_set("listen-client-urls")) {
-    return refuse(ExitCode::failed, "`lockstep upgrade finalize` asks each member; set \"listen-client-urls\" for manual finalization");
-  }
   return settings;
 }
 
