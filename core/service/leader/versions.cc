@@ -18,14 +18,15 @@ std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definitio
   return hooks;
 }
 
+// This includes the pending hooks, which have crashed or wait.
 bool has_failed_hook(const Machine& machine) { return std::ranges::count(machine.work().failed(), WorkKind::hook, &FailedWork::kind) > 0; }
 
 bool awaits_fill(const Machine& machine) { return std::ranges::any_of(machine.state().incomplete_fills(), &Fill::is_needed); }
 
 // `has_data` is false in a new cluster, whose tasks run only once it serves.
 bool must_wait(const Machine& machine, bool has_data) {
-  if (machine.versions().is_frozen() || awaits_fill(machine) || machine.work().pending_hook()) return true;
-  return has_data && (has_failed_hook(machine) || !awaited_tasks(machine).empty());
+  if (machine.versions().is_frozen() || awaits_fill(machine) || has_failed_hook(machine)) return true;
+  return has_data && !awaited_tasks(machine).empty();
 }
 
 // It also stops before a drop, so that the handlers of that version can finish with the table.
@@ -77,6 +78,8 @@ std::optional<std::uint32_t> next_version(const CallContext& context, std::uint3
   const Machine& machine = context.machine;
   const lockstep::detail::Definition& definition = machine.schema().definition();
   if (machine.is_founded() || must_wait(machine, context.is_restored)) return std::nullopt;
+  // KeptIndexMonitor reports an error of the disk.
+  if (context.is_restored && machine.has_accepted_build() && !context.machine.kept_indexes().advance().value_or(false)) return std::nullopt;
   std::uint32_t version = next_stop(machine, target);
   if (!founds_with_schema(machine, target)) {
     if (machine.stored_schema() != nullptr) return std::nullopt;
@@ -93,10 +96,11 @@ bool is_under_way(const StoredSchema* stored) {
 
 bool has_crashed(const Machine& machine, std::string_view handler) { return !machine.crash_tables().crashes_of(handler).crashes.empty(); }
 
-// A new cluster runs all hooks before any call. A restored one serves as soon as its upgrade must wait, as a running cluster does.
+// A new cluster serves once each hook has succeeded or was discarded. A restored one serves as soon as its upgrade must wait, as a running
+// cluster does.
 bool may_serve(const CallContext& context, bool has_target, bool has_step) {
   const Machine& machine = context.machine;
-  if (has_target && !machine.work().pending_hook()) return true;
+  if (has_target && !has_failed_hook(machine)) return true;
   if (has_step || machine.header().version == 0) return false;
   if (context.is_restored) return true;
   // It waits for another build, or a drop waits for work, which only a running cluster does.
@@ -230,7 +234,7 @@ void describe_upgrade(const CallContext& context, lockstep::UpgradeStatus& statu
   status.set_is_under_way(is_under_way(machine.stored_schema()));
   status.set_awaits_operator(status.awaits_operator() || holds_version(context));
   const std::optional<StoredSchema> next = next_schema(machine);
-  status.set_awaits_work(!next || drop_obstacle(machine, *next));
+  status.set_awaits_work(!next || drop_obstacle(machine, *next) || machine.kept_indexes().delays_upgrade());
 }
 
 std::optional<std::string> next_upgrade_command(const Machine& machine) {

@@ -13,6 +13,7 @@
 #include "core/service/backup/backup.h"
 #include "core/service/evolution/comparison.h"
 #include "core/service/leader/drop_eraser.h"
+#include "core/service/leader/kept_index_monitor.h"
 #include "core/service/leader/schema_monitor.h"
 #include "core/service/leader/versions.h"
 #include "core/service/local/cluster_reporter.h"
@@ -23,7 +24,6 @@
 #include "core/service/recovery/unfinished_work.h"
 #include "core/service/reflection/reflection.h"
 #include "core/service/request/methods.h"
-#include "core/service/ui/rows_endpoint.h"
 #include "core/service/ui/ui.h"
 
 namespace service::inline lockstep_internal {
@@ -43,12 +43,6 @@ void add_json(node::ClientPort& port, CallContext& context, const google::protob
                          port.make<node::JsonGateway>(context, port.server(), routes, node::GatewayStyle{true, true}));
 }
 
-bool listens_beyond_loopback(const node::Config& config) {
-  const auto is_remote = [](const io::Address& address) { return !io::is_unix_socket(address) && !is_loopback_host(address.host); };
-  return std::any_of(config.listen_client.begin(), config.listen_client.end(), is_remote) ||
-         std::any_of(config.listen_http.begin(), config.listen_http.end(), is_remote);
-}
-
 }  // namespace
 
 std::string version_path(const Schema& schema) { return "/lockstep.service.Peers/" + schema.definition().name; }
@@ -59,7 +53,7 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       local_port_(options.local_port.get()),
       cluster_listener_(options.cluster_listener),
       time_at_start_(machine.header().now),
-      callers_(parts.world, machine.schema().definition(), options.admins, machine.handlers().watch().get()),
+      callers_(parts.world, machine.schema().definition(), options.admins, options.is_admin_peer, machine.handlers().watch().get()),
       context_(parts, machine, callers_),
       version_path_(version_path(machine.schema())),
       version_(service_version(context_, version_path_)),
@@ -86,8 +80,10 @@ void RunningService::on_timer() {
 
   // A new cluster may need its operator to finish its hooks and fills.
   const Machine& machine = context_.machine;
+  if (machine.build_check().is_comparing()) crash_recovery_.serve_administrators();
   if (context_.is_below_floor() || !machine.has_accepted_build()) return;
   if (!machine.is_founded() && !version_.step(version_.supported)) crash_recovery_.serve_administrators();
+  if (!machine.is_founded() && !context_.is_restored) report_failed_hook();
 
   const replica::Status status = context_.replica.status();
   if (status.role != raft::Role::leader || may_refuse_build() || context_.machine.crash_gate().pending() != nullptr ||
@@ -97,11 +93,23 @@ void RunningService::on_timer() {
   if (command) static_cast<void>(upgrade_.propose_in_term(*command));
 }
 
+// A pending hook runs again by itself.
+void RunningService::report_failed_hook() {
+  for (const FailedWork& work : context_.machine.work().failed()) {
+    if (work.kind != WorkKind::hook || work.is_pending_hook() || std::exchange(has_reported_hook_, true)) continue;
+    context_.world.observer.log(io::Level::warn,
+                                "the new cluster serves no clients, because a hook has failed: start all members with a fixed build and "
+                                "run `lockstep crashes retry-work --all`, or give the hook up with `lockstep crashes discard-work`",
+                                {{"hook", std::string_view(work.handler)}});
+  }
+}
+
 std::vector<std::unique_ptr<node::BackgroundTask>> RunningService::make_tasks() {
   std::vector<std::unique_ptr<node::BackgroundTask>> tasks;
   tasks.push_back(std::make_unique<BuildMonitor>(context_));
   tasks.push_back(std::make_unique<SchemaMonitor>(context_));
   tasks.push_back(std::make_unique<DropEraser>(context_));
+  tasks.push_back(std::make_unique<KeptIndexMonitor>(context_));
   if (cluster_listener_ != nullptr) tasks.push_back(make_cluster_reporter(context_, *cluster_listener_));
   return tasks;
 }
@@ -126,12 +134,19 @@ base::Status RunningService::on_serving() {
     if (base::Status fits = check_fit(*machine.stored_schema(), machine.declared_schema()); !fits) return fits;
   }
 
+  start_check_.on_serving();
+
   // A request may have waited in an accepted connection since the process started.
   context_.known_time.reset(context_.world.clock.now(), time_at_start_);
   context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
 
-  if (local_port_ != nullptr) local_port_->open(*server_);
+  open_local_port();
   return {};
+}
+
+// The program of an embedded member is its operator, so it must also reach a cluster that waits below the floor.
+void RunningService::open_local_port() {
+  if (local_port_ != nullptr && !std::exchange(is_local_port_open_, true)) local_port_->open(*server_);
 }
 
 void RunningService::on_port_closing() {
@@ -210,8 +225,6 @@ void RunningService::add_metrics(node::MetricsText& text) {
              machine.stored_schema() != nullptr ? machine.stored_schema()->generation : 0);
   text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
              context_.waiters.size());
-  text.gauge("lockstep_service_open_administration", "1 if every client may administer the cluster, also from other machines.",
-             callers_.is_every_client_admin() && listens_beyond_loopback(context_.config));
   text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
   if (definition.keys_since != kNoVersion) {
     text.gauge("lockstep_service_idempotency_keys", "Stored idempotency keys.", machine.tables().size(machine.schema().keys()));
@@ -245,6 +258,9 @@ void RunningService::add_stored_metrics(node::MetricsText& text) {
     if (*value) text.add(node::MetricsText::Kind::gauge, machine.handlers().reports().exported_name(gauge.name), gauge.help, **value);
   }
 }
+
+// A service has no client that relies on etcd's backups, which may be of any age.
+bool RunningService::checks_every_backup() const { return true; }
 
 std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId applied) {
   return make_backup_source(applied, node::may_be_corrupt(context_.machine) ? kCorruptBackupVersion : kBackupVersion);

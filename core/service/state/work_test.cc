@@ -17,13 +17,13 @@ int delivery_count = 0;
 // Its timers, its results and its hook throw while `is_broken` holds.
 class Reminders : public lockstep::Service {
  public:
-  explicit Reminders(const bool& is_broken) : Service("features.Rows"), is_broken_(is_broken) {
+  explicit Reminders(const bool& is_broken, bool has_hook = false) : Service("features.Rows"), is_broken_(is_broken) {
     method("Erase", &Reminders::cancel);
     method("Load", &Reminders::load);
     method("Send", &Reminders::send);
     method("Get", &Reminders::get);
     method("Put", &Reminders::start);
-    on_version(1, &Reminders::begin);
+    if (has_hook) on_version(1, &Reminders::begin);
   }
 
  private:
@@ -83,6 +83,13 @@ struct RemindersCluster : FeaturesCluster {
     start();
     sim.run_for(10s);
   }
+  void start_with_hook() {
+    for (const auto& member : members) {
+      member->make_service = [this] { return std::make_unique<Reminders>(is_broken, true); };
+      member->start();
+    }
+    sim.run_for(10s);
+  }
 
   bool is_broken = true;
 };
@@ -92,17 +99,16 @@ TEST_CASE("work that throws runs again only when the operator retries it, and th
   cluster.start();
   cluster.fire("t", 2);
   const lockstep::ListCrashesResponse list = cluster.list();
-  REQUIRE_EQ(list.failed_size(), 3);
-  CHECK_FALSE(cluster.decide("RetryWork", list.failed(1).id()));
+  REQUIRE_EQ(list.failed_size(), 2);
+  CHECK_FALSE(cluster.decide("RetryWork", list.failed(0).id()));
 
   cluster.is_broken = false;
   cluster.sim.run_for(10s);
   CHECK_EQ(cluster.get(0, ""), "");
   CHECK(cluster.decide("RetryWork", list.failed(0).id()));
-  CHECK(cluster.decide("RetryWork", list.failed(1).id()));
-  CHECK_FALSE(cluster.decide("RetryWork", list.failed(1).id()));
-  CHECK(cluster.decide("DiscardWork", list.failed(2).id()));
-  CHECK_EQ(cluster.get(0, ""), "hook t0 ");
+  CHECK_FALSE(cluster.decide("RetryWork", list.failed(0).id()));
+  CHECK(cluster.decide("DiscardWork", list.failed(1).id()));
+  CHECK_EQ(cluster.get(0, ""), "t0 ");
   CHECK(cluster.list().unfinished().empty());
   CHECK_EQ(cluster.row_count("due"), 0);
 }
@@ -117,16 +123,36 @@ TEST_CASE("a failed timer leaves the list when a write cancels it or sets it aga
     REQUIRE_EQ(cluster.run(0, "Erase", row("t1", {})), "");
     cluster.fire("t", 1);
 
+    CHECK(cluster.list().failed().empty());
+    CHECK_EQ(cluster.get(0, ""), "t0 ");
+  }
+}
+
+TEST_CASE("a new cluster whose hook throws serves only administrators, until that hook has succeeded or was discarded") {
+  for (const std::string decision : {"RetryWork", "DiscardWork"}) {
+    CAPTURE(decision);
+    RemindersCluster cluster(3);
+    cluster.start_with_hook();
+    for (const auto& member : cluster.members) member->crash();
+    cluster.is_broken = false;
+    cluster.start_with_hook();
+    for (const auto& member : cluster.members) {
+      CHECK_FALSE(member->is_ready);
+      CHECK(member->has_logged("serves no clients, because a hook has failed"));
+    }
+    CHECK_FALSE(static_cast<bool>(cluster.call<Row>(0, "/features.Rows/Get", Row())));
+
     REQUIRE_EQ(cluster.list().failed_size(), 1);
-    CHECK(cluster.decide("RetryWork", cluster.list().failed(0).id()));
-    CHECK_EQ(cluster.get(0, ""), "t0 hook ");
+    REQUIRE(cluster.decide(decision, cluster.list().failed(0).id()));
+    cluster.start();  // waits until all are ready
+    CHECK_EQ(cluster.get(1, ""), decision == "RetryWork" ? "hook " : "");
   }
 }
 
 TEST_CASE("failed work is not retried while the members run different builds, unless the operator allows it") {
   RemindersCluster cluster(3);
   cluster[2].options.config.build = "another";
-  cluster.start();
+  cluster.start_with_hook();
   cluster.is_broken = false;
   const std::uint64_t id = cluster.list().failed(0).id();
   CHECK_FALSE(cluster.decide("RetryWork", id));
@@ -139,7 +165,7 @@ TEST_CASE("a handler that keeps throwing loses no timer, and pauses until all me
   cluster.start();
   cluster.fire("t", kCount);
   CHECK_EQ(cluster.row_count("due"), kCount);
-  CHECK_EQ(cluster.list().failed_size(), 3);  // with the hook
+  CHECK_EQ(cluster.list().failed_size(), 2);
 
   cluster.is_broken = false;
   cluster.deploy(0, "fixed");
@@ -217,7 +243,7 @@ TEST_CASE("retrying the work that has thrown enables its handler, and a failed r
   RemindersCluster cluster;
   cluster.start();
   cluster.fire("t", 1);
-  const std::uint64_t first = cluster.list().failed(1).id();
+  const std::uint64_t first = cluster.list().failed(0).id();
   for (int i = 0; i < 3; ++i) CHECK_FALSE(cluster.decide("RetryWork", first));
   CHECK_EQ(cluster.metric(0, R"(lockstep_service_disabled_method{method="due"})"), 0);
   cluster.fire("u", 5);
@@ -238,10 +264,10 @@ TEST_CASE("a request whose result has failed keeps its response, and no later le
   cluster.is_broken = false;
   cluster.deploy(0, "fixed");
   CHECK_EQ(cluster.row_count("letters"), 1);
-  REQUIRE_EQ(cluster.list().failed_size(), 2);
-  CHECK_EQ(cluster.list().failed(1).key(), sent->key());
+  REQUIRE_EQ(cluster.list().failed_size(), 1);
+  CHECK_EQ(cluster.list().failed(0).key(), sent->key());
 
-  CHECK(cluster.decide("RetryWork", cluster.list().failed(1).id()));
+  CHECK(cluster.decide("RetryWork", cluster.list().failed(0).id()));
   CHECK_EQ(cluster.get(0, ""), "a:response1 ");
   CHECK_EQ(cluster.row_count("letters"), 0);
   CHECK_EQ(delivery_count, 1);
@@ -258,8 +284,8 @@ TEST_CASE("what feature level 19 has in its list, or has lost, stays as it is af
 
   const std::string lost = R"(lockstep_service_unfinished_work{kind="lost",name=""})";
   CHECK_EQ(cluster.list().failed_size(), kFailedWorkMax);
-  CHECK_EQ(cluster.metric(0, lost), 5);
-  CHECK(cluster.decide("RetryWork", before.failed(1).id()));
+  CHECK_EQ(cluster.metric(0, lost), 4);
+  CHECK(cluster.decide("RetryWork", before.failed(0).id()));
   CHECK_EQ(cluster.get(0, ""), "t0 ");
   CHECK(cluster.decide("DiscardWork", 0));
   CHECK_EQ(cluster.metric(0, lost), 0);
