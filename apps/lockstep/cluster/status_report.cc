@@ -48,6 +48,13 @@ TableRow status_row(const MemberFacts& member) {
   return row;
 }
 
+// That is no problem of health, because every rolling upgrade passes through it.
+bool awaits_finalization(const ClusterFacts& facts) {
+  return std::ranges::any_of(facts.members, [](const MemberFacts& member) {
+    return member.answer && member.answer->metrics.sum("lockstep_upgrade_unfinalized") > 0;
+  });
+}
+
 std::string why_no_list(const ClusterFacts& facts) {
   const std::string only_given = "Only the given endpoints are shown: ";
   if (facts.is_closed_standby) return only_given + "the client URLs of this standby are closed until it is promoted";
@@ -90,6 +97,14 @@ ClusterStatus cluster_status(const ClusterFacts& facts) {
     is_unavailable = is_unavailable || finding.cause == Cause::crashed_entry;
     if (finding.cause == Cause::method_disabled) status.problems.push_back(finding.what);
   }
+  Findings waits;
+  judge_agreement(facts, waits);
+  judge_work(facts, waits);
+  for (const Finding& finding : waits) {
+    if (finding.cause != Cause::not_serving) continue;
+    is_unavailable = true;
+    status.problems.push_back(finding.what);
+  }
   if (!status.problems.empty()) status.health = is_unavailable ? ClusterHealth::unavailable : ClusterHealth::degraded;
   return status;
 }
@@ -128,6 +143,7 @@ std::string status_text(const ClusterFacts& facts, const ClusterStatus& status) 
     std::sort(rows.begin() + 1, rows.end());
     out += "\n" + aligned_table(rows);
   }
+  if (awaits_finalization(facts)) out += "\nAn upgrade waits for `lockstep upgrade finalize`; see `lockstep upgrade status`.\n";
   if (status.problems.empty()) return out;
   out += "\n";
   for (const std::string& problem : status.problems) out += printable(problem) + ".\n";
@@ -139,6 +155,7 @@ Json status_json(const ClusterFacts& facts, const ClusterStatus& status) {
   if (const std::uint64_t cluster = listed_in(facts).cluster; cluster != 0) out["cluster"] = base::hex(cluster);
   if (const ServiceFacts* const service = service_of(facts); service != nullptr && !service->name.empty()) out["service"] = service->name;
   out["problems"] = status.problems;
+  if (awaits_finalization(facts)) out["awaits_finalization"] = true;
   out["alarms"] = alarms_json(alarms_of(facts));
   Json members = json_of(facts);
   for (std::size_t i = 0; i < facts.members.size(); ++i) {

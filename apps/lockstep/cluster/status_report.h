@@ -14,7 +14,7 @@ namespace lockstep {
 enum class ClusterHealth : std::uint8_t {
   healthy,      // All members respond and have a leader, without an alarm or an error.
   degraded,     // There is a leader, but also a problem.
-  unavailable,  // No member responds, or there is no leader.
+  unavailable,  // No member responds, there is no leader, or the cluster serves only administrators.
 };
 
 struct ClusterStatus {

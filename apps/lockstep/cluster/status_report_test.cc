@@ -36,7 +36,7 @@ TEST_CASE("the status shows every member, then the problems") {
   CHECK_EQ(json["members"][2]["state"], "unreachable");
 }
 
-TEST_CASE("a cluster is unavailable only without a leader") {
+TEST_CASE("a cluster is unavailable only if it cannot serve clients") {
   struct Case {
     std::string_view name;
     std::function<void(ClusterFacts&)> change;
@@ -45,7 +45,15 @@ TEST_CASE("a cluster is unavailable only without a leader") {
   const auto lose_leader = [](ClusterFacts& facts) {
     for (MemberFacts& member : facts.members) member.answer->status.leader = 0;
   };
+  const auto report = [](const std::string& metrics) {
+    return [metrics](ClusterFacts& facts) {
+      for (MemberFacts& member : facts.members) member.answer->metrics = Metrics(metrics + "\n");
+    };
+  };
   const Case cases[] = {
+      {"an upgrade waits", report("lockstep_upgrade_unfinalized 1"), "healthy"},
+      {"it waits below the floor", report("lockstep_feature_level_needed 22"), "unavailable"},
+      {"it waits for its hook", report(R"(lockstep_service_unfinished_work{kind="founding",name=""} 1)"), "unavailable"},
       {"nothing", [](ClusterFacts&) {}, "healthy"},
       {"one is cut off", [](ClusterFacts& facts) { facts.members[2].answer->status.leader = 0; }, "degraded"},
       {"one lags", [](ClusterFacts& facts) { facts.members[2].answer->status.applied = 1; }, "degraded"},

@@ -1,6 +1,7 @@
 // Rules for what should be the same on all members: versions and clocks.
 #include <map>
 
+#include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/doctor/rules.h"
 #include "core/base/format.h"
 #include "core/base/text.h"
@@ -60,13 +61,28 @@ void judge_downgrade(const ClusterFacts& facts, Findings& findings) {
   }
 }
 
+// etcdctl has no such commands.
+std::string upgrade_command(const ClusterFacts& facts, const std::string& verb) {
+  if (service_of(facts) != nullptr) return command(facts, "upgrade " + verb);
+  return "lockstep upgrade " + verb + " --endpoints=" + shell_word(all_endpoints(facts)) + facts.tool_flags;
+}
+
 void judge_level(const ClusterFacts& facts, Findings& findings) {
-  Finding held{
-      .cause = Cause::unfinalized,
-      .what = "An upgrade is not finalized, so its new features are off",
-      .seen = "members with --upgrade-finalization=manual run a build that the cluster has not adopted",
-      .todo = "Finalize it once all members run that build and you no longer want to roll back",
-      .commands = {command(facts, "upgrade status", all_endpoints(facts)), command(facts, "upgrade finalize", all_endpoints(facts))}};
+  Finding stuck{.cause = Cause::not_serving,
+                .what = "The cluster serves no clients until its feature level has risen",
+                .seen = "it has the level of an earlier release, at which this build serves only administrators",
+                .todo = "Run this build on a majority of the members, stop those of the earlier release, and finalize the upgrade",
+                .commands = {upgrade_command(facts, "status"), upgrade_command(facts, "finalize")}};
+  for (const MemberFacts& member : facts.members) {
+    if (member.answer && member.answer->metrics.value("lockstep_feature_level_needed")) stuck.members.push_back(name_of(member.listed));
+  }
+  if (!stuck.members.empty()) return findings.push_back(std::move(stuck));
+
+  Finding held{.cause = Cause::unfinalized,
+               .what = "An upgrade is not finalized, so its new features are off",
+               .seen = "members run a build that the cluster has not adopted",
+               .todo = "Finalize it once all members run that build and you no longer want to roll back",
+               .commands = {upgrade_command(facts, "status"), upgrade_command(facts, "finalize")}};
   for (const MemberFacts& member : facts.members) {
     if (member.answer && member.answer->metrics.sum("lockstep_upgrade_unfinalized") > 0) held.members.push_back(name_of(member.listed));
   }
@@ -77,12 +93,13 @@ void judge_level(const ClusterFacts& facts, Findings& findings) {
     if (!member.answer) continue;
     const std::optional<double> level = member.answer->metrics.value("lockstep_feature_level");
     if (!level || *level >= newest) continue;
-    return findings.push_back({Cause::earlier_level,
-                               "The cluster does not use all features of this version",
-                               {},
-                               base::format("the cluster is at feature level {:.0f}, and this tool supports level {}", *level, newest),
-                               "Upgrade the members that run an earlier version. The level then rises automatically",
-                               {}});
+    return findings.push_back(
+        {Cause::earlier_level,
+         "The cluster does not use all features of this version",
+         {},
+         base::format("the cluster is at feature level {:.0f}, and this tool supports level {}", *level, newest),
+         "Upgrade the members that run an earlier version. The level then rises, for a service at `lockstep upgrade finalize`",
+         {}});
   }
 }
 

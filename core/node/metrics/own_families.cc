@@ -42,6 +42,10 @@ void add_own_families(MetricsText& text, const Context& context, const rpc::Serv
              context.machine.backend().unmaterialised_bytes());
   text.gauge("lockstep_feature_level", "The cluster's feature level, which every member supports.",
              static_cast<std::uint64_t>(context.machine.members().level()));
+  if (context.is_in_old_cluster()) {
+    text.gauge("lockstep_feature_level_needed", "The feature level that the cluster must reach before this member serves clients.",
+               static_cast<std::uint64_t>(context.config.lowest_served_level));
+  }
   if (context.config.finalizes_manually) {
     text.gauge("lockstep_upgrade_unfinalized", "1 while this member keeps the cluster from rising to its build.",
                upgrade_status(context).awaits_operator() ? 1 : 0);
