@@ -17,6 +17,8 @@ inline constexpr mode_t kFileMode = 0600;
 
 // Stands in the data directory while it exists; not shown by Disk::list(), for it is no file of the member.
 inline constexpr std::string_view kLockFileName = "LOCK";
+// The administration socket of a service's member. It holds no data, and a killed member leaves it behind.
+inline constexpr std::string_view kAdminSocketName = "admin.sock";
 
 // Makes the name of a directory durable, and those of all above it. 0, or the errno.
 int sync_names_above(const Descriptor& directory);

@@ -3,6 +3,7 @@
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <cerrno>
 #include <chrono>
@@ -10,6 +11,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/real/data_directory.h"
 #include "io/real/errors.h"
 #include "io/real/stream.h"
 
@@ -23,15 +25,16 @@ constexpr int kAcceptCountPerTurn = 64;
 // Out of descriptors or memory: connections wait in the backlog meanwhile.
 constexpr base::Duration kPauseAfterShortage = std::chrono::milliseconds(100);
 
-Descriptor bound(const SocketAddress& candidate, bool shares_ports, int& error_number) {
+Descriptor bound(const SocketAddress& candidate, const RealListener::Devices& devices, int& error_number) {
   Descriptor socket(::socket(candidate.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!socket.is_open()) {
+  // bind() gives the file the socket's mode, so the file never exists with a wider one.
+  if (!socket.is_open() || (devices.is_private && ::fchmod(socket.get(), kFileMode) != 0)) {
     error_number = errno;
-    return socket;
+    return Descriptor();
   }
   // A restarted member takes its port back at once, although old connections linger in TIME_WAIT.
   set_option(socket.get(), SOL_SOCKET, SO_REUSEADDR, 1);
-  if (shares_ports) set_option(socket.get(), SOL_SOCKET, SO_REUSEPORT, 1);
+  if (devices.shares_ports) set_option(socket.get(), SOL_SOCKET, SO_REUSEPORT, 1);
   if (candidate.family() == AF_INET6) set_option(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
   // Accepted sockets inherit these two, which saves two calls for each of them.
   set_option(socket.get(), IPPROTO_TCP, TCP_NODELAY, 1);
@@ -62,12 +65,12 @@ base::Result<std::unique_ptr<RealListener>> RealListener::open(const Devices& de
   const std::string name = to_text(address);
   if (devices.kept != nullptr && devices.kept->by_address.contains(name)) {
     Descriptor socket = std::move(devices.kept->by_address.extract(devices.kept->by_address.lower_bound(name)).mapped());
-    return std::make_unique<RealListener>(devices, name, std::move(socket), SocketFile(candidates.front()), handler);
+    return std::make_unique<RealListener>(devices, name, std::move(socket), SocketFile(address), handler);
   }
   int error_number = 0;
   for (const SocketAddress& candidate : candidates) {
-    Descriptor socket = bound(candidate, devices.shares_ports, error_number);
-    if (socket.is_open()) return std::make_unique<RealListener>(devices, name, std::move(socket), SocketFile(candidate), handler);
+    Descriptor socket = bound(candidate, devices, error_number);
+    if (socket.is_open()) return std::make_unique<RealListener>(devices, name, std::move(socket), SocketFile(address), handler);
   }
   return base::fail(error_of(error_number, "listen " + to_text(address)));
 }
@@ -96,6 +99,12 @@ RealListener::~RealListener() {
   loop_.retire(id_);
 }
 
+// The kernel knows a Unix socket with a long path by another name.
+Address RealListener::address() const {
+  const SocketAddress local = SocketAddress::of_socket(socket_.get());
+  return local.family() == AF_UNIX ? Address{name_, 0} : local.address();
+}
+
 void RealListener::on_ready(std::uint32_t /*events*/) {
   RealLoop& loop = loop_;
   const SourceId id = id_;
@@ -119,7 +128,7 @@ void RealListener::on_ready(std::uint32_t /*events*/) {
       return;
     }
     // Callers of a unix socket have no name. They are known by that of the socket.
-    const SocketAddress caller = peer->sa_family == AF_UNIX ? SocketAddress::of_socket(socket_.get()) : SocketAddress(peer, size);
+    const Address caller = peer->sa_family == AF_UNIX ? Address{name_, 0} : SocketAddress(peer, size).address();
     handler_.on_accept(std::make_unique<RealStream>(loop_, std::move(socket), caller, ConnectionSlot(devices_.limiter, taken_)));
     if (!loop.is_enrolled(id)) return;  // the handler destroyed this listener
   }

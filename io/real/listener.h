@@ -36,6 +36,7 @@ class RealListener final : public io::Listener, private Source, private Timer, p
     ConnectionLimiter& limiter;
     bool shares_ports = false;  // with other processes that do so as well: each gets some of the connections
     KeptSockets* kept = nullptr;
+    bool is_private = false;  // only its owner may use the file of the Unix socket
   };
 
   // Binds the first of `candidates` that can be had. The error is the last one's and names `address`.
@@ -44,7 +45,7 @@ class RealListener final : public io::Listener, private Source, private Timer, p
                                                           ListenHandler& handler);
   RealListener(const Devices& devices, std::string name, Descriptor socket, SocketFile file, ListenHandler& handler);
   ~RealListener() override;
-  Address address() const override { return SocketAddress::of_socket(socket_.get()).address(); }
+  Address address() const override;
 
  private:
   void on_ready(std::uint32_t events) override;

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "io/clock.h"
 #include "io/network.h"
@@ -26,6 +28,8 @@ class RealNetwork final : public io::Network {
   void share_ports() { shares_ports_ = true; }
   // Before listen(), which then prefers one of these sockets. They outlive all listeners.
   void use_kept_sockets(KeptSockets& kept) { kept_ = &kept; }
+  // Before listen(): only this process's user may connect to the Unix socket with this path, whatever the umask is.
+  void restrict_to_owner(std::string path) { private_socket_ = std::move(path); }
   // How often listen() has succeeded.
   std::size_t listen_count() const { return listen_count_; }
 
@@ -40,6 +44,7 @@ class RealNetwork final : public io::Network {
   Resolver resolver_;
   bool shares_ports_ = false;
   KeptSockets* kept_ = nullptr;
+  std::string private_socket_;  // empty: none
   std::size_t listen_count_ = 0;
 };
 

@@ -1,6 +1,7 @@
 // What only this world has: names, ports of the kernel, descriptors. The contract is tested in property_tests/properties/worlds/.
 #include <doctest/doctest.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 
 #include <filesystem>
 #include <fstream>
@@ -236,7 +237,29 @@ TEST_CASE("the name of a unix socket whose process is dead is taken over, and no
   CHECK(std::filesystem::file_size(file.host) == 4);
   const auto too_long = fixture.network.listen(Address{directory.path(std::string(120, 'x')), 0}, acceptor);
   REQUIRE_FALSE(too_long.has_value());
-  CHECK_NE(too_long.error().detail.find("must not exceed 107 bytes"), std::string::npos);
+  CHECK_NE(too_long.error().detail.find("the file name is too long"), std::string::npos);
+}
+
+TEST_CASE("a Unix socket works at any length of its directory's path, and a private one ignores the umask") {
+  NetworkFixture fixture;
+  const TestDirectory directory;
+  const std::string deep = directory.path(std::string(200, 'd'));
+  std::filesystem::create_directory(deep);
+  const Address address{deep + "/admin.sock", 0};
+  fixture.real.network().restrict_to_owner(address.host);
+
+  Acceptor acceptor;
+  const mode_t mask = ::umask(0);
+  auto listener = fixture.network.listen(address, acceptor);
+  ::umask(mask);
+  REQUIRE(listener.has_value());
+  CHECK((*listener)->address() == address);
+  using std::filesystem::perms;
+  CHECK(std::filesystem::status(address.host).permissions() == (perms::owner_read | perms::owner_write));
+  CHECK_FALSE(fixture.network.listen(address, acceptor).has_value());
+
+  listener->reset();
+  CHECK_FALSE(std::filesystem::exists(address.host));
 }
 
 TEST_CASE("two processes share a port if both want that") {

@@ -43,9 +43,6 @@ class SocketAddress {
 // error names the host. IPv4 first: what `localhost` means to most configurations.
 base::Result<std::vector<SocketAddress>> look_up(const Address& address);
 
-// Behind the name of a unix socket that SocketAddress::from_literal() does not take.
-inline constexpr std::string_view kTooLongPath = ": a Unix socket path must not exceed 107 bytes";
-
 // Advice to the kernel: a socket without it still works.
 void set_option(int fd, int level, int option, int value);
 

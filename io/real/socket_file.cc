@@ -1,21 +1,40 @@
 #include "io/real/socket_file.h"
 
+#include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <optional>
 #include <utility>
 
-#include "io/real/descriptor.h"
+#include "core/base/assert.h"
+#include "io/real/errors.h"
 
 namespace io::real::inline lockstep_internal {
 
-SocketFile::SocketFile(const SocketAddress& bound) {
+base::Result<SocketPath> open_socket_path(const Address& address, const std::string& action) {
+  ASSERT(is_unix_socket(address));
+  if (const std::optional<SocketAddress> direct = SocketAddress::from_literal(address)) return SocketPath{Descriptor(), *direct};
+
+  const std::string& path = address.host;
+  const std::string what = action + " " + path;
+  const std::size_t slash = path.rfind('/');
+  const std::string parent = path.substr(0, slash + 1);
+  Descriptor directory(::open(parent.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!directory.is_open()) return base::fail(error_of(errno, what));
+
+  const std::string short_path = "/proc/self/fd/" + std::to_string(directory.get()) + path.substr(slash);
+  const std::optional<SocketAddress> indirect = SocketAddress::from_literal({short_path, 0});
+  if (!indirect) return base::fail(base::Code::invalid, what + ": the file name is too long for a Unix socket");
+  return SocketPath{std::move(directory), *indirect};
+}
+
+SocketFile::SocketFile(const Address& bound) {
   struct stat status{};
-  const std::string path = bound.address().host;
-  if (bound.family() != AF_UNIX || ::lstat(path.c_str(), &status) != 0) return;
-  path_ = path;
+  if (!is_unix_socket(bound) || ::lstat(bound.host.c_str(), &status) != 0) return;
+  path_ = bound.host;
   device_ = status.st_dev;
   number_ = status.st_ino;
 }

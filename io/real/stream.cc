@@ -10,6 +10,7 @@
 
 #include "core/base/assert.h"
 #include "io/real/errors.h"
+#include "io/real/socket_file.h"
 
 namespace io::real::inline lockstep_internal {
 
@@ -29,8 +30,8 @@ bool is_would_block(int error_number) { return error_number == EAGAIN || error_n
 
 }  // namespace
 
-RealStream::RealStream(RealLoop& loop, Descriptor socket, const SocketAddress& peer, ConnectionSlot slot)
-    : loop_(loop), id_(loop.enroll(*this)), slot_(std::move(slot)), socket_(std::move(socket)), peer_(peer.address()), stage_(Stage::open) {
+RealStream::RealStream(RealLoop& loop, Descriptor socket, const Address& peer, ConnectionSlot slot)
+    : loop_(loop), id_(loop.enroll(*this)), slot_(std::move(slot)), socket_(std::move(socket)), peer_(peer), stage_(Stage::open) {
   if (!loop_.try_watch(id_, socket_.get(), kEverything)) become_failed(error_of(errno, "watch " + to_text(peer_)));
 }
 
@@ -45,11 +46,18 @@ RealStream::RealStream(RealLoop& loop, io::Clock& clock, Resolver& resolver, con
       wants_to_write_(true) {
   if (address.security != Security::none) {
     become_failed(base::Error{base::Code::invalid, "connect " + to_text(peer_) + ": no TLS certificates are configured"});
+  } else if (is_unix_socket(address)) {
+    // connect() resolves the path at once, so the directory need not stay open.
+    const base::Result<SocketPath> path = open_socket_path(address, "connect");
+    if (!path) {
+      become_failed(path.error());
+      return;
+    }
+    candidates_.push_back(path->address);
+    try_next_candidate(0);
   } else if (const auto literal = SocketAddress::from_literal(address)) {
     candidates_.push_back(*literal);
     try_next_candidate(0);
-  } else if (is_unix_socket(address)) {
-    become_failed(base::Error{base::Code::invalid, "connect " + to_text(peer_) + std::string(kTooLongPath)});
   } else {
     resolver.resolve(address, *this);
   }
@@ -113,7 +121,7 @@ void RealStream::on_connecting(std::uint32_t events) {
   // A port of this machine that nobody listens on can be given to the very socket that asks for it, which then
   // connects to itself (TCP's simultaneous open) and keeps the port from the server that we wait for.
   if (local.address() == peer.address()) return try_next_candidate(ECONNREFUSED);
-  peer_ = peer.address();
+  if (!is_unix_socket(peer_)) peer_ = peer.address();
   become_open();
 }
 

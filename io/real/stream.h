@@ -22,7 +22,7 @@ namespace io::real::inline lockstep_internal {
 class RealStream final : public io::Stream, private Source, private Lookup, private Timer {
  public:
   // An accepted connection, on its seat.
-  RealStream(RealLoop& loop, Descriptor socket, const SocketAddress& peer, ConnectionSlot slot);
+  RealStream(RealLoop& loop, Descriptor socket, const Address& peer, ConnectionSlot slot);
   // A connection to be made; `clock` and `resolver` outlive the stream. Of the addresses of a name one is tried after the other.
   RealStream(RealLoop& loop, io::Clock& clock, Resolver& resolver, const Address& address, StreamHandler& handler);
   ~RealStream() override;
