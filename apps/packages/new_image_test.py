@@ -72,7 +72,7 @@ class NewImageTest(unittest.TestCase):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with opener.open(f'{client}/hit_count.Counters/Add', b'{"name": "a", "amount": 2}', timeout=60) as response:
             self.assertEqual(json.load(response), {'value': '2'})
-        self.assertIn('Snapshot saved', run(*in_image, 'lockstep', 'snapshot', 'save', '/data/backup', '--endpoints', client))
+        self.assertIn('Snapshot saved', run(*in_image, 'lockstep', 'snapshot', 'save', '/data/backup', '--endpoints', '/data/member'))
         self.assertEqual(member.stop(), -signal.SIGTERM)
 
 

@@ -154,7 +154,9 @@ void Archiver::on_status(const rpc::Status& status) {
   const bool is_refused = status.code == rpc::StatusCode::permission_denied || status.code == rpc::StatusCode::unauthenticated ||
                           status.code == rpc::StatusCode::invalid_argument;
   if (!is_refused) return on_member_error(to_text(status), false);
-  on_member_error(to_text(status) + "; the archiver needs an administrator's --user, --cert or --auth-jwt-token", true);
+  on_member_error(to_text(status) + "; the archiver needs an administrator's --user, --cert or --auth-jwt-token, or the data directory " +
+                      "of a service's member in --endpoints",
+                  true);
 }
 
 // --- responses --------------------------------------------------------------------------------------

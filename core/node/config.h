@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,7 @@ struct Config {
   std::vector<io::Address> listen_interim;  // for clients too; given any, listen_client is closed until the application opens it
   std::vector<io::Address> listen_metrics;  // for the pages that watch over a member: metrics and health
   std::vector<io::Address> listen_peer;     // may be empty in a cluster of one member
+  std::optional<io::Address> admin_socket;  // serves all that clients can request; the member also runs if it cannot listen there
   std::vector<std::string> advertise_client_urls = {"http://localhost:2379"};
 
   // Bootstrap only: a member that has a log takes its ids from there and ignores these. One that joins a cluster was added with its
@@ -87,8 +89,8 @@ struct Config {
   bool has_log_api = false;                     // --enable-log-api (log/log_api.h)
   bool has_json_gateway = true;                 // the API in JSON, below /v3/ on the ports of clients
   GatewayObserver* gateway_observer = nullptr;  // outlives the server
-  std::vector<std::string> cors_origins;        // --cors: pages from there may ask by a browser; none, or `*`: any
-  std::vector<std::string> host_whitelist;      // whose names a request by plain HTTP may have for this member; likewise
+  std::vector<std::string> cors_origins;        // --cors: the origins of the pages that may call it; `*`: any (server/http_access.h)
+  std::vector<std::string> host_whitelist;      // the hosts that a request without TLS may name; likewise
 
   // A member that finds its files damaged has the others raise the alarm CORRUPT. No flag says so.
   bool reports_damage = true;

@@ -110,6 +110,7 @@ struct Tuning {
   bool marks_errors = false;  // as rpc::ServerOptions
   // The response headers that a page of an allowed origin may read. Such a page may also send any header. Empty: CORS is as in etcd.
   std::string_view exposed_headers;
+  bool refuses_foreign_pages = false;  // see server/http_access.h; false: as in etcd
   std::string_view how_to_free_space = "run etcdctl compact";
 };
 

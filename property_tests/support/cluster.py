@@ -37,6 +37,14 @@ class Cluster:
     def endpoints(self):
         return ','.join(f'127.0.0.1:{self.client_ports[name]}' for name in self.names)
 
+    def admin_endpoint(self, name):
+        """The data directory, through whose socket our tools administer the member of a service."""
+        return os.path.join(self.directory, name)
+
+    @property
+    def admin_endpoints(self):
+        return ','.join(map(self.admin_endpoint, self.names))
+
     def peer_url(self, name):
         return f'{self.peer_scheme}://127.0.0.1:{self.advertised_ports[name]}'
 

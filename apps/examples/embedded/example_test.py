@@ -33,10 +33,9 @@ class ExampleTest(unittest.TestCase):
 
     def test_three_programs_replicate_and_their_backup_restores(self) -> None:
         peers = [f'http://127.0.0.1:{free_port()}' for _ in range(3)]
-        admins = [f'http://127.0.0.1:{free_port()}' for _ in range(3)]
         cluster = ','.join(f'm{i}={url}' for i, url in enumerate(peers))
-        programs = [self.start(f'name=m{i}', f'data-dir={self.folder}/m{i}', f'listen-peer-urls={peers[i]}', f'initial-cluster={cluster}',
-                               f'listen-client-urls={admins[i]}') for i in range(3)]
+        programs = [self.start(f'name=m{i}', f'data-dir={self.folder}/m{i}', f'listen-peer-urls={peers[i]}', f'initial-cluster={cluster}')
+                    for i in range(3)]
         for _, server in programs:
             server.wait_for_log('the member is ready')
         self.assertEqual([call(address, 'Add', 2) for address, _ in programs], [b'\x08\x02', b'\x08\x04', b'\x08\x06'])
@@ -50,7 +49,7 @@ class ExampleTest(unittest.TestCase):
         other = (programs.index(leader) + 1) % 3
         self.assertEqual(call(programs[other][0], 'Add', 1), b'\x08\x07')
 
-        subprocess.run([LOCKSTEP, 'snapshot', 'save', self.folder / 'backup', '--endpoints', admins[other]], check=True)
+        subprocess.run([LOCKSTEP, 'snapshot', 'save', self.folder / 'backup', '--endpoints', self.folder / f'm{other}'], check=True)
         peer = f'http://127.0.0.1:{free_port()}'
         subprocess.run([LOCKSTEP, 'snapshot', 'restore', self.folder / 'backup', '--data-dir', self.folder / 'restored', '--name', 'new',
                         '--initial-cluster', f'new={peer}', '--initial-advertise-peer-urls', peer], check=True)

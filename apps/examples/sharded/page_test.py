@@ -66,7 +66,7 @@ class ShardingPageTest(unittest.TestCase):
     def test_a_backup_in_the_wrong_cluster_refuses_that_clusters_tenants(self) -> None:
         self.run_page()
         flags = [dict(zip(command[1::2], command[2::2])) for command in self.commands]
-        subprocess.run([LOCKSTEP, 'snapshot', 'save', 'backup', '--endpoints', flags[1]['--listen-client-urls']], cwd=self.folder,
+        subprocess.run([LOCKSTEP, 'snapshot', 'save', 'backup', '--endpoints', flags[1]['--data-dir']], cwd=self.folder,
                        check=True, capture_output=True)
         self.members[0].stop()
         directory, peer_url = self.folder / flags[0]['--data-dir'], flags[0]['--listen-peer-urls']

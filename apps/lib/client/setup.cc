@@ -22,8 +22,11 @@ base::Result<std::vector<io::Address>> read_endpoints(const lockstep::Client::Op
   std::vector<io::Address> addresses;
   for (const std::string& endpoint : options.endpoints) {
     const std::optional<io::Address> address = lockstep::parse_address(endpoint, has_files || verification == Verification::skipped);
-    if (!address) return bad_option("an endpoint must be https://HOST:PORT, http://HOST:PORT or HOST:PORT, not \"" + endpoint + "\"");
-    if (has_files && address->security == io::Security::none)
+    if (!address) {
+      return bad_option("an endpoint must be https://HOST:PORT, http://HOST:PORT, HOST:PORT or a member's data directory, not \"" +
+                        endpoint + "\"");
+    }
+    if (has_files && address->security == io::Security::none && !io::is_unix_socket(*address))
       return bad_option(endpoint + " would not use TLS although certificate files are given; write https://, or omit the files");
     addresses.push_back(*address);
   }

@@ -79,6 +79,7 @@ Parsed<std::string> check(const Settings& settings, const Member& member, const 
           base::joined(config.advertise_client_urls, ",") + "\n";
   if (!config.listen_http.empty()) text += "client HTTP URLs: " + joined_urls(config.listen_http) + "\n";
   if (!config.listen_metrics.empty()) text += "metrics URLs: " + joined_urls(config.listen_metrics) + "\n";
+  if (config.admin_socket) text += "administration socket: " + config.admin_socket->host + "\n";
   text += "peer URLs: listens on " + joined_urls(config.listen_peer) + ", advertises " +
           base::joined(config.initial_advertise_peer_urls, ",") + "\n";
   if (const std::string discovery = to_text(options.discovery); !has_log && !discovery.empty()) text += discovery + "\n";

@@ -64,6 +64,7 @@ Daemon::Daemon(const Settings& settings, const Host& host, const io::real::DataD
   handover_.sockets.is_collecting = false;
   world_.network().use_kept_sockets(handover_.sockets);
   if (options_.shares_ports) world_.network().share_ports();
+  if (member.config.admin_socket) world_.network().restrict_to_owner(member.config.admin_socket->host);
   if (options_.skips_syncs) world_.disk().skip_syncs();
   for (const std::string& warning : options_.warnings) world_.world().observer.log(io::Level::warn, warning);
 }
@@ -127,7 +128,7 @@ base::Status Daemon::run() {
   return {};
 }
 
-// The addresses for peers are the last that a member binds.
+// The addresses for peers are the last that a member must bind.
 bool Daemon::is_listening() {
   const node::Config& config = member_.config;
   const std::size_t count =

@@ -74,7 +74,7 @@ int run_until_stopped(const Program& program, const std::vector<std::string>& ar
   Parsed<Settings> settings = parse_arguments(program, arguments);
   if (!settings) return report_refusal(program, settings.error());
   if (settings->is_set("help")) {
-    base::print("{}", help_text(program));
+    base::print("{}", settings->get("help") == kHelpAll ? full_help_text(program) : help_text(program));
     return runs::finish_output(static_cast<int>(ExitCode::success));
   }
   if (parse_boolean(settings->get("version")) == true) {
@@ -94,9 +94,9 @@ int run_until_stopped(const Program& program, const std::vector<std::string>& ar
   const Parsed<std::vector<std::string>> ignored = check_foreign_variables(*settings, environment(), options.has_log);
   if (!ignored) return refused_settings(ignored.error(), *settings, is_check);
   options.warnings.insert(options.warnings.end(), ignored->begin(), ignored->end());
-  if (const auto open = open_administration_warning(*settings, *member, is_check)) options.warnings.push_back(*open);
   const bool imports = importer != nullptr && importer->is_needed(options);
   if (is_check) {
+    if (const auto open = open_administration_warning(*settings, *member)) options.warnings.push_back(*open);
     const base::Result<std::string> import_text = imports ? importer->describe(*settings, host) : std::string();
     if (!import_text) return report_refusal(program, {ExitCode::failed, import_text.error().detail});
     const Parsed<std::string> text = check(*settings, *member, *import_text);

@@ -2,26 +2,31 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "apps/lib/daemon/handlers/handler_notes.h"
 #include "apps/lib/daemon/service_flags.h"
+#include "apps/lib/directory/paths.h"
 #include "apps/lib/evolution/text_file.h"
 #include "apps/lib/runs/executable_id.h"
+#include "apps/lib/settings/ignored_settings.h"
+#include "apps/lib/settings/open_administration.h"
 #include "apps/lib/settings/options.h"
 #include "apps/lib/settings/release.h"
 #include "core/base/text.h"
 #include "core/service/evolution/comparison.h"
 #include "core/service/request/callers.h"
 #include "core/service/server/application.h"
-#include "core/service/ui/rows_endpoint.h"
 #include "core/service/validation.h"
+#include "io/real/data_directory.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
 
-// Without an authenticator or verified client certificates, no client could ever be an administrator.
+// Without an authenticator or verified client certificates, no client could ever have one of these names.
 Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Member& member, bool has_authenticator) {
   std::vector<std::string> names;
   for (const std::string& item : settings.list("admin-names")) {
@@ -49,23 +54,18 @@ Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Mem
   return names;
 }
 
-// Without --admin-names, every client of a service without an authenticator is an administrator. The rows must not be open to a whole
-// network.
-Parsed<bool> read_row_access(const Settings& settings, const std::string& flag, const node::Config& config, bool has_admins,
-                             bool has_authenticator) {
-  if (!boolean_of(settings, flag)) return false;
-  if (flag == "enable-ui-rows" && !config.has_json_gateway)
-    return refuse(ExitCode::failed, "--enable-ui-rows requires --enable-grpc-gateway");
-  if (has_admins) return true;
-  if (has_authenticator) return refuse(ExitCode::failed, "--" + flag + " shows rows only to administrators; name them with --admin-names");
-  for (const std::vector<io::Address>* const addresses : {&config.listen_client, &config.listen_http}) {
+// A program that embeds the member may change its working directory, so its socket gets an absolute path.
+Parsed<io::Address> admin_socket_of(const Member& member, bool is_embedded) {
+  const std::string path = member.options.data_directory + "/" + std::string(io::real::kAdminSocketName);
+  const node::Config& config = member.config;
+  for (const std::vector<io::Address>* const addresses : {&config.listen_client, &config.listen_http, &config.listen_metrics}) {
     for (const io::Address& address : *addresses) {
-      if (io::is_unix_socket(address) || service::is_loopback_host(address.host)) continue;
-      return refuse(ExitCode::failed, "--" + flag + " would show rows to every client that reaches " + to_text(address) +
-                                          "; name the administrators with --admin-names, or listen for clients only on 127.0.0.1");
+      if (!io::is_unix_socket(address) || normal_path(address.host) != normal_path(path)) continue;
+      return refuse(ExitCode::failed, path + " is the member's administration socket; remove it from the URLs to listen on");
     }
   }
-  return true;
+  std::error_code error;
+  return io::Address{is_embedded ? std::filesystem::absolute(path, error).string() : path, 0};
 }
 
 // Returns an example value in JSON, or an empty string if the suggested first call omits the field.
@@ -94,14 +94,15 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
       {{"admin-names", Kind::text, Support::used, "",
         "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
         "--client-cert-auth and --trusted-ca-file, except for the name `unix:`, which stands for all clients on a Unix socket, and for "
-        "the names that the service's authenticator returns; default: every client may, or none if the service has an authenticator"}});
+        "the names that the service's authenticator returns; default: only the clients on admin.sock in the data directory may"}});
+  add_flags_after("peer-skip-client-san-verification",
+                  {{"unsafe-no-peer-auth", Kind::boolean, Support::used, "false",
+                    "listen for peers beyond the loopback interface without authenticating them; whatever reaches that port can then "
+                    "change the members, and read and write all data"}});
   add_flags_after(
       "enable-pprof",
-      {{"enable-ui-rows", Kind::boolean, Support::used, "false",
-        "let administrators read the tables' rows in /ui; requires --admin-names, unless the member listens "
-        "for clients only on the loopback interface"},
-       {"enable-edit", Kind::boolean, Support::used, "false",
-        "let administrators read and change rows with the command `edit`; requires --admin-names, unless the member listens for clients only on the loopback interface"}});
+      {{"enable-ui-rows", Kind::boolean, Support::used, "false", "let administrators read the tables' rows in /ui"},
+       {"enable-edit", Kind::boolean, Support::used, "false", "let administrators read and change rows with the command `edit`"}});
   add_flags_after(
       "self-repair",
       {{"skip-crashed-entries", Kind::boolean, Support::used, "true",
@@ -114,14 +115,21 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
        {"unsafe-skip-replay-check", Kind::boolean, Support::used, "false",
         "start even if this build gives another state than the previous one for the last log entries, which may change acknowledged writes"},
        {"unsafe-skip-index-check", Kind::boolean, Support::used, "false",
-        "start without comparing a sample of each index with its function in this build"}});
+        "serve without comparing the indexes and migrations with this build's functions; an index may then miss rows or admit duplicates"}});
   if (has_authenticator_) {
     set_help("admin-names",
              "comma-separated names of the authenticated callers, or common names of client certificates, that may change the cluster and "
-             "take backups; default: no client may");
+             "take backups; default: only the clients on admin.sock in the data directory may");
   }
+  set_default("cors", "");
+  set_help("cors", "comma-separated origins of the web pages that may call the member, with their ports; *: any; default: none");
+  set_default("host-whitelist", "");
+  set_help("host-whitelist",
+           "comma-separated host names that HTTP requests without TLS may use, besides IP addresses, localhost and the names that the "
+           "member advertises; *: any");
   set_help("data-dir", "path of the data directory; default: <name>." + service);
   set_default("metrics", "extensive");  // /ui shows the latency of each method
+  set_default("upgrade-finalization", "manual");
   set_default("initial-cluster-token", service);
   set_default("distributed-tracing-service-name", service);
 }
@@ -224,13 +232,17 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   }
   Parsed<std::vector<std::string>> admins = read_admins(settings, member, has_authenticator_);
   if (!admins) return std::unexpected(admins.error());
-  const Parsed<bool> has_ui_rows = read_row_access(settings, "enable-ui-rows", member.config, !admins->empty(), has_authenticator_);
-  if (!has_ui_rows) return std::unexpected(has_ui_rows.error());
-  const Parsed<bool> has_edits = read_row_access(settings, "enable-edit", member.config, !admins->empty(), has_authenticator_);
-  if (!has_edits) return std::unexpected(has_edits.error());
+  const Parsed<io::Address> admin_socket = admin_socket_of(member, connect_ != nullptr);
+  if (!admin_socket) return std::unexpected(admin_socket.error());
+  member.config.admin_socket = *admin_socket;
+  if (const Parsed<bool> safe = check_peer_authentication(settings, member); !safe) return std::unexpected(safe.error());
+  if (boolean_of(settings, "enable-ui-rows") && !member.config.has_json_gateway) {
+    return refuse(ExitCode::failed, "--enable-ui-rows requires --enable-grpc-gateway");
+  }
   if (!are_variables_set_) filled = set_variables(own_flags_, settings);
   // A replay has neither the secrets nor the files, and calls no function that needs them.
   if (filled && !is_replay) filled = check_service(settings);
+  if (filled && !is_replay) filled = refuse_ignored_settings(settings, member);
   if (!filled) return std::unexpected(filled.error());
   if (!are_variables_set_) are_variables_set_ = !is_replay;
   const base::Duration handler_timeout = duration_of(settings, "handler-timeout");
@@ -239,8 +251,9 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   }
   service::Options options;
   options.admins = std::move(*admins);
-  options.has_ui_rows = *has_ui_rows;
-  options.has_edits = *has_edits;
+  options.is_admin_peer = [path = admin_socket->host](std::string_view peer) { return peer == path; };
+  options.has_ui_rows = boolean_of(settings, "enable-ui-rows");
+  options.has_edits = boolean_of(settings, "enable-edit");
   options.skipped_checks = {boolean_of(settings, "unsafe-skip-replay-check"), boolean_of(settings, "unsafe-skip-index-check"),
                             boolean_of(settings, "unsafe-skip-schema-check")};
   options.skips_crashed_entries = boolean_of(settings, "skip-crashed-entries");

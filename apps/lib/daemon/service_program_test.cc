@@ -69,7 +69,7 @@ TEST_CASE("a service has none of etcd's own flags, variables and keys") {
   CHECK_EQ(settings.get("name"), "default");
   CHECK_EQ(settings.get("data-dir"), "b");
   CHECK(settings.warnings.empty());
-  CHECK_EQ(parse_config(kQueued, "enable-v2: true\n", "f.yml").value().warnings, Texts{"f.yml:1: unknown key enable-v2 has no effect"});
+  CHECK_EQ(parse_config(kQueued, "enable-v2: true\n", "f.yml").error().text, "f.yml:1: unknown key enable-v2 has no effect; remove it");
 }
 
 TEST_CASE("a service warns of etcd's variables, and founds no cluster if they say to join one") {
@@ -105,20 +105,39 @@ TEST_CASE("--admin-names needs verified client certificates") {
   CHECK_EQ(refusal({"--client-cert-auth", "--trusted-ca-file=ca", https, "--cert-file=a", "--key-file=b"}), "");
 }
 
-TEST_CASE("--enable-ui-rows needs named administrators, unless only this machine can connect") {
-  const auto refusal = [](Texts arguments) {
-    arguments.insert(arguments.begin(), {"--enable-ui-rows", "--advertise-client-urls=http://a:7"});
-    const Parsed<Member> member = member_of(arguments);
-    return member ? "" : member.error().text;
-  };
-  CHECK_EQ(refusal({}), "");
-  CHECK_EQ(refusal({"--listen-client-urls=http://127.0.0.1:7,http://[::1]:7"}), "");
-  CHECK(refusal({"--listen-client-urls=http://0.0.0.0:7"}).starts_with("--enable-ui-rows would show rows to every client"));
-  CHECK(refusal({"--listen-client-http-urls=http://192.0.2.1:7"}).starts_with("--enable-ui-rows would show rows to every client"));
-  CHECK_EQ(refusal({"--enable-grpc-gateway=false"}), "--enable-ui-rows requires --enable-grpc-gateway");
-  CHECK_EQ(refusal({"--listen-client-urls=https://0.0.0.0:7", "--admin-names=root", "--client-cert-auth", "--trusted-ca-file=ca",
-                    "--cert-file=a", "--key-file=b"}),
-           "");
+// Returns an empty string if the arguments are accepted.
+std::string refusal_of(const Texts& arguments) {
+  const Parsed<Member> member = member_of(arguments);
+  return member ? "" : member.error().text;
+}
+
+TEST_CASE("--enable-ui-rows needs only the JSON gateway") {
+  CHECK_EQ(refusal_of({"--enable-ui-rows", "--enable-edit", "--listen-client-urls=http://0.0.0.0:7"}), "");
+  CHECK_EQ(refusal_of({"--enable-ui-rows", "--enable-grpc-gateway=false"}), "--enable-ui-rows requires --enable-grpc-gateway");
+}
+
+TEST_CASE("the administration socket is in the data directory, and no other listener may take its path") {
+  CHECK_EQ(member_of({"--data-dir=/data"}).value().config.admin_socket.value().host, "/data/admin.sock");
+  CHECK(refusal_of({"--data-dir=/data/", "--listen-client-urls=unix:///data/admin.sock"}).contains("administration socket"));
+}
+
+TEST_CASE("a peer port beyond the loopback interface must tell members from all others") {
+  CHECK_EQ(refusal_of({"--listen-peer-urls=http://127.0.0.2:8,http://[::1]:8"}), "");
+  for (const std::string urls : {"http://0.0.0.0:8", "http://[::]:8", "http://127.0.0.1:8,http://192.0.2.1:8"}) {
+    CHECK(refusal_of({"--listen-peer-urls=" + urls}).contains("--unsafe-no-peer-auth"));
+    CHECK_EQ(refusal_of({"--listen-peer-urls=" + urls, "--unsafe-no-peer-auth"}), "");
+  }
+  Texts arguments = {"--listen-peer-urls=https://0.0.0.0:8", "--peer-auto-tls"};
+  CHECK(refusal_of(arguments).contains("--peer-trusted-ca-file"));
+  arguments = {arguments.front(), "--peer-cert-file=a", "--peer-key-file=b"};
+  CHECK(refusal_of(arguments).contains("--peer-trusted-ca-file"));
+  arguments.emplace_back("--peer-trusted-ca-file=ca");
+  CHECK_EQ(refusal_of(arguments), "");
+
+  arguments.insert(arguments.end(), {"--listen-client-urls=https://0.0.0.0:7", "--cert-file=a", "--key-file=b", "--trusted-ca-file=./ca"});
+  CHECK(refusal_of(arguments).contains("--peer-cert-allowed-cn"));
+  arguments.emplace_back("--peer-cert-allowed-cn=queue");
+  CHECK_EQ(refusal_of(arguments), "");
 }
 
 TEST_CASE("every value of every flag is accepted or refused with a message") {
@@ -137,6 +156,7 @@ TEST_CASE("a service starts only on a new directory or on its own") {
   std::filesystem::create_directories(path + "/member/snap");
   CHECK(directory_refusal(path).find("belongs to etcd") != std::string::npos);
   std::filesystem::remove_all(path + "/member");
+  std::ofstream(path + "/admin.sock").close();
   CHECK_EQ(directory_refusal(path), "");
 
   std::filesystem::create_directory(path + "/wal");

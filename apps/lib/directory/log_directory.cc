@@ -136,7 +136,7 @@ base::Result<LogPlace> check_wal_in_place(const Program& program, const std::str
 bool is_made_by_member(std::string_view name) {
   return name == io::real::kLockFileName || name == "fixtures" || name == kFlightDirectoryName || name == peer::SeenPeers::kDirectory ||
          name == node::kRepairsDirectory || name == node::kQuarantineDirectory || name == node::kLineageDirectory || name == "crashes" ||
-         name.starts_with("store-");
+         name == io::real::kAdminSocketName || name.starts_with("store-");
 }
 
 base::Result<std::string> log_link_target(const std::string& data_directory, const std::string& log_directory) {

@@ -118,11 +118,13 @@ std::vector<runs::Flag> dump_flags() {
       {"table", "NAME,...", "only these tables (default: all, except the internal ones, whose names begin with $)"},
       {"prefix", "PREFIX", R"(only the string keys that begin with this text, or the tuples that begin with these elements: ["ann",7])"},
       {"sqlite", "FILE", "write an SQLite database instead of JSON"},
-      {"endpoints", "HOST:PORT,...", "dump a running cluster, from the first of these members that responds; also https://HOST:PORT"},
+      {"endpoints", "HOST:PORT,...",
+       "dump a running cluster, from the first of these members that responds; also https://HOST:PORT, or a member's data directory"},
   };
   std::ranges::copy(connection_flags(), std::back_inserter(flags));
   flags.push_back({"command-timeout", "TIME", "timeout for the download from one member, such as 5m (default: none)"});
   flags.push_back({"allow-corrupt", "", "download from a member even if the CORRUPT alarm concerns it"});
+  flags.push_back({"allow-stale", "", "dump a member without a quorum, or a store that is behind its WAL; writes may be missing"});
   return flags;
 }
 
@@ -137,6 +139,7 @@ base::Result<Options> read_options(const runs::Flags& flags, const std::vector<s
   options.selection = std::move(*selection);
   options.sqlite_path = flags.text("sqlite");
   if (flags.is_given("sqlite") && options.sqlite_path.empty()) return runs::bad_value({"sqlite", ""}, "a file");
+  options.download.allows_stale = flags.has("allow-stale");
   if (has_endpoints) {
     options.download.allows_corrupt = flags.has("allow-corrupt");
     if (const base::Status read = read_cluster(flags, options); !read) return base::fail(read.error());
@@ -151,8 +154,9 @@ base::Result<Options> read_options(const runs::Flags& flags, const std::vector<s
 
 std::string admin_refusal_text(const rpc::Status& status, std::string_view action) {
   const std::string cause = status.code == rpc::StatusCode::unauthenticated ? status.message + "; " : "";
-  return cause + "only the clients in its --admin-names may " + std::string(action) +
-         "; pass such a certificate with --cert and --key, or a valid token with --auth-jwt-token, without \"Bearer\"";
+  return cause + "only an administrator may " + std::string(action) +
+         "; pass the member's data directory in --endpoints, or credentials whose name is in its --admin-names: a certificate with --cert "
+         "and --key, or a valid token with --auth-jwt-token, without \"Bearer\"";
 }
 
 }  // namespace hosting::dump

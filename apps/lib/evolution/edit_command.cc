@@ -249,11 +249,12 @@ runs::Command edit_command(const std::string& program, const service::Schema& sc
   std::vector<runs::Flag> flags = {
       {"apply", "", "change the rows; without it, only print what would change"},
       {"preview", "ID", "apply only if the changes are still those of this preview; required unless each changed line has \"expect\""},
-      {"endpoints", "HOST:PORT,...", "use the first of these members that allows edits; also https://HOST:PORT"},
+      {"endpoints", "HOST:PORT,...",
+       "use the first of these members that allows edits; also https://HOST:PORT, or a member's data directory"},
       {"command-timeout", "TIME", "timeout for each request (default: 10s)"}};
   for (const runs::Flag& flag : dump::connection_flags()) flags.push_back(flag);
   return {.name = "edit",
-          .arguments = "FILE --endpoints HOST:PORT",
+          .arguments = "FILE --endpoints DATA-DIR",
           .summary = "repair a few rows of a running cluster",
           .description =
               "Puts the rows of the file, which are JSON as `dump` prints it. A line with \"erase\": true erases its row instead, and "
@@ -261,7 +262,7 @@ runs::Command edit_command(const std::string& program, const service::Schema& sc
               "An edit is one atomic write of up to 16 rows, and no handler checks it. Only an administrator may edit, at a member "
               "with --enable-edit.",
           .flags = std::move(flags),
-          .example = "edit rows.jsonl --endpoints 127.0.0.1:2379",
+          .example = "edit rows.jsonl --endpoints /var/lib/member",
           .exit_codes = "0 the preview or the edit has succeeded; 1 it has failed; 2 invalid command line.",
           .run = [program, &schema](const runs::Flags& given) { return run_edit(program, schema, given); }};
 }

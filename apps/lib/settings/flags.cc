@@ -160,7 +160,7 @@ constexpr Flag kFlags[] = {
     {"distributed-tracing-sampling-rate", Kind::number, Support::used, "0",
      "number of requests per million to trace, in addition to those for which the client requests a trace"},
     {"config-file", Kind::text, Support::used, "",
-     "path of a YAML or JSON file with all settings; if set, all other flags and LOCKSTEP_* variables are ignored, except --check"},
+     "path of a YAML or JSON file with all settings; it excludes all other flags and LOCKSTEP_* variables, except --check"},
     {"flight-recorder-bytes", Kind::size, Support::used, "0",
      "record the member's input for the `replay` command until the recording reaches this size, in bytes or with a unit (1G, 512MiB); "
      "at least 1MiB; 0: disabled"},

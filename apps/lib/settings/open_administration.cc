@@ -3,6 +3,8 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
+#include <filesystem>
+#include <system_error>
 #include <vector>
 
 #include "core/base/text.h"
@@ -24,52 +26,59 @@ bool requires_certificate(const io::Address& address, const TlsOptions& tls) {
          (tls.clients->demands_certificates || !tls.clients->trusted_ca_file.empty());
 }
 
-// The rule is that of service::Callers. A service has credentials to redact exactly if it has an authenticator.
-bool is_service_open(const Settings& settings) {
-  return settings.get("admin-names").empty() && settings.program->make_redaction() == nullptr;
-}
-
 // A standby takes over the users of its source.
 bool founds_cluster_without_users(const Settings& settings, const Member& member) {
   return !member.options.has_log && !member.config.is_joining && settings.get("standby-source").empty();
 }
 
-// The client URLs that other machines can reach, either those that require a certificate or those that do not.
-std::string network_urls(const Member& member, bool with_certificate) {
-  std::vector<std::string> urls;
-  for (const std::vector<io::Address>* const listeners : {&member.config.listen_client, &member.config.listen_http}) {
-    for (const io::Address& address : *listeners) {
-      if (is_local_listener(address) || requires_certificate(address, member.options.tls) != with_certificate) continue;
-      urls.push_back(io::to_url(address));
-    }
-  }
-  return base::joined(urls);
-}
-
-std::string open_to(const std::string& clients, const std::string& urls) {
-  return clients + " that reaches " + urls + " may change the cluster's members and download all data; ";
+// Whether the CA of the peers also issues the certificates of ordinary clients, and no name tells the two apart.
+bool admits_clients_as_peers(const TlsOptions& tls) {
+  const auto& admission = tls.members->admission;
+  if (!admission.common_names.empty() || !admission.host_names.empty()) return false;
+  if (!tls.clients || tls.clients->trusted_ca_file.empty()) return false;
+  const std::filesystem::path of_clients(tls.clients->trusted_ca_file);
+  const std::filesystem::path of_members(tls.members->trusted_ca_file);
+  std::error_code error;
+  return of_clients.lexically_normal() == of_members.lexically_normal() || std::filesystem::equivalent(of_clients, of_members, error);
 }
 
 }  // namespace
 
-std::optional<std::string> open_administration_warning(const Settings& settings, const Member& member, bool is_check) {
-  if (settings.program->is_etcd())
-    return is_check && founds_cluster_without_users(settings, member) ? no_authentication_warning(member) : std::nullopt;
-  if (!is_service_open(settings)) return std::nullopt;
-  const std::string remedy = "list the names in the operators' certificates in --admin-names";
-  if (const std::string urls = network_urls(member, false); !urls.empty()) {
-    return open_to("every client", urls) + "use https with --client-cert-auth and --trusted-ca-file, and " + remedy;
+Parsed<bool> check_peer_authentication(const Settings& settings, const Member& member) {
+  if (boolean_of(settings, "unsafe-no-peer-auth")) return true;
+  const TlsOptions& tls = member.options.tls;
+  for (const io::Address& address : member.config.listen_peer) {
+    if (is_local_listener(address)) continue;
+    const std::string danger = " that reaches " + io::to_url(address) + " could change the cluster's members and read all data; ";
+    if (address.security == io::Security::none || !tls.members || tls.members->trusted_ca_file.empty()) {
+      return refuse(ExitCode::failed, "--listen-peer-urls: every machine" + danger +
+                                          "use https with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file, or set "
+                                          "--unsafe-no-peer-auth if a firewall admits only members");
+    }
+    if (admits_clients_as_peers(tls)) {
+      return refuse(ExitCode::failed, "--peer-trusted-ca-file is the CA of the clients, so every client" + danger +
+                                          "name the members' certificates with --peer-cert-allowed-cn or --peer-cert-allowed-hostname, "
+                                          "or give the peers a CA of their own");
+    }
   }
-  // A service's ordinary clients have certificates too, and should not be its administrators.
-  const std::string urls = network_urls(member, true);
-  if (urls.empty()) return std::nullopt;
-  return open_to("every client with a certificate", urls) + "set --client-cert-auth, and " + remedy;
+  return true;
+}
+
+std::optional<std::string> open_administration_warning(const Settings& settings, const Member& member) {
+  return settings.program->is_etcd() && founds_cluster_without_users(settings, member) ? no_authentication_warning(member) : std::nullopt;
 }
 
 std::optional<std::string> no_authentication_warning(const Member& member) {
-  const std::string urls = network_urls(member, false);
+  std::vector<std::string> urls;
+  for (const std::vector<io::Address>* const listeners : {&member.config.listen_client, &member.config.listen_http}) {
+    for (const io::Address& address : *listeners) {
+      if (!is_local_listener(address) && !requires_certificate(address, member.options.tls)) urls.push_back(io::to_url(address));
+    }
+  }
   if (urls.empty()) return std::nullopt;
-  return open_to("every client", urls) + "enable authentication, or use only https, with --client-cert-auth and --trusted-ca-file";
+  return "every client that reaches " + base::joined(urls) +
+         " may change the cluster's members and download all data; enable authentication, or use only https, with --client-cert-auth and "
+         "--trusted-ca-file";
 }
 
 }  // namespace hosting

@@ -1,4 +1,4 @@
-// apps/lib/settings/open_administration.h: warns if clients on the network may change the cluster and take backups without any permission.
+// apps/lib/settings/open_administration.h: finds listeners through which any machine could change the cluster and read all data.
 #pragma once
 
 #include <optional>
@@ -9,9 +9,11 @@
 
 namespace hosting::inline lockstep_internal {
 
-// Returns nullopt if administration is restricted, or only this machine can reach it. lockstepd's store says whether authentication is
-// enabled, so a running lockstepd logs its warning later, and a check can only report it for a new cluster.
-std::optional<std::string> open_administration_warning(const Settings& settings, const Member& member, bool is_check);
+// Refuses the settings of a service if a peer listener beyond the loopback interface admits more than members.
+Parsed<bool> check_peer_authentication(const Settings& settings, const Member& member);
+
+// The warning of `lockstepd --check`. Its store says whether authentication is enabled, so a check can only report it for a new cluster.
+std::optional<std::string> open_administration_warning(const Settings& settings, const Member& member);
 
 // The warning that lockstepd logs if authentication is disabled.
 std::optional<std::string> no_authentication_warning(const Member& member);

@@ -244,9 +244,11 @@ Parsed<bool> fill_limits(const Settings& settings, ProcessOptions& options, node
   return true;
 }
 
-// Behaviour reference §10.2. Nothing is anything, as `*` is.
+// Behaviour reference §10.2. For lockstepd an empty list means `*`.
 void fill_access(const Settings& settings, node::Config& config) {
-  if (const std::string_view origins = settings.get("cors"); !origins.empty() && origins != "*") {
+  const std::string_view origins = settings.get("cors");
+  if (origins == "*" && !settings.program->is_etcd()) config.cors_origins = {"*"};
+  if (!origins.empty() && origins != "*") {
     const base::Result<std::vector<base::Url>> urls = read_urls(origins);
     ASSERT(urls.has_value());
     config.cors_origins = texts_of(*urls);

@@ -117,7 +117,8 @@ runs::Command drive_command(const sim::service::Workload& workload) {
               "Runs the workload's actions against a cluster, records the calls and the committed log, and checks them like a "
               "simulated run. Meanwhile you may kill, pause or disconnect members. Ctrl-C ends the clients early.\n"
               "The clients write, so use a new cluster that serves nothing else. Start its members with --enable-log-api.",
-          .flags = {{"endpoints", "HOST:PORT,...", "client endpoints of the members"},
+          .flags = {{"endpoints", "HOST:PORT,...",
+                     "the members' data directories, or their client endpoints with an administrator's certificate"},
                     {"output", "FILE", "file for the history", "", 'o'},
                     {"clients", "N", "number of concurrent clients", "16"},
                     {"seconds", "SECONDS", "how long the clients run", "10"},
@@ -128,7 +129,7 @@ runs::Command drive_command(const sim::service::Workload& workload) {
                     {"cert", "FILE", "client certificate (PEM); enables TLS and requires --key"},
                     {"key", "FILE", "private key (PEM) of the client certificate"},
                     runs::kJsonFlag},
-          .example = "drive --endpoints 127.0.0.1:2379 --seconds 30 -o history.jsonl",
+          .example = "drive --endpoints data/m1,data/m2,data/m3 --seconds 30 -o history.jsonl",
           .exit_codes = "0 the history passes all checks; 1 it does not; 2 invalid command line, or the history could not be recorded.",
           .run = [&workload](const runs::Flags& flags) { return drive_with(workload, flags); }};
 }

@@ -51,7 +51,8 @@ class LogReader::Poller final : private rpc::ClientCall {
     if (status.code == rpc::StatusCode::unimplemented) {
       reader_.fatal_error_ = name() + " does not serve its log; start each member of " + reader_.service_ + " with --enable-log-api";
     } else if (status.code == rpc::StatusCode::permission_denied) {
-      reader_.fatal_error_ = name() + " refuses to serve its log; give --cert and --key of a client in the members' --admin-names";
+      reader_.fatal_error_ = name() + " refuses to serve its log; give the members' data directories in --endpoints, or " +
+                             "--cert and --key of a client in their --admin-names";
     }
     channel_.reset();
     alarms_.after(kPollRetryDelay, [this] { poll(); });

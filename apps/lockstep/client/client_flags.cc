@@ -96,7 +96,7 @@ base::Status read_client_endpoints(std::string_view list, bool wants_tls, Client
     if (one.empty()) continue;
     const std::optional<io::Address> address = parse_address(one, wants_tls);
     if (!address) return base::fail(base::Code::invalid, "an endpoint must be HOST:PORT, not `" + one + "`");
-    if (wants_tls && address->security == io::Security::none) {
+    if (wants_tls && address->security == io::Security::none && !io::is_unix_socket(*address)) {
       out.warnings.push_back(one + " is reached without TLS despite the TLS settings; write https:// to use them");
     }
     out.endpoints.push_back(*address);

@@ -40,7 +40,8 @@ constexpr KnownFailure kKnownFailures[] = {
     {"etcdserver: permission denied", Failure::refused,
      "a service needs a --cert or an --auth-jwt-token whose name is in its --admin-names, and a key-value store a --user with the role root"},
     {"does not accept the call's credentials", Failure::refused,
-     "pass an --auth-jwt-token that the service accepts, or a --cert whose name is in its --admin-names"},
+     "pass the member's data directory in --endpoints, an --auth-jwt-token that the service accepts, or a --cert whose name is in its "
+     "--admin-names"},
     {"x509: ", Failure::elsewhere, "pass the members' CA with --cacert, and use a host name that their certificates contain"},
     {"tls: ", Failure::elsewhere, "check that the member uses TLS, and pass a client certificate with --cert and --key"},
 };

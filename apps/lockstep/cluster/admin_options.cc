@@ -9,19 +9,21 @@
 namespace lockstep {
 
 std::vector<runs::Flag> admin_flags(std::vector<runs::Flag> own) {
-  own.insert(own.end(), {{"endpoints", "HOST:PORT,...", "members to contact; if one fails, the command tries the next"},
-                         {"dial-timeout", "TIME", "timeout for connecting to a member", "2s"},
-                         {"command-timeout", "TIME", "time for which the command retries; one request gets a third of it", "15s"},
-                         runs::kJsonFlag,
-                         {"write-out", "FORMAT", "table or json", "", 'w'},
-                         {"auth-jwt-token", "TOKEN", "JWT or a service's bearer token to authenticate with, instead of --user"}});
+  own.insert(own.end(),
+             {{"endpoints", "HOST:PORT,...", "members to contact, or their data directories; if one fails, the command tries the next"},
+              {"dial-timeout", "TIME", "timeout for connecting to a member", "2s"},
+              {"command-timeout", "TIME", "time for which the command retries; one request gets a third of it", "15s"},
+              runs::kJsonFlag,
+              {"write-out", "FORMAT", "table or json", "", 'w'},
+              {"auth-jwt-token", "TOKEN", "JWT or a service's bearer token to authenticate with, instead of --user"}});
   return with_client_flags(std::move(own));
 }
 
 base::Result<AdminOptions> admin_options(const runs::Flags& flags, std::string_view endpoints) {
   base::Result<ClientOptions> client = client_options(flags, endpoints);
   if (!client) return base::fail(client.error());
-  if (client->endpoints.empty()) return runs::usage_error("name the client URL of a member with --endpoints HOST:PORT");
+  if (client->endpoints.empty())
+    return runs::usage_error("name the client URL of a member with --endpoints HOST:PORT, or its data directory");
   const std::string form = flag_or_variable(flags, "write-out");
   if (!form.empty() && form != "simple" && form != "table" && form != "json") {
     return runs::usage_error("--write-out takes table or json, not `" + form + "`");

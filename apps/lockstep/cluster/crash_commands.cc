@@ -39,6 +39,7 @@ rpc::Status call_crashes(AdminClient& client, const std::string& method, const g
 // Calls `then` for each endpoint that responds, while the client is connected to it. Returns the failures.
 std::vector<std::string> visit_crashes(AdminClient& client, const std::function<rpc::Status(const MemberCrashes&)>& then) {
   std::set<std::string> without_port;
+  std::set<std::string> visited;
   std::vector<std::string> failures = client.visit_all([&](const MemberList& members) {
     for (const ListedMember& member : members.members) {
       if (!member.name.empty() && member.client_urls.empty()) without_port.insert(member.name);
@@ -48,9 +49,11 @@ std::vector<std::string> visit_crashes(AdminClient& client, const std::function<
       return status;
     const ListedMember* const listed = members.find(own.list.member_id());
     own.member = listed != nullptr ? name_of(*listed) : base::hex(own.list.member_id());
+    visited.insert(own.member);
     return then(own);
   });
   for (const std::string& name : without_port) {
+    if (visited.contains(name)) continue;
     const std::string text = name + " has no client port, so its crashes are left out, and the outboxes while it leads";
     base::println(stderr, "lockstep: warning: {}", printable(text));
   }
@@ -210,20 +213,37 @@ base::Result<int> run_on_entry(const runs::Flags& flags, EntryAction action) {
 
 // --- trust --------------------------------------------------------------------------------------------
 
-base::Result<std::string> trust_member(const std::string& word, AdminClient& client) {
+struct TrustedMember {
+  std::uint64_t id = 0;
+  std::uint64_t applied = UINT64_MAX;  // unknown unless it is an endpoint
+};
+
+// An operator may be able to administer only the blocked member, so the trusted one need not be an endpoint.
+base::Result<TrustedMember> find_trusted(const std::string& word, AdminClient& client) {
   const base::Result<std::vector<MemberCrashes>> all = list_crashes(client);
   if (!all) return base::fail(all.error());
-  const auto is_named = [&word](const MemberCrashes& own) { return own.member == word || base::hex(own.list.member_id()) == word; };
-  const auto source = std::find_if(all->begin(), all->end(), is_named);
-  if (source == all->end())
-    return base::fail(base::Code::not_found, "no endpoint is the member " + word + "; pass all members in --endpoints");
+  for (const MemberCrashes& own : *all) {
+    if (own.member == word || base::hex(own.list.member_id()) == word) return TrustedMember{own.list.member_id(), own.list.applied()};
+  }
+  base::Result<ListedMember> listed = base::fail(base::Code::unavailable, "no endpoint lists the members; repeat the command");
+  client.visit_all([&](const MemberList& members) {
+    if (!listed) listed = member_named(members, word);
+    return rpc::Status();
+  });
+  if (!listed) return base::fail(listed.error());
+  return TrustedMember{listed->id};
+}
+
+base::Result<std::string> trust_member(const std::string& word, AdminClient& client) {
+  const base::Result<TrustedMember> source = find_trusted(word, client);
+  if (!source) return base::fail(source.error());
 
   std::vector<std::string> members;
   const std::vector<std::string> failures = visit_crashes(client, [&](const MemberCrashes& own) -> rpc::Status {
-    if (!own.list.has_blocked() || own.list.blocked().entry() > source->list.applied()) return {};
+    if (!own.list.has_blocked() || own.list.blocked().entry() > source->applied) return {};
     TrustMemberRequest request;
     request.set_entry(own.list.blocked().entry());
-    request.set_member_id(source->list.member_id());
+    request.set_member_id(source->id);
     CrashesResponse response;
     rpc::Status status = call_crashes(client, "Trust", request, response);
     if (status.code == rpc::StatusCode::ok) members.push_back(own.member);
@@ -403,7 +423,7 @@ runs::Command crashes_list_command() {
               "that were skipped, and the work that has failed or waits. Only the leader reports outboxes. "
               "It needs an administrator, but no quorum.",
           .flags = admin_flags(),
-          .example = "crashes list --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+          .example = "crashes list --endpoints /var/lib/member",
           .exit_codes = "0 success; 1 no endpoint responded; 2 invalid command line.",
           .run = run_crashes_list};
 }
@@ -417,7 +437,7 @@ runs::Command crashes_skip_command() {
               ". It is refused if a member that responds has applied the entry, or was killed while it stored its rows. First start the "
               "members that are down, or go back to the previous build.",
           .flags = admin_flags({{"accept-data-loss", "", "confirm that an acknowledged write may be lost"}}),
-          .example = "crashes skip 118 --accept-data-loss --endpoints 10.0.0.1:2379,10.0.0.2:2379",
+          .example = "crashes skip 118 --accept-data-loss --endpoints /var/lib/member",
           .exit_codes = kChangeExitCodes,
           .run = [](const runs::Flags& flags) { return run_on_entry(flags, skip_entry); }};
 }
@@ -430,7 +450,7 @@ runs::Command crashes_retry_command() {
               "Lets each endpoint that the entry blocks run it once more, for example after it has been given more memory or a higher "
               "--handler-timeout. A new build does so by itself.",
           .flags = admin_flags(),
-          .example = "crashes retry 118 --endpoints 10.0.0.1:2379",
+          .example = "crashes retry 118 --endpoints /var/lib/member",
           .exit_codes = "0 success; 1 the entry blocks no endpoint that responded; 2 invalid command line.",
           .run = [](const runs::Flags& flags) { return run_on_entry(flags, retry_entry); }};
 }
@@ -444,7 +464,7 @@ runs::Command crashes_trust_command() {
               "it has diverged, acknowledged writes are lost, so compare the members with the service's `dump` first. To keep the "
               "state of the blocked members instead, deploy a fix, or stop this member and run `crashes skip`.",
           .flags = admin_flags({{"accept-data-loss", "", "confirm that acknowledged writes may be lost"}}),
-          .example = "crashes trust m3 --accept-data-loss --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+          .example = "crashes trust m3 --accept-data-loss --endpoints /var/lib/member",
           .exit_codes = "0 success; 1 no endpoint has accepted it; 2 invalid command line.",
           .run = run_crashes_trust};
 }
@@ -458,7 +478,7 @@ runs::Command crashes_enable_command() {
           "Forgets the crashes of a method, a table of timers or tasks, an outbox, a hook or a gauge, so that it runs again. A new build on "
           "all members does so by itself. After an exception, all members must respond and run the same build.",
       .flags = admin_flags({other_builds_flag()}),
-      .example = "crashes enable Put --endpoints 10.0.0.1:2379",
+      .example = "crashes enable Put --endpoints /var/lib/member",
       .exit_codes = kChangeExitCodes,
       .run = run_crashes_enable};
 }
@@ -471,7 +491,7 @@ runs::Command crashes_retry_work_command() {
               "Runs failed work once more, on the current state. It stays parked unless it succeeds. Deploy a fix to all members first, "
               "because a handler that still crashes ends all members again.",
           .flags = admin_flags({{"all", "", "retry all failed work, oldest first, instead of one ID"}, other_builds_flag()}),
-          .example = "crashes retry-work 42 --endpoints 10.0.0.1:2379",
+          .example = "crashes retry-work 42 --endpoints /var/lib/member",
           .exit_codes = kChangeExitCodes,
           .run = [](const runs::Flags& flags) {
             return run_on_work(flags.has("allow-other-builds") ? WorkAction::retry_with_any_builds : WorkAction::retry, flags);
@@ -488,7 +508,7 @@ runs::Command crashes_discard_work_command() {
       .flags = admin_flags({{"all", "", "discard all failed work instead of one ID, except hooks that only wait"},
                             {"lost", "", "only reset the count of the work that release 0.5.0 has lost"},
                             {"accept-data-loss", "", "confirm that the work will never be done"}}),
-      .example = "crashes discard-work 42 --accept-data-loss --endpoints 10.0.0.1:2379",
+      .example = "crashes discard-work 42 --accept-data-loss --endpoints /var/lib/member",
       .exit_codes = kChangeExitCodes,
       .run = [](const runs::Flags& flags) { return run_on_work(WorkAction::discard, flags); }};
 }
@@ -501,7 +521,7 @@ runs::Command upgrade_ignore_tasks_command() {
               "A version waits for the tasks that earlier hooks have started, because they may be a migration. Use this command for tasks "
               "that never end. They keep running, and a table that the version drops still waits for them.",
           .flags = admin_flags({{"accept-data-loss", "", "confirm that the next version does not need the result of these tasks"}}),
-          .example = "upgrade ignore-tasks scrubs --accept-data-loss --endpoints 10.0.0.1:2379",
+          .example = "upgrade ignore-tasks scrubs --accept-data-loss --endpoints /var/lib/member",
           .exit_codes = kChangeExitCodes,
           .run = run_ignore_tasks};
 }
@@ -514,7 +534,7 @@ runs::Command snapshot_release_command() {
               "Ends the hold of `snapshot restore --hold` on all members, for good. The cluster then repeats whatever was pending in the "
               "backup, so never release a copy of a cluster that still runs. Without a hold it has no effect.",
           .flags = admin_flags({{"keep-outboxes", "", "release only the timers and tasks, so that a copy can rehearse an upgrade"}}),
-          .example = "snapshot release --endpoints 10.0.0.1:2379",
+          .example = "snapshot release --endpoints /var/lib/member",
           .exit_codes = kChangeExitCodes,
           .run = run_snapshot_release};
 }

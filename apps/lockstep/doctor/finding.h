@@ -76,7 +76,6 @@ enum class Cause : std::uint8_t {
   unfinalized,
   earlier_level,
   open_to_all,
-  open_administration,
   open_pages,
   login_refused,
 };

@@ -96,21 +96,6 @@ void judge_open(const ClusterFacts& facts, Findings& findings) {
   }
 }
 
-// The members report this themselves, because a certificate or a local endpoint hides it from the tool.
-void judge_administration(const ClusterFacts& facts, Findings& findings) {
-  std::vector<std::string> open;
-  for (const MemberFacts& member : facts.members) {
-    if (member.answer && member.answer->metrics.sum("lockstep_service_open_administration") > 0) open.push_back(name_of(member.listed));
-  }
-  if (open.empty()) return;
-  findings.push_back({Cause::open_administration,
-                      "Every client that can call the service can also change its members and download all data",
-                      open,
-                      "clients on other machines are accepted without --admin-names by " + base::joined(open),
-                      "Start the members with --admin-names: the names in your operators' certificates, or `unix:` for a Unix socket",
-                      {}});
-}
-
 }  // namespace
 
 void judge_certificates(const ClusterFacts& facts, Findings& findings) {
@@ -131,7 +116,6 @@ void judge_certificates(const ClusterFacts& facts, Findings& findings) {
 
 void judge_listeners(const ClusterFacts& facts, Findings& findings) {
   judge_open(facts, findings);
-  judge_administration(facts, findings);
   const bool lacks_list = !facts.has_list && !facts.is_closed_standby && !facts.members.empty();
   if (lacks_list && service_of(facts) != nullptr) {
     findings.push_back({Cause::user_needed,

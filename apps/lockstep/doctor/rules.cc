@@ -6,6 +6,7 @@
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/bench/options.h"
 #include "core/base/text.h"
+#include "io/real/data_directory.h"
 
 namespace lockstep {
 
@@ -15,6 +16,16 @@ constexpr void (*kRules[])(const ClusterFacts&, Findings&) = {
     &judge_members, &judge_membership,   &judge_addresses, &judge_store,   &judge_process, &judge_agreement,
     &judge_speed,   &judge_certificates, &judge_listeners, &judge_standby, &judge_crashes, &judge_work,
 };
+
+// The administration sockets that have responded, or else all endpoints. A command would stop at the first endpoint that refuses it.
+std::string admin_endpoints(const ClusterFacts& facts) {
+  std::vector<std::string> sockets;
+  for (const MemberFacts& member : facts.members) {
+    const std::optional<io::Address> address = member.answer ? parse_address(member.answer->url) : std::nullopt;
+    if (address && address->host.ends_with("/" + std::string(io::real::kAdminSocketName))) sockets.push_back(address->host);
+  }
+  return sockets.empty() ? all_endpoints(facts) : base::joined(sockets, ",");
+}
 
 }  // namespace
 
@@ -28,7 +39,7 @@ Findings judge(const ClusterFacts& facts) {
 std::string command(const ClusterFacts& facts, std::string_view words, std::string_view endpoints) {
   std::string url(endpoints);
   if (service_of(facts) != nullptr) {
-    return "lockstep " + std::string(words) + " --endpoints=" + shell_word(url.empty() ? all_endpoints(facts) : url) + facts.tool_flags;
+    return "lockstep " + std::string(words) + " --endpoints=" + shell_word(url.empty() ? admin_endpoints(facts) : url) + facts.tool_flags;
   }
   for (const MemberFacts& member : facts.members) {
     if (url.empty() && member.answer) url = member.answer->url;

@@ -158,6 +158,10 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
       {"a downgrade", 3, [](ClusterFacts& facts) { answer_of(facts, 0).status.downgrade = "3.6.0"; }, "downgrade"},
       {"clocks", 3, [](ClusterFacts& facts) { answer_of(facts, 2).clock_offset = -30; }, "clocks-differ"},
       {"an earlier feature level", 3, [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_feature_level 1\n"); }, "earlier-level"},
+      {"an upgrade waits", 3, [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_upgrade_unfinalized 1\n"); }, "unfinalized"},
+      {"it waits below the floor", 3,
+       [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_upgrade_unfinalized 1\nlockstep_feature_level_needed 22\n"); },
+       "not-serving"},
       {"slow syncs", 3,
        [](ClusterFacts& facts) { set_metrics(facts, 1, histogram("etcd_disk_wal_fsync_duration_seconds", 900, 1000, "0.128")); },
        "slow-disk"},
@@ -322,9 +326,6 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
        "certificate-ends", "expires in 2 hours"},
       {"no client certificates", [](ClusterFacts& facts) { answer_of(facts, 0).url = "http://10.0.0.1:2379"; }, "open-to-all",
        "can call the service"},
-      {"every client is an administrator",
-       [](ClusterFacts& facts) { answer_of(facts, 0).metrics = Metrics("lockstep_service_open_administration 1\n"); },
-       "open-administration", "--admin-names"},
   };
   for (const Case& one : cases) {
     CAPTURE(one.name);

@@ -3,9 +3,13 @@
 
 usage: new_test.py LOCKSTEP
 """
+import os
+import re
 import subprocess
 import sys
 import tempfile
+import textwrap
+import time
 import unittest
 from pathlib import Path
 
@@ -46,6 +50,25 @@ class NewTest(unittest.TestCase):
             self.assertEqual(self.new(name).returncode, 0)
             self.assertIn(f'kind: StatefulSet\nmetadata:\n  name: "{label}"\n', self.files()[f'{name}/kubernetes.yaml'])
             self.assertRegex(self.files()[f'{name}/kubernetes.yaml'], '(?s)--handler-timeout=.*mountPath: /var/tmp')
+
+    def test_the_backup_container_frees_space_although_it_cannot_save_and_keeps_the_newest_backup(self) -> None:
+        self.assertEqual(self.new('tally').returncode, 0)
+        [script] = re.findall(r'- \|\n((?: {14}.*\n)+)', self.files()['tally/kubernetes.yaml'])
+        one_round = textwrap.dedent(script).replace('/backups', 'backups').replace('sleep 60 & wait', 'break')
+        backups = self.folder / 'backups'
+        backups.mkdir()
+
+        def kept(days_old: dict[str, int]) -> list[str]:
+            for name, days in days_old.items():
+                (backups / name).touch()
+                os.utime(backups / name, (time.time() - days * 86400,) * 2)
+            variables = {'PATH': f'{LOCKSTEP.parent}:{os.environ["PATH"]}', 'ETCDCTL_ENDPOINTS': str(self.folder / 'no member'),
+                         'ETCDCTL_DIAL_TIMEOUT': '100ms'}
+            subprocess.run(['sh', '-c', one_round], cwd=self.folder, env=variables, capture_output=True, check=True)
+            return sorted(os.listdir(backups))
+
+        self.assertEqual(kept({'2020-01-01': 12, '2020-01-02': 11, '2020-01-03.part': 10}), ['2020-01-02'])
+        self.assertEqual(kept({'2020-01-10': 3, '2020-01-11': 2}), ['2020-01-10', '2020-01-11'])
 
     def test_an_empty_directory_is_used_and_a_wrap_needs_a_url(self) -> None:
         (self.folder / 'tally').mkdir()

@@ -25,7 +25,8 @@ bool is_empty(const std::string& path) {
   fs::directory_iterator at(path, error);
   const auto counts = [](const fs::directory_entry& entry) {
     const std::string name = entry.path().filename();
-    return name != io::real::kLockFileName && !hosting::is_of_volume(name) && !hosting::is_marker(entry.path());
+    if (name == io::real::kLockFileName || name == io::real::kAdminSocketName) return false;
+    return !hosting::is_of_volume(name) && !hosting::is_marker(entry.path());
   };
   return !error && std::none_of(fs::begin(at), fs::end(at), counts);
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/ids.h"
 #include "core/node/cluster/member_list.h"
+#include "core/node/request/http_host.h"
 
 namespace node::inline lockstep_internal {
 
@@ -43,6 +44,10 @@ std::string members_page(const google::protobuf::RepeatedPtrField<etcdserverpb::
 void MembersPage::handle(rpc::HttpCall& call) {
   if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
   if (context_ == nullptr) return call.respond(rpc::http_error(503, "this member is still opening its data directory"));
+  const std::string_view host = host_without_port(call.request().header("host").value_or(""));
+  if (context_->tuning.refuses_foreign_pages && !call.is_secure() && !serves_host(*context_, host)) {
+    return call.respond(rpc::http_error(421, "this member does not serve that host: add it to the server's --host-whitelist"));
+  }
   const std::string cluster = base::to_text(context_->machine.cluster());
   respond_json(call, members_page(members_of(context_->machine, context_->replica.settled_configuration())), {{"X-Etcd-Cluster-Id", cluster}});
 }

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/node/cluster/cluster_service.h"
 #include "core/node/cluster/upgrade_service.h"
 #include "core/node/debug/profile_endpoint.h"
@@ -52,6 +53,7 @@ ClientPort::ClientPort(ClusterContext& cluster, EarlyClientListener& early_liste
   if (!context_.config.listen_metrics.empty()) {
     rpc::ServerOptions options;
     options.memory = &memory_.ledger();
+    if (context_.tuning.refuses_foreign_pages) options.http_access = &access_;
     metrics_server_ = std::make_unique<rpc::Server>(io::with_network(context_.world, early_listener), std::move(options));
   }
   add_monitoring("/metrics", make<MetricsEndpoint>(context_, *server_));
@@ -93,7 +95,22 @@ base::Status ClientPort::listen_for_metrics() {
   return {};
 }
 
+// Some file systems have no sockets, which is no reason to stop serving.
+void ClientPort::listen_on_admin_socket() {
+  const std::optional<io::Address>& socket = context_.config.admin_socket;
+  if (!socket || std::exchange(has_tried_admin_socket_, true)) return;
+  const base::Result<io::Address> bound = server_->listen(*socket, rpc::Traffic::all);
+  if (bound) {
+    context_.world.observer.log(io::Level::info, "serving administrators", {{"socket", std::string_view(socket->host)}});
+    return;
+  }
+  context_.world.observer.log(io::Level::error,
+                              "this member has no administration socket; remove the cause and restart it, or use --admin-names",
+                              {{"error", std::string_view(bound.error().detail)}});
+}
+
 base::Status ClientPort::listen() {
+  listen_on_admin_socket();
   if (!addresses_.empty()) return {};
   const Config& config = context_.config;
   if (base::Status listening = listen_on(*server_, first_client_addresses(config), client_traffic(config), addresses_); !listening)
@@ -104,7 +121,8 @@ base::Status ClientPort::listen() {
 void ClientPort::serve_administrators() {
   if (context_.is_serving) return;
   health_.set_serving(false);
-  static_cast<void>(listen());  // the addresses are bound already
+  const base::Status listening = listen();
+  ASSERT(listening.has_value());  // the early listener has bound these addresses, and holds them until the member stops
 }
 
 base::Status ClientPort::listen_on_deferred() {

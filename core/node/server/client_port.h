@@ -75,12 +75,15 @@ class ClientPort {
   struct Part {
     virtual ~Part() = default;
   };
+  void listen_on_admin_socket();
+
   Context& context_;
   ClientMemory memory_;
   HttpAccess access_;
   StoreReaderPool store_readers_{memory_.ledger()};
   std::vector<io::Address> addresses_;
   std::vector<io::Address> http_addresses_;
+  bool has_tried_admin_socket_ = false;
   std::vector<std::unique_ptr<Part>> parts_;  // later parts depend on earlier ones
   rpc::HealthService health_;
   std::unique_ptr<rpc::Server> server_;          // destroyed first, because its calls refer to the services

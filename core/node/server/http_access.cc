@@ -3,14 +3,22 @@
 #include <algorithm>
 #include <chrono>
 
+#include "core/base/text.h"
+#include "core/node/request/http_host.h"
+
 namespace node::inline lockstep_internal {
 namespace {
 
 constexpr base::Duration kTimeBetweenLines = std::chrono::seconds(1);
 
-// An empty list allows everything, as `*` does.
 bool allows(const std::vector<std::string>& list, std::string_view one) {
-  return list.empty() || std::any_of(list.begin(), list.end(), [one](const std::string& each) { return each == "*" || each == one; });
+  return std::any_of(list.begin(), list.end(), [one](const std::string& each) { return each == "*" || each == one; });
+}
+
+// The scheme may differ, because a proxy may terminate TLS.
+bool is_own_origin(const rpc::HttpRequest& request, std::string_view origin) {
+  const std::string host = base::lower(request.header("host").value_or(""));
+  return origin == "http://" + host || origin == "https://" + host;
 }
 
 // A browser omits the scheme's default port from an origin, and our URLs always have one.
@@ -27,23 +35,12 @@ std::string without_localhost(std::string url) {
 
 }  // namespace
 
-// Like Go's net.SplitHostPort. Text that is not host:port is returned whole.
-std::string_view host_without_port(std::string_view host) {
-  const std::size_t colon = host.rfind(':');
-  if (colon == std::string_view::npos) return host;
-  const std::string_view name = host.substr(0, colon);
-  if (host.find_first_of("[]", colon) != std::string_view::npos) return host;
-  if (name.starts_with('[') && name.find_first_of("[]", 1) == name.size() - 1 && name.back() == ']') return name.substr(1, name.size() - 2);
-  return name.find_first_of(":[]") == std::string_view::npos ? name : host;
-}
-
 rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
-  const Config& config = context_.config;
   const rpc::HttpRequest& request = call.request();
   if (!call.is_secure()) {
     const std::string_view host = host_without_port(request.header("host").value_or(std::string_view()));
-    if (!allows(config.host_whitelist, host)) {
-      log_refusal(host);
+    if (!serves_host(context_, host)) {
+      log_refusal("refused an HTTP request for a host that is not in --host-whitelist", "host", host);
       return {{},
               rpc::http_error(421, "this member does not serve host \"" + std::string(host) +
                                        "\": add it to the server's --host-whitelist, or use https, which accepts any host")};
@@ -51,10 +48,22 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
   } else if (std::optional<rpc::HttpResponse> refusal = context_.callers.refused_over_tls(call)) {
     return {{}, std::move(refusal)};
   }
+  const std::optional<std::string_view> origin = request.header("origin");
+  if (context_.tuning.refuses_foreign_pages && origin && !is_own_origin(request, *origin) && !is_listed(*origin) &&
+      !is_from_ui(request, *origin)) {
+    log_refusal("refused an HTTP request from an origin that is not in --cors", "origin", *origin);
+    return {{}, rpc::http_error(403, "this member does not serve pages of another origin; add the origin to its --cors")};
+  }
   rpc::HttpAdmission admission;
   admission.headers = cors_headers(request);
   if (request.method == "OPTIONS") admission.answer.emplace();
   return admission;
+}
+
+bool HttpAccess::is_listed(std::string_view origin) const {
+  const std::vector<std::string>& listed = context_.config.cors_origins;
+  if (allows(listed, origin)) return true;
+  return context_.tuning.refuses_foreign_pages ? allows(listed, with_port(origin)) : listed.empty();
 }
 
 // The page /ui of one member requests the status of the others.
@@ -70,11 +79,9 @@ bool HttpAccess::is_from_ui(const rpc::HttpRequest& request, std::string_view or
 }
 
 std::vector<rpc::HttpHeader> HttpAccess::cors_headers(const rpc::HttpRequest& request) const {
-  const std::vector<std::string>& listed = context_.config.cors_origins;
   const bool is_as_etcd = context_.tuning.exposed_headers.empty();
-  const std::string_view origin = allows(listed, "*") ? "*" : request.header("origin").value_or("");
-  const bool is_listed = allows(listed, origin) || (!is_as_etcd && allows(listed, with_port(origin)));
-  if (!is_listed && !is_from_ui(request, origin)) return {};
+  const std::string_view origin = is_listed("*") ? "*" : request.header("origin").value_or("");
+  if (!is_listed(origin) && !is_from_ui(request, origin)) return {};
 
   std::vector<rpc::HttpHeader> headers = {{"Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"},
                                           {"Access-Control-Allow-Origin", std::string(origin)},
@@ -91,11 +98,11 @@ std::vector<rpc::HttpHeader> HttpAccess::cors_headers(const rpc::HttpRequest& re
   return headers;
 }
 
-void HttpAccess::log_refusal(std::string_view host) {
+void HttpAccess::log_refusal(std::string_view message, std::string_view field, std::string_view value) {
   const base::Instant now = context_.world.clock.now();
   if (now < quiet_until_) return;
   quiet_until_ = now + kTimeBetweenLines;
-  context_.world.observer.log(io::Level::warn, "refused an HTTP request for a host that is not in --host-whitelist", {{"host", host}});
+  context_.world.observer.log(io::Level::warn, message, {{field, value}});
 }
 
 }  // namespace node

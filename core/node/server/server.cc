@@ -15,6 +15,7 @@
 #include "core/node/maintenance/damage_notice.h"
 #include "core/node/repair/self_repair.h"
 #include "core/node/request/reconciler.h"
+#include "core/node/request/upgrade_status.h"
 #include "core/node/restart/planned_restart.h"
 #include "core/node/server/application.h"
 #include "core/node/server/client_port.h"
@@ -87,6 +88,7 @@ class Server::Impl final : private io::EndOfTurn,
 
   void on_end_of_turn() override;
   base::Status on_flags_checked() override;
+  base::Status listen_for_peers();
   void on_startup_over(base::Result<Joined> beginning) override;
   void on_started() override;
   void on_leader(base::MemberId leader) override;
@@ -223,6 +225,13 @@ base::Status Server::Impl::on_flags_checked() {
   for (const std::vector<io::Address>& addresses : {first_client_addresses(config_), config_.listen_http, config_.listen_metrics}) {
     if (base::Status opened = early_listener_.open(addresses); !opened) return opened;
   }
+  if (base::Status listening = listen_for_peers(); !listening) return listening;
+  // After a failure, ClientPort tries again and logs the error.
+  if (config_.admin_socket) static_cast<void>(early_listener_.open({*config_.admin_socket}));
+  return {};
+}
+
+base::Status Server::Impl::listen_for_peers() {
   if (config_.listen_peer.empty()) return {};
   rpc::Server& peers = member_.server();
   peer_service_.add_to(peers);
@@ -316,10 +325,11 @@ void Server::Impl::on_founded() {
 void Server::Impl::on_held_below_floor() {
   world_.observer.log(io::Level::warn,
                       "the cluster serves no clients until its feature level has risen: run this build on a majority of the members, stop "
-                      "those that run an earlier release, and with --upgrade-finalization=manual run `lockstep upgrade finalize`",
+                      "those that run an earlier release, and unless finalization is automatic, run `lockstep upgrade finalize`",
                       {{"feature-level", std::int64_t{to_number(machine_.members().level())}},
                        {"needed-level", std::int64_t{to_number(config_.lowest_served_level)}}});
   clients_->serve_administrators();
+  running_->application().on_held_below_floor();
 }
 
 // A member publishes its name and its URLs through the log.
@@ -393,6 +403,11 @@ void Server::Impl::log_ready() {
   world_.observer.log(io::Level::info, "ready to serve client requests");
   for (const io::Address& address : clients_->addresses()) log_served(address, clients_->http_addresses().empty() ? "grpc+http" : "grpc");
   for (const io::Address& address : clients_->http_addresses()) log_served(address, "http");
+  if (config_.finalizes_manually && upgrade_status(running_->context()).awaits_operator()) {
+    world_.observer.log(io::Level::warn,
+                        "an upgrade waits to be finalized: once all members run this build and you no longer want to roll back, run "
+                        "`lockstep upgrade finalize`");
+  }
 }
 
 void Server::Impl::log_served(const io::Address& address, std::string_view traffic) {

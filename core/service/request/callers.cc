@@ -20,6 +20,11 @@ constexpr std::uint64_t kPiecesPerAuthentication = 4;  // about as long as verif
 constexpr node::WireError kUnauthenticated{rpc::StatusCode::unauthenticated,
                                            "lockstep: the service does not accept the call's credentials"};
 
+constexpr node::WireError kNoAdministrator{
+    rpc::StatusCode::permission_denied,
+    "lockstep: permission denied, because the client is no administrator; use the member's data directory as the endpoint (it has the "
+    "socket admin.sock), or credentials whose name is in its --admin-names"};
+
 std::string bad_authenticator(const std::string& what) {
   return answer_of(failure(rpc::StatusCode::internal, "the service's authenticator " + what));
 }
@@ -100,15 +105,16 @@ bool Callers::is_admin(std::string_view name) const {
 
 bool Callers::has_admin_connection(const rpc::CallContext& call) const {
   if (call.connection() == kLocalConnection || is_admin(call.verified_identity())) return true;
+  if (is_admin_peer_ && is_admin_peer_(call.peer_text())) return true;
   const bool trusts_sockets = std::find(admins_.begin(), admins_.end(), kUnixSocketAdmin) != admins_.end();
   return trusts_sockets && io::is_unix_socket({call.peer_text(), 0});
 }
 
 std::optional<node::ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
-  if (has_admin_connection(call) || is_every_client_admin()) return std::nullopt;
+  if (has_admin_connection(call)) return std::nullopt;
   const std::expected<std::string, rpc::Status> caller = identify(call);
   if (!caller) return unauthenticated(caller.error());
-  return is_admin(*caller) ? std::nullopt : std::optional(node::ErrorId::permission_denied);
+  return is_admin(*caller) ? std::nullopt : std::optional(node::ErrorId(kNoAdministrator));
 }
 
 std::optional<node::ErrorId> Callers::refused_as_any_user(const rpc::CallContext& call) {

@@ -1,6 +1,7 @@
 // core/service/request/callers.h: identifies a service's clients, and decides which of them may change its cluster and take backups.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,10 +24,15 @@ bool is_credential(std::string_view name);
 
 class Callers final : public node::Authenticator {
  public:
-  // `admins` are common names of client certificates, or names that the service's authenticator returns. Without any, every client is an
-  // administrator if the service has no authenticator, and none is if it has one.
-  Callers(const io::World& world, const lockstep::detail::Definition& definition, std::vector<std::string> admins, HandlerWatch* watch)
-      : world_(world), authenticator_(definition.authenticator), admins_(std::move(admins)), watch_(watch) {}
+  // `admins` are common names of client certificates, or names that the service's authenticator returns. The only other administrators are
+  // this process and the clients that `is_admin_peer` accepts (Options::is_admin_peer).
+  Callers(const io::World& world, const lockstep::detail::Definition& definition, std::vector<std::string> admins,
+          std::function<bool(std::string_view)> is_admin_peer, HandlerWatch* watch)
+      : world_(world),
+        authenticator_(definition.authenticator),
+        admins_(std::move(admins)),
+        is_admin_peer_(std::move(is_admin_peer)),
+        watch_(watch) {}
 
   // Returns lockstep::Read::caller, or the error for the client.
   std::expected<std::string, rpc::Status> identify(const rpc::CallContext& call);
@@ -36,7 +42,6 @@ class Callers final : public node::Authenticator {
   // These errors quote the authenticator, so their text is valid only until the next call of either function.
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
-  bool is_every_client_admin() const { return admins_.empty() && !authenticator_; }
 
  private:
   bool is_admin(std::string_view name) const;
@@ -49,6 +54,7 @@ class Callers final : public node::Authenticator {
   const io::World& world_;
   const std::optional<lockstep::Result<lockstep::Authenticator>>& authenticator_;
   const std::vector<std::string> admins_;
+  const std::function<bool(std::string_view)> is_admin_peer_;
   HandlerWatch* const watch_;  // may be null
   std::string refusal_;        // the text of the last result of unauthenticated()
 };

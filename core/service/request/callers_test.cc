@@ -1,8 +1,10 @@
 // What a member does around its handlers: authentication before them, and log lines and metrics after them.
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/service/request/callers.h"
+#include "core/service/request/credential_checks.h"
 #include "core/service/testing/features_cluster.h"
 
 namespace service::testing {
@@ -66,6 +68,82 @@ TEST_CASE("with an authenticator, only the named callers administer the cluster"
     const rpc::StatusCode of_root = code_of("Cluster/MemberRemove", {std::nullopt, {{"token", "of-root"}}});
     CHECK_EQ(of_root == rpc::StatusCode::permission_denied, !has_admins);
   }
+}
+
+TEST_CASE("without an authenticator, a client may call the service and read its status, but not administer it") {
+  FeaturesCluster cluster(1);
+  cluster[0].is_client_admin = false;
+  cluster[0].options.has_edits = true;
+  cluster.start();
+  cluster.put(0, row("a"));
+  const auto status_of_call = [&cluster](const std::string& path) {
+    const auto call = cluster.begin_call(0, path, {});
+    cluster.wait_until([&] { return call->status.has_value(); });
+    return *call->status;
+  };
+  CHECK_EQ(status_of_call("/etcdserverpb.Cluster/MemberList").code, rpc::StatusCode::ok);
+  CHECK_EQ(status_of_call("/etcdserverpb.Maintenance/Status").code, rpc::StatusCode::ok);
+  for (const std::string path : {"/etcdserverpb.Cluster/MemberRemove", "/etcdserverpb.Cluster/MemberPromote",
+                                 "/etcdserverpb.Maintenance/MoveLeader", "/etcdserverpb.Maintenance/Snapshot", "/lockstep.Crashes/List",
+                                 "/lockstep.Crashes/Release", "/lockstep.Edits/Apply", "/lockstep.Upgrades/Finalize"}) {
+    CAPTURE(path);
+    const rpc::Status status = status_of_call(path);
+    CHECK_EQ(status.code, rpc::StatusCode::permission_denied);
+    CHECK(status.message.contains("data directory"));
+  }
+}
+
+TEST_CASE("a stream or a waiting call ends when the authenticator no longer returns its caller") {
+  // The authenticator's verdict on the token `ann`.
+  const auto verdict = std::make_shared<lockstep::Result<std::string>>("ann");
+  FeaturesCluster cluster(1, [verdict] {
+    auto service = std::make_unique<Features>();
+    service->authenticate_with(
+        [verdict](const lockstep::Metadata& metadata) { return metadata.bearer_token() == "ann" ? *verdict : by_token(metadata); });
+    return service;
+  });
+  cluster.start();
+  std::vector<std::unique_ptr<TestStream>> of_ann;
+  for (const char* const method : {"Watch", "Feed", "Await", "Take"}) of_ann.push_back(cluster.open(0, method, row("a"), with_token("ann")));
+  const auto of_bob = cluster.open(0, "Watch", row("a"), with_token("of-bob"));
+  cluster.sim.run_for(3 * kCredentialCheckInterval);
+  for (const auto& call : of_ann) REQUIRE_FALSE(call->end);
+
+  std::string expected;
+  SUBCASE("the token expires") {
+    *verdict = lockstep::Error{lockstep::Code::unauthenticated, "expired"};
+    expected = "UNAUTHENTICATED: expired";
+  }
+  SUBCASE("the token names another caller") {
+    *verdict = std::string("eve");
+    expected = "UNAUTHENTICATED: lockstep: the call's credentials now belong to another caller";
+  }
+  cluster.sim.run_for(kCredentialCheckInterval + 100ms);
+  REQUIRE_EQ(cluster.run(0, "Put", row("a", "1", "bob"), with_token("of-bob")), "");
+  cluster.sim.run_for(1s);
+  for (const auto& call : of_ann) {
+    CHECK_EQ(call->end.value_or("open"), expected);
+    CHECK(call->values.empty());
+  }
+  CHECK_EQ(of_bob->values, Texts{"1"});
+  CHECK_FALSE(of_bob->end);
+}
+
+TEST_CASE("neither a read nor a stream sends its client the text of an exception") {
+  FeaturesCluster cluster(1, [] {
+    auto service = std::make_unique<Features>();
+    for (lockstep::detail::Method& method : lockstep::detail::definition_of(*service).methods) {
+      if (method.name != "Get" && method.name != "Watch") continue;
+      method.handler = [](auto&&... /*arguments*/) -> lockstep::detail::Outcome {
+        static_cast<void>(std::stoi("private"));
+        return {};
+      };
+    }
+    return service;
+  });
+  cluster.start();
+  for (const char* const method : {"Get", "Watch"}) CHECK_EQ(cluster.run(0, method, row("a")), "INTERNAL: the handler threw an exception");
+  CHECK(cluster[0].has_logged("the handler threw an exception: stoi"));
 }
 
 TEST_CASE("an administrative call gets the authenticator's reason") {

@@ -43,9 +43,6 @@ class ServiceApplication final : public node::Application {
   void on_starting() override {
     observer_.log(io::Level::info, "starting " + std::string(name()) + " server",
                   {{"version", std::int64_t{schema_.definition().version}}, {"name", options_.config.name}});
-    if (schema_.definition().authenticator && options_.admins.empty()) {
-      observer_.log(io::Level::warn, "no client may change the cluster or take a backup; name the administrators with --admin-names");
-    }
     const auto& indexes = schema_.definition().indexes;
     if (!schema_.definition().reads_may_throw &&
         std::any_of(indexes.begin(), indexes.end(), [](const auto& one) { return one.since > 1; })) {
@@ -61,7 +58,8 @@ class ServiceApplication final : public node::Application {
   }
 
   void add_to(node::PeerService& peers) override {
-    peers.add_constant(version_path_, std::to_string(schema_.definition().version));
+    // At a feature level without a stored schema, a leader of 0.6.0 raises the version as far as these responses allow.
+    peers.add_level(version_path_, schema_.definition().version, [this] { return static_cast<std::uint32_t>(machine_.header().version); });
     peers.add(kPeerChangesPath, [this](rpc::UnaryCall& call, std::string_view request) { serve_changes(machine_, call, request); });
     peers.add_ungated(kPeerCrashPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->crash_recovery().respond(request) : std::nullopt;
@@ -99,6 +97,7 @@ node::Tuning Options::default_tuning() {
   tuning.overload_text = "lockstep: this member is overloaded";
   tuning.marks_errors = true;
   tuning.exposed_headers = "lockstep-position, lockstep-cursor, www-authenticate";
+  tuning.refuses_foreign_pages = true;
   tuning.how_to_free_space = "erase rows";
   return tuning;
 }

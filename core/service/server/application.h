@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/node/server/application.h"
@@ -22,6 +24,9 @@ struct Options {
   node::Config config;
   node::Tuning tuning = default_tuning();
   std::vector<std::string> admins;  // see callers.h
+  // Whether a client with this address has come through the administration socket. The simulated network has no Unix sockets, so there it
+  // selects the machines of operators. Empty: no client has.
+  std::function<bool(std::string_view peer)> is_admin_peer = {};
   SkippedChecks skipped_checks = {};
   bool has_edits = false;    // see recovery/edit_service.h
   bool has_ui_rows = false;  // see ui/rows_endpoint.h

@@ -39,8 +39,12 @@ class TestMember final : private node::ServerListener, private io::Completion {
     failure.reset();
     std::unique_ptr<lockstep::Service> service = make_service();
     if (!has_other_messages) REQUIRE(validate(*service).has_value());
+    Options own = options;
+    if (is_client_admin && !lockstep::detail::definition_of(*service).authenticator) {
+      own.is_admin_peer = [](std::string_view peer) { return peer.starts_with("client:"); };
+    }
     node::ServerListener& listener = *this;
-    server = std::make_unique<node::Server>(machine.world(), make_application(machine.world(), std::move(service), options), listener);
+    server = std::make_unique<node::Server>(machine.world(), make_application(machine.world(), std::move(service), own), listener);
     server->start();
   }
   void crash(io::sim::CrashKind kind = io::sim::CrashKind::process_kill) {
@@ -64,6 +68,7 @@ class TestMember final : private node::ServerListener, private io::Completion {
   lockstep::ServiceFactory make_service;  // these two count from the next start
   Options options;
   bool has_other_messages = false;  // than its service declares, as a build with another .proto file has
+  bool is_client_admin = true;      // TestCluster::client is on the administration socket, unless the service has an authenticator
   std::unique_ptr<node::Server> server;
   bool is_ready = false;
   bool is_stopped = false;

@@ -7,7 +7,6 @@
 #include "core/node/gateway/gateway_caller.h"
 #include "core/node/gateway/gateway_response.h"
 #include "core/node/gateway/standard_json.h"
-#include "core/node/server/http_access.h"
 #include "core/node/ui/json_endpoint.h"
 #include "core/rpc/base64.h"
 #include "core/service/inspect/key_prefix.h"
@@ -29,24 +28,16 @@ rpc::HttpResponse rows_error(rpc::StatusCode code, std::string_view text) { retu
 
 }  // namespace
 
-bool is_loopback_host(std::string_view host) {
-  const bool is_literal = host.find_first_not_of("0123456789.") == std::string_view::npos;
-  return host == "localhost" || host == "::1" || (is_literal && host.starts_with("127."));
-}
-
 std::optional<rpc::Status> RowsEndpoint::check_access(const rpc::HttpCall& call) {
   const rpc::HttpRequest& request = call.request();
   // A browser sends this header with a GET only to another origin.
   if (request.header("origin")) return failure(rpc::StatusCode::permission_denied, "only this member's own /ui may read rows");
-  const std::string_view host = node::host_without_port(request.header("host").value_or(""));
-  if (context_.callers.is_every_client_admin() && !call.is_secure() && !is_loopback_host(host) && host != "[::1]") {
-    return failure(rpc::StatusCode::permission_denied, "without --admin-names, rows are shown only at localhost or 127.0.0.1");
-  }
   node::GatewayCaller caller;
   caller.begin(call, std::nullopt, {.is_standard = true, .passes_certificates = true});
   const std::optional<node::ErrorId> refused = context_.callers.refused_as_admin(caller);
   if (!refused) return std::nullopt;
-  return failure(node::to_status(*refused).code, "only the clients in --admin-names may read rows");
+  return failure(node::to_status(*refused).code,
+                 "only the clients in --admin-names may read rows, and those on admin.sock in the member's data directory");
 }
 
 void RowsEndpoint::handle(rpc::HttpCall& call) {

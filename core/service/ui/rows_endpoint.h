@@ -5,9 +5,8 @@
 // `now` is cluster time, and `next` is the `from` of the following page. It runs no handler, and never shows an internal table. A page is
 // read in slices, so its rows may be of different states. Of a large key or row it has only the size, and such a row is not even read.
 //
-// The caller must be an administrator. If every client is one, a web page in the operator's browser would be one too. So no page of another
-// origin gets rows, whatever --cors says, and without named administrators a request without TLS must name a loopback host, which
-// defeats DNS rebinding.
+// The caller must be an administrator. A browser presents its certificate for every page, so no page of another origin gets rows, whatever
+// --cors says.
 #pragma once
 
 #include <cstddef>
@@ -25,9 +24,6 @@
 #include "lockstep/scan.h"
 
 namespace service::inline lockstep_internal {
-
-// `localhost`, or a literal loopback address without brackets.
-bool is_loopback_host(std::string_view host);
 
 // One request. States: idle -> reading (any number of turns) -> idle.
 class RowsPage final : private node::Sliced, private rpc::CallCancelled {

@@ -76,23 +76,47 @@ TEST_CASE("only administrators get rows") {
   UiCluster cluster(true);
   cluster[0].options.admins = {"root"};
   cluster.start();
-  CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: db\r\n"), "401");
-  CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: db\r\nAuthorization: Bearer ann\r\n"), "403");
-  CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: db\r\nAuthorization: Bearer root\r\n"), "200");
+  CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: m1\r\n"), "401");
+  CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: m1\r\nAuthorization: Bearer ann\r\n"), "403");
+  CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: m1\r\nAuthorization: Bearer root\r\n"), "200");
   CHECK_EQ(cluster.body["rows"].dump(), R"([{"value":"18446744073709551615"}])");
-  CHECK_EQ(cluster.fetch("/ui/rows?table=$sessions", "Host: db\r\nAuthorization: Bearer root\r\n"), "404");
+  CHECK_EQ(cluster.fetch("/ui/rows?table=$sessions", "Host: m1\r\nAuthorization: Bearer root\r\n"), "404");
 }
 
-TEST_CASE("if every client is an administrator, other web pages still get no rows") {
+TEST_CASE("without named administrators, only the administration socket shows rows") {
   UiCluster cluster;
+  cluster[0].is_client_admin = false;
   cluster.start();
-  for (const std::string host : {"localhost", "127.0.0.1:2379", "[::1]:2379", "[::1]"}) {
-    CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: " + host + "\r\n"), "200");
+  CHECK_EQ(cluster.fetch("/ui/figures"), "200");
+  CHECK_EQ(cluster.fetch("/ui/rows?table=total"), "403");
+}
+
+TEST_CASE("a page of another origin gets no rows, even if --cors lists it") {
+  UiCluster cluster;
+  cluster[0].options.config.cors_origins = {"*"};
+  cluster.start();
+  const std::string headers = "Host: localhost\r\nOrigin: http://other.test\r\n";
+  CHECK_EQ(cluster.fetch("/ui/figures", headers), "200");
+  CHECK_EQ(cluster.fetch("/ui/rows?table=total", headers), "403");
+}
+
+TEST_CASE("a service serves only its own hosts and origin, and those that are listed") {
+  UiCluster cluster;
+  cluster[0].options.config.host_whitelist = {"listed.test"};
+  cluster[0].options.config.cors_origins = {"https://page.test:443"};
+  cluster.start();
+  for (const std::string host : {"localhost", "LocalHost:1", "10.0.0.1:2379", "[::1]:2379", "[::1]", "m1:2379", "listed.test:80"}) {
+    CHECK_MESSAGE(cluster.fetch("/ui/figures", "Host: " + host + "\r\n") == "200", host);
   }
-  for (const std::string host : {"other.test", "127.other.test", "localhost.other.test:2379"}) {
-    CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: " + host + "\r\n"), "403");
+  for (const std::string host : {"other.test", "127.other.test", "localhost.other.test:2379", "m1.other.test", "dead.beef", "m2"}) {
+    CHECK_MESSAGE(cluster.fetch("/ui/figures", "Host: " + host + "\r\n") == "421", host);
   }
-  CHECK_EQ(cluster.fetch("/ui/rows?table=total", "Host: localhost\r\nOrigin: http://other.test\r\n"), "403");
+  for (const std::string origin : {"http://localhost:2379", "https://page.test"}) {
+    CHECK_MESSAGE(cluster.fetch("/ui/figures", "Host: localhost:2379\r\nOrigin: " + origin + "\r\n") == "200", origin);
+  }
+  for (const std::string origin : {"http://localhost:8000", "http://localhost", "http://page.test", "null", ""}) {
+    CHECK_MESSAGE(cluster.fetch("/ui/figures", "Host: localhost:2379\r\nOrigin: " + origin + "\r\n") == "403", origin);
+  }
 }
 
 TEST_CASE("the pages of /ui/rows have each row once, and take short turns") {

@@ -60,10 +60,10 @@ def main(sizes: list[int]) -> None:
                 time.sleep(10)
             rows = size + 2  # with `other` and `versions`
             with other_writes('  during that dump', cluster, 'm0'):
-                dump('running cluster to JSON', rows, '--endpoints', cluster.endpoints)
+                dump('running cluster to JSON', rows, '--endpoints', cluster.admin_endpoints)
             # The member works only for the download, which is most of this dump.
             with other_writes('  during that dump', cluster, 'm0'):
-                dump('running cluster, one row', 1, '--endpoints', cluster.endpoints, '--table=rows', '--prefix=other')
+                dump('running cluster, one row', 1, '--endpoints', cluster.admin_endpoints, '--table=rows', '--prefix=other')
             cluster.processes['m0'].send_signal(signal.SIGTERM)
             cluster.processes['m0'].wait()
             dump('stopped member to SQLite', rows, directory / 'm0', '--sqlite', directory / 'tables.db')

@@ -14,8 +14,10 @@ CHECKS = messages_of(ROOT / 'core/api/checks.proto')
 SEAL_BYTES = 8  # at the start of a response to a peer
 
 
-def call(port: int, path: str, request: bytes = b'', metadata: tuple[tuple[str, str], ...] = ()) -> bytes:
-    with grpc.insecure_channel(f'127.0.0.1:{port}', [('grpc.enable_http_proxy', 0), ('grpc.use_local_subchannel_pool', 1)]) as channel:
+def call(target: int | str, path: str, request: bytes = b'', metadata: tuple[tuple[str, str], ...] = ()) -> bytes:
+    """`target` is a port on the loopback interface, or a target in gRPC's syntax."""
+    address = f'127.0.0.1:{target}' if isinstance(target, int) else target
+    with grpc.insecure_channel(address, [('grpc.enable_http_proxy', 0), ('grpc.use_local_subchannel_pool', 1)]) as channel:
         return bytes(channel.unary_unary(path)(request, timeout=WAIT_SECONDS_MAX, metadata=metadata))
 
 
@@ -38,11 +40,17 @@ class WorkMember:
     def state(self) -> Any:
         return WORK.State.FromString(call(self.client_port, '/recorded.Work/Get'))
 
+    @property
+    def admin_target(self) -> int | str:
+        """The releases up to 0.6.0 have no administration socket, and admit every client."""
+        socket = self.folder / 'member/admin.sock'
+        return f'unix:{socket}' if socket.exists() else self.client_port
+
     def crashes(self) -> Any:
-        return CRASHES.ListCrashesResponse.FromString(call(self.client_port, '/lockstep.Crashes/List'))
+        return CRASHES.ListCrashesResponse.FromString(call(self.admin_target, '/lockstep.Crashes/List'))
 
     def retry_work(self, work_id: int) -> None:
-        call(self.client_port, '/lockstep.Crashes/RetryWork', CRASHES.FailedWorkRequest(id=work_id).SerializeToString())
+        call(self.admin_target, '/lockstep.Crashes/RetryWork', CRASHES.FailedWorkRequest(id=work_id).SerializeToString())
 
     def hashes(self) -> dict[str, str]:
         """Returns the state hashes that the member reports to its peers, by log index. They include its last 64 entries."""

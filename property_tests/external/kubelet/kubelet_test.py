@@ -168,7 +168,7 @@ class ServiceTest(NodeTest):
         return self.node.wait_until(attempt, f'a response to {method} from {pod}')[0]
 
     def crashes(self, arguments: str) -> str:
-        endpoints = ','.join(f'{address}:2379' for address in self.addresses.values())
+        endpoints = ','.join(f'/proc/{self.node.process_id(pod)}/root/data/member' for pod in self.addresses)
         return self.guest.run(f'lockstep crashes {arguments} --endpoints {endpoints}')
 
     def check_is_restricted(self, pod: str) -> None:

@@ -20,10 +20,9 @@ def static_pods(objects: list[Any], first_address: IPv4Address, variables: dict[
         # Like a persistent volume, an emptyDir outlives the containers of its pod.
         pod['spec']['volumes'] += [{'name': claim['metadata']['name'], 'emptyDir': {}} for claim in spec['volumeClaimTemplates']]
 
-        # These tests administer the members from outside their pods, and take no backups (service/deployment_test.py covers both).
+        # These tests take no backups (service/deployment_test.py does).
         container = pod['spec']['containers'][0]
         pod['spec']['containers'] = [container]
-        container['command'].remove('--admin-names=unix:')
         for variable in container['env']:
             # The kubelet appends the node's name to the name of a static pod, which then would not match the member list.
             if variable.get('valueFrom') == {'fieldRef': {'fieldPath': 'metadata.name'}}:

@@ -31,7 +31,7 @@ class ServiceTest(unittest.TestCase):
         flags = ('--enable-log-api', '--heartbeat-interval=50', '--election-timeout=500')
         cluster = self.enterContext(ServiceCluster(FAULTY, str(self.folder), size, flags=flags))
         cluster.wait_until_ready()
-        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.endpoints, *archiver_flags))
+        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.admin_endpoints, *archiver_flags))
         archiver.catch_up()
         return cluster, archiver
 
@@ -56,7 +56,7 @@ class ServiceTest(unittest.TestCase):
                 method = chance.choice(['Put', 'Remind'])
                 request = {'key': f'key{chance.randrange(50)}', 'value': str(sequence)}
                 cluster.post(leader, f'/faulty.Rows/{method}', request, f'lockstep-session: {session}', f'lockstep-sequence: {sequence}')
-                points.append(self.dump('--endpoints', cluster.client_url(leader)))
+                points.append(self.dump('--endpoints', cluster.admin_endpoint(leader)))
             cluster.kill(leader)
             cluster.start_all(leader)
         archiver.finish()
@@ -89,12 +89,12 @@ class ServiceTest(unittest.TestCase):
         cluster.command = lambda name: ['env', f'FAULTY_BUGS={bugs.get(name, "")}', *plain_command(name)]  # type: ignore[method-assign]
         self.enterContext(cluster).wait_until_ready()
         cluster.post('m1', '/faulty.Rows/Put', {'key': 'random', 'value': 'sound'})
-        return cluster, cluster.client_url('m1')
+        return cluster, cluster.admin_endpoint('m1')
 
     @slow
     def test_the_archiver_replaces_the_base_of_a_member_that_repairs_itself(self) -> None:
         cluster, sound = self.diverge()
-        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.endpoints))
+        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.admin_endpoints))
         archiver.catch_up()
         wait_until(lambda: 'may differ' in command(LOCKSTEP, 'archive', 'status', self.archive), 'the report of the divergence')
         archiver.finish()
@@ -105,7 +105,7 @@ class ServiceTest(unittest.TestCase):
         cluster, _ = self.diverge('--self-repair=off')
         wait_until(lambda: 'CORRUPT' in str(cluster.post('m0', '/faulty.Rows/Get', {})), 'the alarm')
         backup = self.folder / 'backup'
-        save = (LOCKSTEP, 'snapshot', 'save', backup, '--endpoints', cluster.client_url('m0'))
+        save = (LOCKSTEP, 'snapshot', 'save', backup, '--endpoints', cluster.admin_endpoint('m0'))
         restore = (LOCKSTEP, 'snapshot', 'restore', backup, '--data-dir', self.folder / 'restored')
         self.assertIn('--allow-corrupt', command(*save, code=5))
         self.assertIn('Warning: the backup was saved during the CORRUPT alarm', command(*save, '--allow-corrupt'))
@@ -117,7 +117,7 @@ class ServiceTest(unittest.TestCase):
         cluster, archiver = self.start(1)
         archiver.finish()  # so no hash lies between the two writes
         cluster.post('m0', '/faulty.Rows/Put', {'key': 'a'})
-        point = self.dump('--endpoints', cluster.endpoints)
+        point = self.dump('--endpoints', cluster.admin_endpoints)
         cluster.post('m0', '/faulty.Rows/Put', {'key': 'null'})
         archiver.start()
         archiver.finish()

@@ -149,6 +149,18 @@ class OperatorTest(CrashTest):
         self.assertEqual(cluster.fatal_lines('m2'), [])
 
     @slow
+    def test_a_blocked_member_gives_a_backup_only_if_it_may_be_stale(self) -> None:
+        cluster = self.cluster(1, '--skip-crashed-entries=false')
+        cluster.call_until_answered('Put', {'key': 'a', 'value': 'before'})
+        cluster.call('m0', 'Put', {'key': 'null', 'value': 'lost'})
+        wait_until(lambda: cluster.crashes()['blocked'], 'the blocked member')
+        backup = Path(self.directory, 'backup')
+        self.assertIn('--allow-stale', cluster.tool('snapshot', 'save', str(backup)).stderr)
+        saved = cluster.tool('snapshot', 'save', str(backup), '--allow-stale')
+        self.assertEqual(saved.returncode, 0, saved.stderr)
+        self.assertIn(b'before', backup.read_bytes())
+
+    @slow
     def test_a_new_build_that_crashes_in_a_replay_is_rolled_back(self) -> None:
         cluster = self.cluster(3, bugs=dict.fromkeys(['m0', 'm1', 'm2'], ''))
         new_build = another_build(self.directory)
@@ -193,7 +205,9 @@ class OperatorTest(CrashTest):
         self.assertEqual(cluster.count_logged('applied snapshot'), 0)
         self.assertEqual(cluster.tool('crashes', 'trust', 'm2').returncode, 2)
         self.assertEqual(cluster.tool('crashes', 'trust', 'm1', '--accept-data-loss').returncode, 1)
-        self.assertEqual(cluster.tool('crashes', 'trust', 'm2', '--accept-data-loss').returncode, 0)
+        for name in ('m0', 'm1'):  # as on separate machines, each of which has only its own socket
+            trusted = run(LOCKSTEP, 'crashes', 'trust', 'm2', '--accept-data-loss', '--endpoints', cluster.admin_endpoint(name))
+            self.assertEqual(trusted.returncode, 0, trusted.stderr)
         wait_until(lambda: cluster.count_logged('applied snapshot') == 2, 'the snapshots')
         cluster.tool('alarm', 'disarm')
         self.assert_equal_state(cluster, random='sound!')

@@ -49,7 +49,7 @@ class KillsTest(CrashTest):
                 is_over.set()
             list(writers)
         self.assert_equal_state(cluster)
-        dump = run(cluster.program, 'dump', '--endpoints', cluster.endpoints, '--table=rows').stdout
+        dump = run(cluster.program, 'dump', '--endpoints', cluster.admin_endpoints, '--table=rows').stdout
         self.assertEqual(set(acknowledged) - set(dump.split('"')), set())
         print(f'all {len(acknowledged)} acknowledged writes are stored')
 

@@ -103,7 +103,7 @@ class SupervisedCluster(ServiceCluster):
         return wait_until(attempt, 'a response')[0]
 
     def tool(self, *words: str) -> Any:
-        return run(LOCKSTEP, *words, '--endpoints', self.endpoints)
+        return run(LOCKSTEP, *words, '--endpoints', self.admin_endpoints)
 
     def crashes(self) -> Any:
         return json.loads(self.tool('crashes', 'list', '--json').stdout or '{"blocked": []}')

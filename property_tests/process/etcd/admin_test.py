@@ -10,6 +10,7 @@ import os
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -47,12 +48,15 @@ class AdminTest(unittest.TestCase):
         self.shared_flags: list[str] = []
         self.credentials: list[str] = []
         self.endpoints = ''
+        self.endpoint_of: dict[str, str] = {}  # where an administrator reaches each member
 
     def start(self, size: int, *flags: str, scheme: str = 'http') -> Cluster:
         self.shared_flags += flags
         cluster: Cluster = self.enterContext(Cluster(SERVER, self.folder, size, flags=self.shared_flags, schemes=(scheme, 'http')))
         cluster.wait_until_ready()
-        self.endpoints = ','.join(map(cluster.client_url, cluster.names))
+        uses_sockets = IS_SERVICE and not any(flag.startswith('--admin-names') for flag in flags)
+        self.endpoint_of = {name: (cluster.admin_endpoint if uses_sockets else cluster.client_url)(name) for name in cluster.names}
+        self.endpoints = ','.join(self.endpoint_of.values())
         return cluster
 
     def shell(self, command: str) -> Done:
@@ -84,12 +88,12 @@ class AdminTest(unittest.TestCase):
         members: dict[str, Any] = retry(check, f'the verdict {verdict}')
         return members
 
-    def paste(self, printed: str) -> ServerProcess:
+    def paste(self, printed: str, directory: str = '') -> ServerProcess:
         """Starts a member with the command that `member add` has printed, and what it says to append."""
         command = printed.split('\n\n')[1].strip()
         self.assertEqual(command.splitlines()[-1], SERVER.name)
         self.assertEqual(set(re.findall('^[A-Z]+_', command, re.MULTILINE)), {'LOCKSTEP_' if IS_SERVICE else 'ETCD_'})
-        flags = shlex.join(['--data-dir', tempfile.mkdtemp(dir=self.folder), *self.shared_flags])
+        flags = shlex.join(['--data-dir', directory or tempfile.mkdtemp(dir=self.folder), *self.shared_flags])
         # Bash replaces itself with a single command, so the process is the member's.
         process = self.enterContext(ServerProcess(['bash', '-c', f'{command} {flags}'], variables=self.variables))
         process.wait_for_log()
@@ -99,10 +103,12 @@ class AdminTest(unittest.TestCase):
         client_url = local_url(scheme)
         printed = self.tool(f'member add {name} --learner --peer-urls={local_url()} --client-urls={client_url}')
         self.assertEqual(self.status('degraded')['']['state'], 'not started')
-        process = self.paste(printed)
+        directory = tempfile.mkdtemp(dir=self.folder)
+        process = self.paste(printed, directory)
         self.assertEqual(self.status('healthy')[name]['role'], 'learner')
         self.assertIn(f'Member {name} (', self.succeeded(self.shell(printed.splitlines()[-1])))
-        self.endpoints = f'{client_url},{self.endpoints}'
+        self.endpoint_of[name] = client_url if '://' in self.endpoint_of['m0'] else directory
+        self.endpoints = f'{self.endpoint_of[name]},{self.endpoints}'
         return process
 
     def check(self, *flags: str) -> str:
@@ -136,7 +142,7 @@ class Members(AdminTest):
         self.refused(f'member add m1 --peer-urls={local_url()}', 'already has a member named m1')
 
         leader = next(member for member in self.status('healthy').values() if member['role'] == 'leader')
-        self.endpoints = f'{leader["clientURLs"][0]},{self.endpoints}'
+        self.endpoints = f'{self.endpoint_of[leader["name"]]},{self.endpoints}'
         removed = json.loads(self.tool(f'member remove {leader["name"]} --json --command-timeout=60s'))
         self.assertEqual((removed['member']['id'], len(removed['members'])), (leader['id'], 2))
         processes.pop(leader['name']).wait(WAIT_SECONDS_MAX)
@@ -199,8 +205,8 @@ class Members(AdminTest):
 
 @only_if(not HAS_AUTHENTICATOR)  # these commands have no credentials
 class Advice(AdminTest):
-    def raise_alarm(self, url: str, member: str, alarm: int) -> None:
-        with grpc.insecure_channel(url.removeprefix('http://')) as channel:
+    def raise_alarm(self, endpoint: str, member: str, alarm: int) -> None:
+        with grpc.insecure_channel(f'unix:{endpoint}/admin.sock' if IS_SERVICE else endpoint.removeprefix('http://')) as channel:
             request = rpc.AlarmRequest(action=rpc.AlarmRequest.ACTIVATE, memberID=int(member, 16), alarm=alarm)
             retry(lambda: rpc.MaintenanceStub(channel).Alarm(request, timeout=WAIT_SECONDS_MAX), 'the alarm', grpc.RpcError)
 
@@ -229,7 +235,7 @@ class Advice(AdminTest):
     @only_if(IS_SERVICE)  # the doctor suggests etcdctl for a key-value store
     def test_the_doctor_replaces_a_corrupt_member(self) -> None:
         cluster = self.start(3)
-        self.raise_alarm(cluster.client_url('m1'), self.status('healthy')['m0']['id'], rpc.CORRUPT)
+        self.raise_alarm(self.endpoint_of['m1'], self.status('healthy')['m0']['id'], rpc.CORRUPT)
         remove, add, disarm = self.advice('corrupt')
         self.succeeded(self.shell(remove))
         cluster.processes['m0'].wait(WAIT_SECONDS_MAX)
@@ -288,6 +294,30 @@ class Rights(AdminTest):
         self.grow('m1', 'https')
 
     @only_if(IS_SERVICE and not HAS_AUTHENTICATOR)
+    def test_by_default_only_the_data_directory_gives_a_backup(self) -> None:
+        """The directory's path is too long for a socket address, and the client's certificate is valid."""
+        directory, client = self.folder / ('d' * 200), local_url('https')
+        command = [str(SERVER), f'--data-dir={directory}', f'--listen-peer-urls={local_url()}', f'--listen-client-urls={client}',
+                   '--flight-recorder-bytes=16MiB', *self.tls_flags()]
+        self.present('customer')
+        for how in (signal.SIGKILL, signal.SIGTERM):
+            with ServerProcess(command) as process:
+                process.wait_for_log()
+                self.assertEqual((directory / 'admin.sock').stat().st_mode & 0o777, 0o600)
+                self.endpoints = client
+                self.assertIn("use the member's data directory", self.attempt('snapshot save stolen').stderr)
+                for self.endpoints in (str(directory), directory.name, f'{directory.name}/admin.sock'):
+                    self.assertIn('Snapshot saved', self.tool('snapshot save backup'))
+                process.stop(how)
+            self.assertEqual((directory / 'admin.sock').exists(), how == signal.SIGKILL)
+        self.succeeded(self.shell(f'{SERVER} replay {directory}/flight/current'))
+
+    @only_if(IS_SERVICE and not HAS_AUTHENTICATOR)
+    def test_a_member_serves_if_it_cannot_make_its_socket(self) -> None:
+        (self.folder / 'm0/admin.sock').mkdir(parents=True)
+        self.assertIn('has no administration socket', self.start(1).processes['m0'].output())
+
+    @only_if(IS_SERVICE and not HAS_AUTHENTICATOR)
     def test_a_unix_socket_for_administrators(self) -> None:
         client, socket = local_url(), f'unix://{self.folder}/admin.sock'
         flags = [f'--data-dir={self.folder}/data', f'--listen-peer-urls={local_url()}', f'--advertise-client-urls={client}',
@@ -303,7 +333,6 @@ class Rights(AdminTest):
     def test_bearer_tokens(self) -> None:
         (self.folder / 'key').write_bytes(SECRET)
         self.shared_flags = [f'--payment-url={local_url()}', f'--jwt-key-file={self.folder}/key', '--jwt-sign-method=HS256']
-        self.assertEqual(self.check('--listen-client-urls=http://0.0.0.0:1'), '')  # no client is an administrator
         self.start(1, '--admin-names=root')
         self.assert_denied('--auth-jwt-token that the service accepts')
         self.assertIn('--auth-jwt-token', self.attempt('status').stdout)
@@ -314,7 +343,7 @@ class Rights(AdminTest):
         self.credentials = ['--auth-jwt-token', self.variables['TOKEN']]
         self.grow('m1')
 
-    @only_if(not HAS_AUTHENTICATOR and SERVER.name != 'etcd')  # those servers have no such warning
+    @only_if(SERVER.name == 'lockstepd')  # the other servers have no such warning
     def test_a_check_warns_of_open_administration_until_its_advice_is_followed(self) -> None:
         def listening(url: str, *flags: str) -> str:
             return self.check(f'--listen-client-urls={url}', '--advertise-client-urls=http://localhost:1', *flags)
@@ -325,13 +354,9 @@ class Rights(AdminTest):
             self.assertIn(f'warning: every client that reaches {url} may', listening(url + ',http://localhost:2'))
         self.assertIn('0.0.0.0:2', listening('http://localhost:1', '--listen-client-http-urls=http://0.0.0.0:2'))
         self.assertIn('0.0.0.0:1', listening('https://0.0.0.0:1', '--auto-tls'))
-        flags = self.tls_flags()
-        if IS_SERVICE:
-            self.assertRegex(listening('https://0.0.0.0:1', *flags), 'every client with a certificate .* --admin-names')
-            flags.append('--admin-names=operator')
-        self.assertEqual(listening('https://0.0.0.0:1', *flags), '')
+        self.assertEqual(listening('https://0.0.0.0:1', *self.tls_flags()), '')
 
-    @only_if(not HAS_AUTHENTICATOR and SERVER.name != 'etcd')  # those servers have no such warning
+    @only_if(SERVER.name == 'lockstepd')  # the other servers have no such warning
     @unittest.skipUnless(shutil.which('ip'), 'iproute2 is not installed')
     def test_each_start_logs_that_warning_once(self) -> None:
         if self.shell('unshare -rn ip link set lo up').returncode != 0:
@@ -350,10 +375,9 @@ class Rights(AdminTest):
                 return [json.loads(line)['level'] for line in process.output().splitlines() if OPEN in line]
 
         self.assertEqual([warnings(), warnings()], [['warn'], ['warn']])
-        if not IS_SERVICE:
-            self.succeeded(self.shell('lockstep replay data/flight/current'))  # which compares the log lines
-            self.assertEqual(warnings('user add root:secret', 'user grant-role root root', 'auth enable'), ['warn'])
-            self.assertEqual(warnings(), [])
+        self.succeeded(self.shell('lockstep replay data/flight/current'))  # which compares the log lines
+        self.assertEqual(warnings('user add root:secret', 'user grant-role root root', 'auth enable'), ['warn'])
+        self.assertEqual(warnings(), [])
 
 
 if __name__ == '__main__':

@@ -26,12 +26,12 @@ class EditTest(unittest.TestCase):
         return self.cluster
 
     def dump(self, tables: str) -> str:
-        return str(run(self.cluster.program, 'dump', '--endpoints', self.cluster.endpoints, '--table', tables).stdout)
+        return str(run(self.cluster.program, 'dump', '--endpoints', self.cluster.admin_endpoints, '--table', tables).stdout)
 
-    def edit(self, text: str, *flags: str, code: int = 0, encoding: str = 'utf-8') -> str:
+    def edit(self, text: str, *flags: str, code: int = 0, encoding: str = 'utf-8', endpoints: str = '') -> str:
         file = self.cluster.folder / 'rows.jsonl'
         file.write_text(text, encoding=encoding)
-        done = run(self.cluster.program, 'edit', file, '--endpoints', self.cluster.endpoints, *flags)
+        done = run(self.cluster.program, 'edit', file, '--endpoints', endpoints or self.cluster.admin_endpoints, *flags)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return str(done.stdout + done.stderr)
 
@@ -41,7 +41,7 @@ class EditTest(unittest.TestCase):
     def test_a_row_changes_only_as_the_preview_has_seen_it(self) -> None:
         cluster = self.start('--enable-edit', '--enable-log-api')
         archive = cluster.folder / 'archive'
-        follower = self.enterContext(subprocess.Popen([LOCKSTEP, 'archive', 'follow', archive, '--endpoints', cluster.endpoints]))
+        follower = self.enterContext(subprocess.Popen([LOCKSTEP, 'archive', 'follow', archive, '--endpoints', cluster.admin_endpoints]))
         self.addCleanup(follower.kill)
         wait_until(lambda: run(cluster.program, 'archive', 'verify', archive).returncode == 0, 'a base')
 
@@ -111,7 +111,7 @@ class EditTest(unittest.TestCase):
         self.apply(json.dumps({'table': 'items', 'key': ['odd', 1], 'raw_value': value}))
         path = cluster.folder / 'tables.db'
         for flags in ((), ('--sqlite', str(path))):
-            self.assertRegex(run(KINDSD, 'dump', '--endpoints', cluster.endpoints, '--table=items', *flags).stderr,
+            self.assertRegex(run(KINDSD, 'dump', '--endpoints', cluster.admin_endpoints, '--table=items', *flags).stderr,
                              f'JSON cannot show 1 row of "items" .*"odd".* its field made has {2**41} seconds')
         with closing(sqlite3.connect(path)) as database:
             rows = database.execute("SELECT display_name, tags, made FROM items WHERE key_1 = 'odd'").fetchall()
@@ -170,17 +170,17 @@ class EditTest(unittest.TestCase):
     def test_only_administrators_edit_and_only_with_the_flag(self) -> None:
         self.start()
         self.assertIn('restart it with --enable-edit', self.edit('{"table":"count","value":5}', code=1))
-        self.assertIn('--admin-names', run(self.cluster.program, '--enable-edit', '--listen-client-urls=http://0.0.0.0:1',
-                                           '--advertise-client-urls=http://127.0.0.1:1', '--check').stderr)
+        self.assertIn('data directory', self.edit('{"table":"count","value":5}', code=1, endpoints=self.cluster.endpoints))
         script = self.cluster.folder / 'with-tokens'
         script.write_text(f'#!/bin/sh\nKINDS_TOKENS=1 exec "{KINDSD}" "$@"\n')
         script.chmod(0o700)
         self.start('--enable-edit', '--admin-names=root', program=str(script))
         row = '{"table":"names","key":"new","expect":null}'
+        port = self.cluster.endpoints
         for token in ('', 'ann'):
-            self.assertIn('only the clients in its --admin-names', self.edit(row, '--apply', f'--auth-jwt-token={token}', code=1))
-        self.assertIn('credentials: no token', self.edit(row, code=1))
-        self.edit(row, '--apply', '--auth-jwt-token=root')
+            self.assertIn('only an administrator may edit', self.edit(row, '--apply', f'--auth-jwt-token={token}', code=1, endpoints=port))
+        self.assertIn('credentials: no token', self.edit(row, code=1, endpoints=port))
+        self.edit(row, '--apply', '--auth-jwt-token=root', endpoints=port)
         self.cluster.processes['m0'].wait_for_log('"called-by":"root"')
 
 

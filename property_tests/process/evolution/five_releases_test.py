@@ -73,6 +73,7 @@ class ReleasesTest(unittest.TestCase):
                 self.assertRegex(cluster.refusal('m1', build), refusal)
                 cluster.deploy(str(release - 1), 'm1')
             cluster.deploy(str(release))
+            cluster.finalize()
             cluster.wait_for_version(release)
             if release == 3:
                 wait_until(lambda: 'has retired the method Send' in str(cluster.call('Send')), 'the refusal')
@@ -81,7 +82,7 @@ class ReleasesTest(unittest.TestCase):
 
         self.join_fourth_member(cluster)
         for name in cluster.names:
-            dumped = run(cluster.program, 'dump', '--endpoints', cluster.client_url(name), '--table', 'people').stdout.splitlines()
+            dumped = run(cluster.program, 'dump', '--endpoints', cluster.admin_endpoint(name), '--table', 'people').stdout.splitlines()
             values = {int(row['key']): row['value']['value'] for row in map(json.loads, dumped)}
             self.assertEqual([number for number in load.acknowledged if values.get(number) != str(number)], [])
             self.assertEqual([values[number] for number in range(1000)], ['first'] * 1000)
@@ -95,7 +96,8 @@ class ReleasesTest(unittest.TestCase):
         """The leader's log still begins with version 1, which the last release cannot apply."""
         cluster.expect('m3')
         member = {'peerURLs': [cluster.peer_url('m3')]}
-        wait_until(lambda: cluster.post('m0', '/v3/cluster/member/add', member).get('code') in (None, 9), 'the new member', interval=0.3)
+        add = [*cluster.curl('m0', '/v3/cluster/member/add', member), '--unix-socket', cluster.admin_endpoint('m0') + '/admin.sock']
+        wait_until(lambda: json.loads(run(*add).stdout).get('code') in (None, 9), 'the new member', interval=0.3)
         cluster.join('m3')
         cluster.wait_until_ready('m3')
 
@@ -108,6 +110,7 @@ class ReleasesTest(unittest.TestCase):
         cluster.wait_for_version(4)
         self.assertEqual(run(cluster.build('5'), 'upgrade', 'check', cluster.backup()).returncode, 0)
         cluster.deploy('5')
+        cluster.finalize()
         cluster.wait_for_version(5)
         self.assertEqual((cluster.rows('people'), cluster.call('Get', count=999)['value']), (1000, 'first'))
 

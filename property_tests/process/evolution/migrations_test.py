@@ -23,7 +23,7 @@ class MigrationsTest(unittest.TestCase):
         return cluster
 
     def balances(self, cluster: PeopleCluster, member: str) -> dict[str, int]:
-        dumped = run(cluster.program, 'dump', '--endpoints', cluster.client_url(member), '--table', 'people').stdout.splitlines()
+        dumped = run(cluster.program, 'dump', '--endpoints', cluster.admin_endpoint(member), '--table', 'people').stdout.splitlines()
         return {row['key']: int(row['value'].get('cents', 0)) for row in map(json.loads, dumped)}
 
     def test_one_upgrade_and_a_restore_pass_all_versions(self) -> None:
@@ -36,6 +36,7 @@ class MigrationsTest(unittest.TestCase):
         def upgrade() -> None:
             cluster.program = cluster.build('5')
             cluster.start_all()
+            cluster.finalize()
             wait_until(lambda: all(cluster.migrated(name, 'cents') == 2000 for name in cluster.names), 'the last migration')
             for name in cluster.names:
                 self.assertEqual(self.balances(cluster, name), expected)
@@ -56,6 +57,7 @@ class MigrationsTest(unittest.TestCase):
         self.assertRegex(checked.stdout, odd_row)
 
         cluster.deploy('5')
+        cluster.finalize()
         wait_until(lambda: re.search(odd_row, cluster.tool('doctor').stdout), "doctor's finding")
         self.assertIn("crashes enable '$cents.fill'", cluster.tool('doctor').stdout)
         self.assertIn('has rows in their old form', run(cluster.program, 'dump', cluster.backup()).stderr)
@@ -63,7 +65,7 @@ class MigrationsTest(unittest.TestCase):
 
         file = cluster.folder / 'rows.jsonl'
         file.write_text(json.dumps({'table': 'people', 'key': 'person/617', 'value': {'id': 617, 'euros': '5'}}), encoding='utf-8')
-        edit = cluster.program, 'edit', file, '--endpoints', cluster.endpoints
+        edit = cluster.program, 'edit', file, '--endpoints', cluster.admin_endpoints
         self.assertEqual(run(*edit, *run(*edit).stdout.split()[-3:]).returncode, 0)
         self.assertEqual(cluster.tool('crashes', 'enable', '$cents.fill').returncode, 0)
         wait_until(lambda: cluster.migrated('m0', 'cents') == 1000, 'the end of the migration')

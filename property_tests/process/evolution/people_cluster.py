@@ -13,7 +13,7 @@ class PeopleCluster(ProfilesCluster):
         return self.post('m0', '/people.Profiles/' + method, request)
 
     def tool(self, *words: str) -> Any:
-        return run(LOCKSTEP, *words, '--endpoints', self.endpoints)
+        return run(LOCKSTEP, *words, '--endpoints', self.admin_endpoints)
 
     def load(self, count: int) -> None:
         """The order of each index has nothing to do with that of the store."""

@@ -37,6 +37,10 @@ class ProfilesCluster(ServiceCluster):
             self.launch(name, release)
             self.wait_until_ready(name)
 
+    def finalize(self) -> None:
+        done = run(LOCKSTEP, 'upgrade', 'finalize', '--endpoints', self.admin_endpoint('m0'), '--command-timeout=60s')
+        assert done.returncode == 0, done.stderr
+
     def refusal(self, name: str, release: str) -> str:
         self.launch(name, release)
         assert self.processes[name].wait(60) == 1, self.last_words(name)
@@ -53,7 +57,7 @@ class ProfilesCluster(ServiceCluster):
 
     def backup(self) -> Path:
         path = self.folder / 'backup'
-        subprocess.run([LOCKSTEP, 'snapshot', 'save', path, '--endpoints', self.client_url('m0')], check=True, capture_output=True)
+        subprocess.run([LOCKSTEP, 'snapshot', 'save', path, '--endpoints', self.admin_endpoint('m0')], check=True, capture_output=True)
         return path
 
     def restore(self, backup: Path, *flags: str) -> None:

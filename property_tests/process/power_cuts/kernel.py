@@ -53,7 +53,7 @@ class FileSystem:
     def start_writeback(self, draw: random.Random) -> None:
         """Sends a random range of each file to the disk without a flush, as the kernel may do at any time."""
         for folder, _, names in os.walk(self.root):
-            for name in names:
+            for name in (name for name in names if name != 'admin.sock'):
                 with suppress(FileNotFoundError), open(Path(folder, name), 'rb') as file:
                     size = os.fstat(file.fileno()).st_size
                     offset, length = (ctypes.c_int64(draw.randint(0, size)) for _ in range(2))

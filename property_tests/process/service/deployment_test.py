@@ -120,8 +120,10 @@ class DeploymentTest(unittest.TestCase):
             self.assertEqual(retry(lambda: self.call(name, 'Size'), f'a read on {name}')['ready'], '1')
 
     def endpoints_variable(self, pod: str) -> str:
-        """The pods of kubelet.py share one root, through which the test reaches their sockets."""
-        return f'ETCDCTL_ENDPOINTS=unix://{self.kubelet.root}/var/tmp/{pod}.sock'
+        """The pod's own value, with the path that its volume has outside."""
+        [value] = {variable['value'] for container in self.get('pod', pod)['spec']['containers'] for variable in container['env']
+                   if variable['name'] == 'ETCDCTL_ENDPOINTS'}
+        return f'ETCDCTL_ENDPOINTS={self.kubelet.volume(pod)}{value.removeprefix("/data")}'
 
     def check_only_the_pod_takes_backups(self, pod: str) -> None:
         self.assertIn('permission denied', run(LOCKSTEP, 'snapshot', 'save', self.folder / 'stolen', '--endpoints', client_url(pod)).stderr)

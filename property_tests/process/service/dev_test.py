@@ -46,9 +46,11 @@ class DevTest(unittest.TestCase):
     def test_a_killed_member_restarts_and_ctrl_c_leaves_nothing(self) -> None:
         self.start(COUNTERD)
         self.assertEqual(self.first_call(), '{"value":"1"}')
+        self.assertIn(b'--upgrade-finalization=automatic', Path(f'/proc/{self.pids()[0]}/cmdline').read_bytes())
         os.kill(self.pids()[0], signal.SIGKILL)
         wait_until(lambda: len(re.findall(r'(?m)^m1 \| .*ready to serve client', self.dev.output())) == 2, 'the restart')
         self.assertEqual(self.first_call(), '{"value":"2"}')
+        self.assertRegex(self.dev.output(), rf'Administer: +lockstep member list --endpoints {self.folder}/counterd-dev-\w+/m1\n')
         self.assertEqual(self.dev.stop(signal.SIGINT), 0)
         self.assertEqual([is_running(pid) for pid in self.pids()], [False] * 4)
         self.assertEqual(list(self.folder.iterdir()), [])

@@ -162,7 +162,8 @@ class DriveTest(Fixture):
 
     def test_the_leader_is_killed_and_restarted(self) -> None:
         cluster = self.start(3, '--enable-log-api')
-        command = [JOBS_SIM, 'drive', '--endpoints', cluster.endpoints, '-o', str(self.history), '--seconds=600', '--rate=1000', '--json']
+        command = [JOBS_SIM, 'drive', '--endpoints', cluster.admin_endpoints, '-o', str(self.history), '--seconds=600', '--rate=1000',
+                   '--json']
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as driver:
             try:
                 self.wait_for_responses(driver)
@@ -184,10 +185,11 @@ class DriveTest(Fixture):
         for name in cluster.names:
             cluster.kill(name)
         cluster.heal()
-        self.assertGreaterEqual(json.loads(self.drive(0, cluster.endpoints, '--json'))['earlier_entries'], json.loads(output)['entries'])
+        second_output = self.drive(0, cluster.admin_endpoints, '--json')
+        self.assertGreaterEqual(json.loads(second_output)['earlier_entries'], json.loads(output)['entries'])
 
     def test_a_failed_check_of_an_action_is_part_of_the_history(self) -> None:
-        output = self.drive(1, self.start(1, '--enable-log-api').endpoints, '--seconds=600', program=QUEUE_2_SIM)
+        output = self.drive(1, self.start(1, '--enable-log-api').admin_endpoints, '--seconds=600', program=QUEUE_2_SIM)
         self.assertIn('FAILED, actions: the action "put" found that "the ID is zero" does not hold', output)
         self.assertEqual(self.expect(1, QUEUE_2_SIM, 'check', self.history), output)
 
@@ -203,12 +205,12 @@ class DriveTest(Fixture):
 
     def test_clusters_that_cannot_be_checked(self) -> None:
         closed, cluster, newer = self.start(1), self.start(1, '--enable-log-api'), self.start(1, '--enable-log-api', program=QUEUED_2)
-        self.assertIn('with --enable-log-api', self.drive(2, closed.endpoints))
-        self.assertIn('runs jobs.Queue', self.drive(2, cluster.endpoints, program=PLANTED_SIM, LOCKSTEP_BUG='bank-none'))
-        self.assertIn('ran version 2', self.drive(2, newer.endpoints))
+        self.assertIn('with --enable-log-api', self.drive(2, closed.admin_endpoints))
+        self.assertIn('runs jobs.Queue', self.drive(2, cluster.admin_endpoints, program=PLANTED_SIM, LOCKSTEP_BUG='bank-none'))
+        self.assertIn('ran version 2', self.drive(2, newer.admin_endpoints))
         self.assertFalse(self.history.exists())
-        self.assertIn('different clusters', self.drive(2, f'{cluster.endpoints},{newer.endpoints}'))
-        self.assertIn('cannot be written', self.drive(2, cluster.endpoints, '-o', str(self.folder)))
+        self.assertIn('different clusters', self.drive(2, f'{cluster.admin_endpoints},{newer.admin_endpoints}'))
+        self.assertIn('cannot be written', self.drive(2, cluster.admin_endpoints, '-o', str(self.folder)))
 
         # A restored member has no log from before its backup.
         cluster.kill('m0')
@@ -217,7 +219,7 @@ class DriveTest(Fixture):
         self.expect(0, LOCKSTEP, 'snapshot', 'restore', ROOT / 'traces/formats/service-backup-v1.bin', '--name=m0', '--data-dir', directory,
                     f'--initial-cluster=m0={url}', '--initial-advertise-peer-urls', url)
         cluster.start('m0')
-        self.assertIn('start a new cluster', self.drive(2, cluster.endpoints))
+        self.assertIn('start a new cluster', self.drive(2, cluster.admin_endpoints))
 
 
 class StageTest(Fixture):

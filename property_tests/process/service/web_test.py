@@ -39,9 +39,10 @@ class ClusterTest(unittest.TestCase):
 
 
 class HeadersTest(ClusterTest):
-    def send(self, method: str, path: str, headers: dict[str, str], status: int = 200) -> dict[str, str]:
+    def send(self, method: str, path: str, headers: dict[str, str], status: int = 200, port: int = 0) -> dict[str, str]:
         """Returns the headers of the response, with their names in lower case."""
-        with contextlib.closing(http.client.HTTPConnection('127.0.0.1', self.cluster.client_ports['m0'], timeout=30)) as connection:
+        port = port or self.cluster.client_ports['m0']
+        with contextlib.closing(http.client.HTTPConnection('127.0.0.1', port, timeout=30)) as connection:
             connection.request(method, path, '{}' if method == 'POST' else None, headers)
             response = connection.getresponse()
             self.assertEqual(response.status, status, response.read())
@@ -51,9 +52,29 @@ class HeadersTest(ClusterTest):
         wanted = {'Access-Control-Request-Method': 'POST', 'Access-Control-Request-Headers': ','.join(sorted(REQUEST_HEADERS))}
         return self.send('OPTIONS', path, {'Origin': origin} | wanted), self.send('POST', path, {'Origin': origin})
 
-    def assert_no_cors_headers(self, origin: str, path: str) -> None:
-        for headers in self.preflight_and_post(origin, path):
+    def assert_refused(self, origin: str, path: str) -> None:
+        for method in ('OPTIONS', 'POST'):
+            headers = self.send(method, path, {'Origin': origin}, status=403)
             self.assertEqual([name for name in headers if name.startswith('access-control-')], [], (origin, path))
+
+    def test_by_default_no_listener_serves_a_foreign_page(self) -> None:
+        metrics_port = free_port()
+        self.start_cluster(1, f'--listen-metrics-urls=http://127.0.0.1:{metrics_port}')
+        self.assert_refused('https://pages.example', INCREMENT)
+        web_socket = {'Connection': 'Upgrade', 'Upgrade': 'websocket', 'Sec-WebSocket-Version': '13', 'Sec-WebSocket-Key': 'a' * 22 + '=='}
+        self.send('GET', INCREMENT, web_socket | {'Origin': 'https://pages.example'}, status=403)
+        self.send('POST', INCREMENT, {'Host': 'rebound.example', 'Origin': 'http://rebound.example'}, status=421)
+        self.assertEqual(self.cluster.post('m0', '/counter.Counters/Get', {}).get('value', '0'), '0')
+
+        paths = {self.cluster.client_ports['m0']: '/ui', metrics_port: '/metrics', self.cluster.peer_ports['m0']: '/members'}
+        for port, path in paths.items():
+            self.send('GET', path, {}, port=port)
+            self.send('GET', path, {'Host': f'rebound.example:{port}'}, status=421, port=port)
+
+    def test_an_asterisk_admits_every_origin_and_host(self) -> None:
+        self.start_cluster(1, '--cors=*', '--host-whitelist=*')
+        response = self.send('POST', INCREMENT, {'Host': 'any.example', 'Origin': 'https://pages.example'})
+        self.assertEqual(response['access-control-allow-origin'], '*')
 
     def test_a_listed_origin_sends_any_header_and_reads_the_position(self) -> None:
         self.start_cluster(1, '--cors=https://a.example:443,http://b.example:80,http://c.example:3000')
@@ -71,19 +92,20 @@ class HeadersTest(ClusterTest):
         response = self.send('POST', INCREMENT, {'Origin': 'https://a.example', 'Idempotency-Key': 'k' * 2000}, status=400)
         self.assertEqual(response['access-control-allow-origin'], 'https://a.example')
 
-    def test_an_unlisted_origin_gets_no_cors_headers(self) -> None:
+    def test_an_unlisted_origin_is_refused(self) -> None:
         self.start_cluster(1, '--cors=https://a.example:443')
         for origin in ('https://b.example', 'http://a.example', 'https://a.example:444', 'https://a.example.b.example', 'null'):
             for path in (INCREMENT, STATUS):
-                self.assert_no_cors_headers(origin, path)
+                self.assert_refused(origin, path)
 
-    def test_the_origin_of_a_member_reads_only_the_status(self) -> None:
-        self.start_cluster(1, '--cors=https://a.example:443')
-        origin = self.cluster.client_url('m0')
+    def test_the_origin_of_another_member_reads_only_the_status(self) -> None:
+        self.start_cluster(2)
+        origin = self.cluster.client_url('m1')
+        wait_until(lambda: origin in str(self.cluster.post('m0', '/v3/cluster/member/list', {})), 'the client URL of m1')
         for headers in self.preflight_and_post(origin, STATUS):
             self.assertEqual(headers['access-control-allow-origin'], origin)
         for path in (INCREMENT, '/v3/cluster/member/list'):
-            self.assert_no_cors_headers(origin, path)
+            self.assert_refused(origin, path)
 
     def start_collector(self, exported: bytearray) -> str:
         """Starts a mock OTLP collector that appends every request to `exported`, and returns its address."""
@@ -118,15 +140,43 @@ class HeadersTest(ClusterTest):
 @unittest.skipUnless(chromium.find(), 'Chromium is not installed')
 class BrowserTest(ClusterTest):
     def test_the_ui_shows_all_members_although_their_origins_are_not_listed(self) -> None:
-        self.start_cluster(3, '--cors=http://other.example:80')
+        self.start_cluster(3)
         page = self.enterContext(chromium.Chromium()).open(self.cluster.client_url('m0') + '/ui')
         members = 'document.getElementById("members").innerText'
         wait_until(lambda: page.run(members).count('responding') == 3, 'the status of three members', details=lambda: page.run(members))
 
-    def test_only_a_page_of_a_listed_origin_reads_the_position(self) -> None:
+    def start_site(self) -> int:
         site, port = Path(self.enterContext(tempfile.TemporaryDirectory())), free_port()
         serve = [sys.executable, '-um', 'http.server', '--bind', '127.0.0.1', str(port)]
         self.enterContext(ServerProcess(serve, site / 'log', cwd=site)).wait_for_log('Serving HTTP')
+        return int(port)
+
+    def test_a_foreign_page_neither_reads_nor_changes_a_default_member(self) -> None:
+        port = self.start_site()
+        self.start_cluster(1)
+        member = self.cluster.client_url('m0')
+        browser = self.enterContext(chromium.Chromium())
+        page = browser.open(f'http://127.0.0.1:{port}/')
+        for path in (INCREMENT, '/counter.Counters/Get', '/v3/maintenance/snapshot'):
+            with self.assertRaisesRegex(RuntimeError, 'Failed to fetch'):
+                page.run(f'fetch("{member}{path}", {{method: "POST", body: "{{}}"}})')
+        with self.assertRaisesRegex(RuntimeError, 'Failed to fetch'):
+            page.run(f'fetch("{member}/metrics")')
+        # The browser sends this request without a preflight, and hides only the response.
+        page.run(f'fetch("{member}{INCREMENT}", {{method: "POST", body: "{{}}", mode: "no-cors"}}).then(() => true)')
+        self.assertEqual(page.run(f'''new Promise((resolve) => {{
+            const socket = new WebSocket("{member.replace('http', 'ws')}{INCREMENT}");
+            socket.onopen = socket.onerror = (event) => resolve(event.type);
+        }})'''), 'error')
+
+        # Chromium resolves this name to the loopback itself. So the page has the member as its own origin, as after DNS rebinding.
+        rebound = browser.open(member.replace('127.0.0.1', 'rebound.localhost') + '/ui')
+        for request in (f'"{INCREMENT}", {{method: "POST", body: "{{}}"}}', '"/ui/figures"'):
+            self.assertEqual(rebound.run(f'fetch({request}).then((response) => response.status)'), 421)
+        self.assertEqual(self.cluster.post('m0', INCREMENT, {}), {'value': '1'})
+
+    def test_only_a_page_of_a_listed_origin_reads_the_position(self) -> None:
+        port = self.start_site()
         self.start_cluster(1, f'--cors=http://127.0.0.1:{port}')
         browser = self.enterContext(chromium.Chromium())
         write = f"""fetch("{self.cluster.client_url('m0')}{INCREMENT}",

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/etcd/testing/test_server.h"
+#include "core/node/request/http_host.h"
 #include "io/sim/test_programs.h"
 
 namespace etcd {

@@ -22,6 +22,8 @@ using Counts = std::map<std::string, std::uint64_t>;
 // The calls of actions have this metadata. For a service with an authenticator, all others are an administrator's.
 inline constexpr std::string_view kActionHeader = "x-lockstep-action";
 inline constexpr std::string_view kAdministrator = "$administrator";
+// service::Options::is_admin_peer for a service without an authenticator. The plan may put an operator on any client machine.
+inline bool may_be_operator(std::string_view /*peer*/) { return true; }
 
 // Its services never call their own delivery functions, and their authenticators accept the simulator's own clients.
 class Workload : public lockstep::detail::Workload {

@@ -165,6 +165,7 @@ class RestoredService final : public Restoration {
     options.checks_invariants = true;
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
+    else options.is_admin_peer = may_be_operator;
     options.handler_watch = std::make_shared<CrashingWatch>(handlers_, config.name, world.disk);
     return ::service::make_application(world, std::move(service), std::move(options));
   }

@@ -22,6 +22,7 @@
 #include "sim/node/archive/archive_oracle.h"
 #include "sim/node/client/caller.h"
 #include "sim/plan/swarm.h"
+#include "sim/service/model/workload.h"
 #include "sim/service/operators/copy_taker.h"
 #include "sim/service/oracles/backups.h"
 #include "sim/service/oracles/crash_oracle.h"
@@ -158,6 +159,7 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
     if (run_.size(kRepairsDivergence) > 0) config.self_repair = node::RepairMode::store;
     options.tuning.log_segment_bytes = 64U << 10U;
     options.handler_watch = watch_;
+    options.is_admin_peer = may_be_operator;
 
     auto payments = std::make_unique<Payments>(!is_sound() && !is_fixed_, [this](bool has_row) { audit(has_row); });
     std::unique_ptr<node::Application> application = ::service::make_application(world_, std::move(payments), std::move(options));

@@ -20,6 +20,7 @@ class ServiceLineages final : public LineageApplication {
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     options.tuning.state_check_interval = tuning.state_check_interval;
     if (workload_.definition().authenticator) options.admins = {std::string(kAdministrator)};
+    else options.is_admin_peer = may_be_operator;
     return ::service::make_application(world, workload_.make_service(), std::move(options));
   }
 

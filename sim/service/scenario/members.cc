@@ -75,6 +75,8 @@ class ServiceMember final : public MemberSetup {
     if (events_.wrong_build != nullptr) events_.wrong_build->change(definition, world);
     ::service::Options options = settings_.options;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
+    else options.is_admin_peer = may_be_operator;
+    options.config.host_whitelist = {"m", "member"};  // the hosts in the simulated HTTP requests
     options.has_edits = true;
     options.checks_invariants = true;
     options.config.tools = std::make_shared<SimulatedTools>();

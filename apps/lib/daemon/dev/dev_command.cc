@@ -16,6 +16,7 @@
 
 #include "apps/lib/daemon/dev/local_cluster.h"
 #include "apps/lib/runs/command_table.h"
+#include "apps/lib/runs/shell_word.h"
 #include "core/base/format.h"
 #include "core/base/number.h"
 #include "io/real/whole_file.h"
@@ -127,11 +128,14 @@ std::vector<std::string> member_command(const Program& program, const std::files
                                       "--initial-advertise-peer-urls=" + loopback_url(peer_port + number),
                                       "--initial-cluster=" + cluster};
   // A member refuses a flag whose variable is set too.
-  if (std::getenv((program.variable_prefix() + "LOG_FORMAT").c_str()) == nullptr) command.emplace_back("--log-format=console");
+  const auto is_unset = [&program](const char* name) { return std::getenv((program.variable_prefix() + name).c_str()) == nullptr; };
+  if (is_unset("LOG_FORMAT")) command.emplace_back("--log-format=console");
+  if (is_unset("UPGRADE_FINALIZATION")) command.emplace_back("--upgrade-finalization=automatic");
   return command;
 }
 
-void print_instructions(const Program& program, const std::list<ChildMember>& members, int port, const std::string& about_data) {
+void print_instructions(const Program& program, const std::list<ChildMember>& members, int port, const std::filesystem::path& directory,
+                        const std::string& about_data) {
   std::string endpoints;
   std::string text = "\nThree members are ready:\n\n";
   int own_port = port;
@@ -141,6 +145,10 @@ void print_instructions(const Program& program, const std::list<ChildMember>& me
     text += base::format("  {}  {}  process {}\n", member.name(), endpoint, member.pid());
   }
   text += "\nEndpoints:    " + endpoints + "\nStatus page:  " + loopback_url(port) + "/ui\n";
+  if (!program.is_etcd()) {
+    const std::string first_member = std::filesystem::absolute(directory / dev_member_name(0)).string();
+    text += "Administer:   lockstep member list --endpoints " + lockstep::shell_word(first_member) + "\n";
+  }
   text += "A first call: " + program.first_call("127.0.0.1:" + std::to_string(port)) + "\n\n";
   text += "A member that you kill restarts. Ctrl-C stops all of them, and " + about_data + ".\n\n";
   base::print("{}", text);
@@ -158,7 +166,7 @@ base::Result<int> run_cluster_in(const std::filesystem::path& directory, const P
   }
 
   const std::string about_data = (flags.is_given("data-dir") ? "keeps their data in " : "deletes their data in ") + directory.string();
-  const base::Status ended = supervise(members, [&] { print_instructions(program, members, *port, about_data); });
+  const base::Status ended = supervise(members, [&] { print_instructions(program, members, *port, directory, about_data); });
   if (!ended) return base::fail(ended.error());
   return 0;
 }

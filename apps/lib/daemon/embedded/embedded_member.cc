@@ -20,7 +20,6 @@
 #include "apps/lib/daemon/start_sequence.h"
 #include "apps/lib/settings/config_file.h"
 #include "apps/lib/settings/machine_memory.h"
-#include "apps/lib/settings/open_administration.h"
 #include "core/base/assert.h"
 #include "core/service/server/application.h"
 #include "io/real/errors.h"
@@ -114,6 +113,7 @@ Result<std::unique_ptr<EmbeddedMember>> EmbeddedMember::start(MemberOptions opti
   if (options.open_calls_max == 0) return Error{Code::invalid_argument, "MemberOptions::open_calls_max must not be 0"};
   const base::Result<std::unique_ptr<Service>> sample = hosting::make_valid_service(make_service);
   if (!sample) return Error{Code::invalid_argument, sample.error().detail};
+  hosting::open_missing_descriptors();  // or the log would go into one of the member's files
   if (!sqlite::allows_threads()) return Error{Code::failed_precondition, "a member needs threads; remove SQLITE_CONFIG_SINGLETHREAD"};
   // A member in a static variable still runs when OpenSSL would free its state.
   OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
@@ -222,7 +222,6 @@ std::optional<Error> EmbeddedMember::run_program(hosting::ServiceProgram& progra
   const hosting::Host host{hosting::default_host(), hosting::machine_memory_bytes()};
   hosting::Parsed<hosting::Member> member = program.make_member(*settings, host, false);
   if (!member) return Error{Code::invalid_argument, hosting::located(member.error(), *settings).text};
-  if (const auto open = hosting::open_administration_warning(*settings, *member, false)) member->options.warnings.push_back(*open);
 
   hosting::LogOptions& log = member->options.log;
   const auto write_line = [this](LogLevel level, std::string_view line) {

@@ -58,7 +58,7 @@ class Case(unittest.TestCase):
 
 
 class SourcesTest(Case):
-    """One state as a running cluster, a backup and a killed member."""
+    """One state as a running cluster, a backup and a stopped member."""
     backup: Path
     directory: Path
     live: subprocess.CompletedProcess[str]
@@ -80,9 +80,11 @@ class SourcesTest(Case):
             run('curl', '-s', '--noproxy', '*', '-d', f'@{request}', cluster.client_url('m0') + '/features.Rows/Put')
             call(cluster, 'Send', key='mail')
             assert cluster.post('m0', '/lockstep.Sessions/Open', {})['id']
-            assert run(LOCKSTEP, 'snapshot', 'save', cls.backup, '--endpoints', cluster.endpoints).returncode == 0
-            cls.live = run(KINDSD, 'dump', '--endpoints', f'127.0.0.1:{free_port()},{cluster.endpoints}')
+            assert run(LOCKSTEP, 'snapshot', 'save', cls.backup, '--endpoints', cluster.admin_endpoints).returncode == 0
+            cls.live = run(KINDSD, 'dump', '--endpoints', f'127.0.0.1:{free_port()},{cluster.admin_endpoints}')
             cls.while_running = run(KINDSD, 'dump', cls.directory)
+            cluster.processes['m0'].terminate()
+            cluster.processes['m0'].wait()
 
     def test_all_sources_give_the_same_lines_and_the_directory_stays_as_it_is(self) -> None:
         before = contents_of(self.directory)
@@ -92,7 +94,7 @@ class SourcesTest(Case):
         self.assertGreater(len(stopped.stdout.splitlines()), 4000)
         self.assertEqual(stopped.stdout, self.live.stdout)
         self.assertEqual(stopped.stdout, self.dump(self.backup).stdout)
-        self.assertRegex(stopped.stderr, r'dumped \d+ rows of features.Rows as of log index \d+\n.*the WAL has ')
+        self.assertRegex(stopped.stderr, r'dumped \d+ rows of features.Rows as of log index \d+\n')
 
     def test_a_restored_directory_that_has_never_run_gives_them_too(self) -> None:
         done = run(LOCKSTEP, 'snapshot', 'restore', self.backup, '--data-dir', self.scratch / 'restored')
@@ -100,7 +102,6 @@ class SourcesTest(Case):
         before = contents_of(self.scratch)
         restored = self.dump(self.scratch / 'restored')
         self.assertEqual((restored.stdout, contents_of(self.scratch)), (self.live.stdout, before))
-        self.assertIn('the WAL has no later entries', restored.stderr)
 
     def test_it_shows_no_superseded_or_erased_row(self) -> None:
         rows = self.rows(self.backup, '--table', 'rows', '--prefix', 'k')
@@ -198,27 +199,36 @@ class SourcesTest(Case):
             self.assert_fails(1, text, self.scratch / 'backup', '--sqlite', self.scratch / 'tables.db')
             self.assertEqual(os.listdir(self.scratch), ['backup'])
         for pattern in ('store-*/volume-*', 'wal/*.log'):
-            copy = Path(shutil.copytree(self.directory, self.scratch / pattern[:3]))
+            copy = Path(shutil.copytree(self.directory, self.scratch / pattern[:3], ignore=shutil.ignore_patterns('admin.sock')))
             path = min(copy.glob(pattern))
             path.write_bytes(flipped(path.read_bytes(), 20))
             self.assert_fails(1, 'is damaged, so dump another member', copy)
 
-    def test_a_store_behind_its_wal_is_shown_as_it_is(self) -> None:
+    def test_a_store_behind_its_wal_is_shown_only_with_a_flag(self) -> None:
         """The store takes a write up to 100 ms after the WAL does, so a kill soon finds it behind."""
-        shutil.copytree(self.directory, self.scratch / 'm0')
+        shutil.copytree(self.directory, self.scratch / 'm0', ignore=shutil.ignore_patterns('admin.sock'))
         with ServiceCluster(KINDSD, self.scratch, 1) as cluster:
             cluster.wait_until_serving('m0')
 
             def is_behind() -> bool:
                 call(cluster, 'Put', key='late', value=(value := os.urandom(8).hex()))
                 cluster.kill('m0')
-                done = self.dump(self.scratch / 'm0', '--table=rows', '--prefix=late')
+                done = self.dump(self.scratch / 'm0', '--table=rows', '--prefix=late', '--allow-stale')
                 if value in done.stdout:
                     cluster.start_all()
                     return False
                 self.assertRegex(done.stderr, r'the WAL has later entries, up to index \d+')
                 return True
             wait_until(is_behind, 'a store that is behind')
+        self.assert_fails(1, 'or omit them with --allow-stale', self.scratch / 'm0')
+
+    def test_a_clean_stop_stores_the_last_write(self) -> None:
+        with ServiceCluster(KINDSD, self.scratch, 1) as cluster:
+            cluster.wait_until_serving('m0')
+            call(cluster, 'Put', key='last', value='acknowledged')
+            cluster.processes['m0'].terminate()
+            cluster.processes['m0'].wait()
+        self.assertIn('acknowledged', self.dump(self.scratch / 'm0', '--table=rows').stdout)
 
     def test_a_full_disk_and_a_closed_pipe_end_it(self) -> None:
         def limit_files() -> None:
@@ -245,7 +255,7 @@ class AccessTest(Case):
             cluster = self.enterContext(ServiceCluster(KINDSD, self.scratch, 1, flags=['--admin-names=root']))
         cluster.wait_until_serving('m0')
         source = ('--endpoints', cluster.endpoints, '--table=total')
-        self.assert_fails(1, 'no token; only the clients in its --admin-names', *source)
+        self.assert_fails(1, 'no token; only an administrator may dump it', *source)
         self.assert_fails(1, '--admin-names', *source, '--auth-jwt-token=ann')
         wait_until(lambda: cluster.metric('m0', 'lockstep_service_version') == 3, 'the version')
         self.assertEqual(len(self.rows(*source, '--auth-jwt-token=root')), 1)

@@ -5,11 +5,17 @@ usage: ui_test.py KINDSD
 
 With SCREENSHOTS=DIRECTORY it saves a picture of each page that it has tested.
 """
+import contextlib
 import json
 import os
+import select
+import socket
+import socketserver
 import sys
 import tempfile
+import threading
 import unittest
+from collections.abc import Iterator
 from unittest import mock
 
 from property_tests.process.service.rig import ServiceCluster, wait_until
@@ -18,6 +24,26 @@ from property_tests.support.member import free_port
 
 KINDSD = sys.argv[1]
 HTML = '</td></table><script>window.taken = 1</script><img src=x onerror="window.taken = 1"><b>&amp;'
+
+
+@contextlib.contextmanager
+def forwarded(path: str) -> Iterator[str]:
+    """Forwards a local port to a Unix socket, as `ssh -L` does, and yields its URL."""
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self) -> None:
+            with socket.socket(socket.AF_UNIX) as member, contextlib.suppress(OSError):
+                member.connect(path)
+                other = {member: self.request, self.request: member}
+                while data := (source := select.select(list(other), [], [])[0][0]).recv(65536):
+                    other[source].sendall(data)
+
+    with socketserver.ThreadingTCPServer(('127.0.0.1', 0), Handler) as server:
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f'http://127.0.0.1:{server.server_address[1]}'
+        finally:
+            server.shutdown()
 
 
 class UiTest(unittest.TestCase):
@@ -59,7 +85,7 @@ class UiTest(unittest.TestCase):
         self.call('Put', key='a', value='fail')
         self.call('Put', key='big', value='x' * 10_000)
         self.call('Load', key='k', count=70)
-        self.open()
+        self.open(self.enterContext(forwarded(self.cluster.admin_endpoint('m0') + '/admin.sock')))
         self.assertEqual(self.page.run('document.title'), 'Healthy: 1 member available')
         self.call('Send', key=HTML)  # Its delivery always fails.
         self.wait_for('verdict', 'The outbox sends')
