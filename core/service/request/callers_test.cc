@@ -104,7 +104,8 @@ TEST_CASE("a stream or a waiting call ends when the authenticator no longer retu
   });
   cluster.start();
   std::vector<std::unique_ptr<TestStream>> of_ann;
-  for (const char* const method : {"Watch", "Feed", "Await", "Take"}) of_ann.push_back(cluster.open(0, method, row("a"), with_token("ann")));
+  for (const char* const method : {"Watch", "Feed", "Await", "Take"})
+    of_ann.push_back(cluster.open(0, method, row("a"), with_token("ann")));
   const auto of_bob = cluster.open(0, "Watch", row("a"), with_token("of-bob"));
   cluster.sim.run_for(3 * kCredentialCheckInterval);
   for (const auto& call : of_ann) REQUIRE_FALSE(call->end);
