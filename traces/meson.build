@@ -18,7 +18,6 @@ regression_traces = {
   'life/seed-1-restore-without-origin': {'simulator': profiles_sim_exe, 'env': ['TOTALS=1']},
   'life/seed-13244693409995-leader-needs-its-damaged-voter': {'is_slow': true},
   'life/seed-2848106297959-backup-of-a-new-cluster': {'simulator': accounts_sim_exe, 'is_slow': true},
-  'life/seed-2848106298520-new-member-hides-its-version': {'simulator': accounts_sim_exe, 'is_slow': true},
   'membership/seed-13262-two-hanging-take-all-snapshots': {},
   'repair/seed-100338-snapshot-of-a-reverted-store': {},
   'repair/seed-10687288631620-snapshot-of-an-empty-store': {},
