@@ -26,7 +26,8 @@ StartCheck::StartCheck(CallContext& context, std::function<void()> on_passed) : 
   // A member applies only what its own WAL has.
   if (!context_.replica.log().contains(check.noted_entry())) check.forget_noted_entry();
   if (check.skipped().schema || check.skipped().replay || check.skipped().indexes) {
-    context_.world.observer.log(io::Level::warn, "a flag --unsafe-skip-… turns off a check of this build; remove it before the next start");
+    context_.world.observer.log(io::Level::warn,
+                                "a flag --unsafe-skip-… turns off a check of this build; remove it once its cause is gone");
   }
   must_compare_ = must_compare_snapshot_ = !check.is_trusted() && !check.skipped().indexes;
   check.set_store_listener([this] { on_store_replaced(); });
@@ -45,9 +46,9 @@ void StartCheck::on_serving() {
 
 // A member accepts no snapshot while it compares, but one may have been on its way.
 void StartCheck::on_store_replaced() {
+  has_matched_ = false;
   if (!std::exchange(must_compare_snapshot_, false) && !must_compare_) return;
   must_compare_ = true;
-  has_matched_ = false;
   comparison_.reset();
   context_.machine.build_check().set_comparing(0);
   retry_after({});

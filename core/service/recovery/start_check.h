@@ -5,8 +5,8 @@
 //                                              +-------+ the first snapshot
 //
 // A function cannot be compared with the previous build's, so a build that is not trusted yet visits all rows (state/function_check.h).
-// A member that joins, lags or has repaired itself gets its rows only later, so it also compares the first snapshot that arrives before it
-// serves. It compares no further one, or it might never catch up with a busy cluster.
+// A member that joins or lags gets its rows only later, so it also compares the first snapshot that arrives before it serves. It compares no
+// further one, or it might never catch up with a busy cluster. But any snapshot ends the trust, so the next start compares its rows.
 //
 // Only `trusted` is noted for the next process. So if this one dies in any other state, the next one compares again.
 #pragma once

@@ -50,6 +50,21 @@ struct CheckedCluster : FeaturesCluster {
       member.start();
     }
   }
+  // The first member stays down until the others have truncated its next entry.
+  void outrun_first_member() {
+    for (const auto& member : members) {
+      member->options.tuning.kept_entries_max = 16;
+      member->options.tuning.catch_up_entries = 2;
+      member->options.tuning.truncate_step_entries = 1;
+      member->options.tuning.kept_on_disk_bytes_max = 1;
+    }
+    for (std::size_t member = 0; member < 3; ++member) kill_and_start(member);
+    start();
+    members[0]->crash();
+    static_cast<void>(leader());
+    put(1, row("a", "", "bob"));
+    for (int i = 0; i < 50; ++i, sim.run_for(1s)) put(1, row("filler"));
+  }
   void kill_and_start(std::size_t member) {
     members[member]->crash();
     members[member]->start();
@@ -189,21 +204,21 @@ TEST_CASE_FIXTURE(CheckedCluster, "the cluster serves during a long comparison, 
 }
 
 TEST_CASE_FIXTURE(CheckedCluster, "a member that lags compares the rows of its snapshot") {
-  for (const auto& member : members) {
-    member->options.tuning.kept_entries_max = 16;
-    member->options.tuning.catch_up_entries = 2;
-    member->options.tuning.truncate_step_entries = 1;
-    member->options.tuning.kept_on_disk_bytes_max = 1;
-  }
-  deploy({0, 1, 2}, nullptr);
-  start();
-  members[0]->crash();
-  static_cast<void>(leader());
-  put(1, row("a", "", "bob"));
-  for (int i = 0; i < 50; ++i, sim.run_for(1s)) put(1, row("filler"));
+  outrun_first_member();
   deploy({0}, for_bob("other"));
   CHECK(refusal(0).starts_with("the index \"by_owner\" does not match"));
   CHECK(members[0]->has_logged("applied snapshot"));
+}
+
+TEST_CASE_FIXTURE(CheckedCluster, "a build that has passed with its own rows is not trusted with those of a snapshot") {
+  deploy({0}, for_bob("other"));
+  REQUIRE_EQ(refusal(0), "");
+  outrun_first_member();
+  members[0]->start();
+  wait_until([&] { return members[0]->is_ready || members[0]->failure; });
+  REQUIRE(members[0]->has_logged("applied snapshot"));
+  kill_and_start(0);
+  CHECK(refusal(0).starts_with("the index \"by_owner\" does not match"));
 }
 
 TEST_CASE("a restored member refuses an index function that does not match its backup") {

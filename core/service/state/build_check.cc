@@ -21,7 +21,8 @@ void BuildCheck::begin() {
   io::ReplayHook& hook = world_.random.replay_hook();
   noted_.entry.term = base::Term(hook.number(noted_.entry.term.value()));
   noted_.entry.index = base::LogIndex(hook.number(noted_.entry.index.value()));
-  noted_.has_checked_indexes = hook.number(noted_.build == build_ ? noted_.has_checked_indexes : 0);
+  const bool is_same = noted_.build == build_ && noted_.generation == machine_.generation();
+  noted_.has_checked_indexes = hook.number(is_same ? noted_.has_checked_indexes : 0);
   if (hook.verdict(found && found->build != build_)) withhold();
 }
 
@@ -32,6 +33,7 @@ void BuildCheck::withhold() {
 
 void BuildCheck::on_store_replaced() {
   forget_noted_entry();
+  noted_.has_checked_indexes = 0;  // another build may have filled these indexes
   if (withholds()) withhold();
   if (store_listener_) store_listener_();
 }
