@@ -15,6 +15,7 @@
 #include "apps/lib/settings/options.h"
 #include "apps/lib/settings/usage.h"
 #include "io/real/test_directory.h"
+#include "io/real/tls/issue.h"
 
 namespace hosting {
 namespace {
@@ -131,10 +132,19 @@ TEST_CASE("a peer port beyond the loopback interface must tell members from all 
   CHECK(refusal_of(arguments).contains("--peer-trusted-ca-file"));
   arguments = {arguments.front(), "--peer-cert-file=a", "--peer-key-file=b"};
   CHECK(refusal_of(arguments).contains("--peer-trusted-ca-file"));
-  arguments.emplace_back("--peer-trusted-ca-file=ca");
+  const io::real::TestDirectory directory;
+  for (const std::string name : {"ca", "other"}) {
+    const io::real::tls::Issued authority = io::real::tls::issue({.is_authority = true}, nullptr);
+    REQUIRE(io::real::tls::save(authority, directory.path(name), directory.path("key")).has_value());
+  }
+  std::filesystem::copy_file(directory.path("ca"), directory.path("copy"));
+  arguments.push_back("--peer-trusted-ca-file=" + directory.path("ca"));
   CHECK_EQ(refusal_of(arguments), "");
 
-  arguments.insert(arguments.end(), {"--listen-client-urls=https://0.0.0.0:7", "--cert-file=a", "--key-file=b", "--trusted-ca-file=./ca"});
+  arguments.insert(arguments.end(), {"--listen-client-urls=https://0.0.0.0:7", "--cert-file=a", "--key-file=b"});
+  arguments.push_back("--trusted-ca-file=" + directory.path("other"));
+  CHECK_EQ(refusal_of(arguments), "");
+  arguments.back() = "--trusted-ca-file=" + directory.path("copy");
   CHECK(refusal_of(arguments).contains("--peer-cert-allowed-cn"));
   arguments.emplace_back("--peer-cert-allowed-cn=queue");
   CHECK_EQ(refusal_of(arguments), "");

@@ -3,12 +3,12 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-#include <filesystem>
-#include <system_error>
+#include <algorithm>
 #include <vector>
 
 #include "core/base/text.h"
 #include "io/address.h"
+#include "io/real/tls/pem.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
@@ -31,15 +31,23 @@ bool founds_cluster_without_users(const Settings& settings, const Member& member
   return !member.options.has_log && !member.config.is_joining && settings.get("standby-source").empty();
 }
 
+// A CA's renewed certificate has the same key. A file that cannot be read stops the start later, with its own error.
+bool share_a_key(const std::string& first_file, const std::string& second_file) {
+  const auto first = io::real::tls::read_certificates(first_file);
+  const auto second = io::real::tls::read_certificates(second_file);
+  if (!first || !second) return false;
+  const auto have_same_key = [](const io::real::tls::X509Ptr& one, const io::real::tls::X509Ptr& other) {
+    return X509_PUBKEY_eq(X509_get_X509_PUBKEY(one.get()), X509_get_X509_PUBKEY(other.get())) == 1;
+  };
+  return std::ranges::find_first_of(*first, *second, have_same_key) != first->end();
+}
+
 // Whether the CA of the peers also issues the certificates of ordinary clients, and no name tells the two apart.
 bool admits_clients_as_peers(const TlsOptions& tls) {
   const auto& admission = tls.members->admission;
   if (!admission.common_names.empty() || !admission.host_names.empty()) return false;
   if (!tls.clients || tls.clients->trusted_ca_file.empty()) return false;
-  const std::filesystem::path of_clients(tls.clients->trusted_ca_file);
-  const std::filesystem::path of_members(tls.members->trusted_ca_file);
-  std::error_code error;
-  return of_clients.lexically_normal() == of_members.lexically_normal() || std::filesystem::equivalent(of_clients, of_members, error);
+  return share_a_key(tls.clients->trusted_ca_file, tls.members->trusted_ca_file);
 }
 
 }  // namespace
@@ -56,7 +64,7 @@ Parsed<bool> check_peer_authentication(const Settings& settings, const Member& m
                                           "--unsafe-no-peer-auth if a firewall admits only members");
     }
     if (admits_clients_as_peers(tls)) {
-      return refuse(ExitCode::failed, "--peer-trusted-ca-file is the CA of the clients, so every client" + danger +
+      return refuse(ExitCode::failed, "--peer-trusted-ca-file has the CA of the clients, so every client" + danger +
                                           "name the members' certificates with --peer-cert-allowed-cn or --peer-cert-allowed-hostname, "
                                           "or give the peers a CA of their own");
     }
