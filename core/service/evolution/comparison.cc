@@ -274,9 +274,12 @@ class SchemaComparison {
             "keep the field, or raise the service's version to " + next_version());
       }
       const auto moved = numbers.find(before.name);
-      if (moved == numbers.end() || (fields.contains(moved->second) && fields.at(moved->second).name == before.name)) continue;
-      // compare_names() refuses another field at the old number.
-      if (age_ != SchemaAge::current || now.contains(number) || is_reserved(build_, build_type, number)) continue;
+      if (moved == numbers.end()) continue;
+      // The cluster has accepted that number for the field, and has not moved it from there to this one.
+      const auto there = fields.find(moved->second);
+      if (there != fields.end() && there->second.name == before.name && (before.is_removed || !there->second.is_removed)) continue;
+      if (compares_names_ && now.contains(number)) continue;  // compare_names() refuses another field at the old number
+      if (age_ != SchemaAge::current || is_reserved(build_, build_type, number)) continue;
       add(base::format("has moved the field {} of {} from number {} to {}, but the stored values stay at the old number", before.name,
                        shown_type(build_type), number, moved->second),
           base::format("give it its old number; if the field is meant to begin empty, add `reserved {};` to the message", number));

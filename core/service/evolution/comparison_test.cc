@@ -226,8 +226,15 @@ TEST_CASE("a field gets another number only if the build reserves the old one, w
       CHECK(check_fit(stored, build).has_value());
       // Once the cluster has accepted the move, later builds need not repeat the reservation.
       CHECK_EQ(refusal_of(merge_schemas(stored, build, 1), "2" + after.substr(1)), "");
+      CHECK(refusal_of(merge_schemas(stored, build, 1), "2" + before.substr(1)).contains("credit of M from number 3 to 2"));
     }
   }
+}
+
+TEST_CASE("a schema of format 1 refuses a moved field whose old number another field takes") {
+  const std::string message = "1; table t value=.M; message .M";
+  const StoredSchema stored = schema_from(message + "; field 2 credit int64 singular", "1");
+  CHECK(refusal_of(stored, message + "; field 2 debt int64 singular; field 3 credit int64 singular").contains("has moved the field"));
 }
 
 TEST_CASE("a damaged schema is refused") {
