@@ -21,6 +21,12 @@ bool is_own_origin(const rpc::HttpRequest& request, std::string_view origin) {
   return origin == "http://" + host || origin == "https://" + host;
 }
 
+// An operator's browser presents its certificate, or uses its forwarded socket, for every page. These are a service's paths.
+bool is_administration(std::string_view path) {
+  const bool is_for_ui = path == "/v3/maintenance/status" || path == "/v3/cluster/member/list";
+  return (path.starts_with("/v3/") || path.starts_with("/v3beta/")) && !is_for_ui;
+}
+
 // A browser omits the scheme's default port from an origin, and our URLs always have one.
 std::string with_port(std::string_view origin) {
   const bool has_port = origin.rfind(':') != origin.find(':') && !origin.ends_with(']');
@@ -49,10 +55,12 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
     return {{}, std::move(refusal)};
   }
   const std::optional<std::string_view> origin = request.header("origin");
-  if (context_.tuning.refuses_foreign_pages && origin && !is_own_origin(request, *origin) && !is_listed(*origin) &&
-      !is_from_ui(request, *origin)) {
-    log_refusal("refused an HTTP request from an origin that is not in --cors", "origin", *origin);
-    return {{}, rpc::http_error(403, "this member does not serve pages of another origin; add the origin to its --cors")};
+  if (context_.tuning.refuses_foreign_pages && origin && !is_own_origin(request, *origin) && !is_from_ui(request, *origin)) {
+    if (is_administration(request.path)) return {{}, rpc::http_error(403, "no page of another origin may administer this member")};
+    if (!is_listed(*origin)) {
+      log_refusal("refused an HTTP request from an origin that is not in --cors", "origin", *origin);
+      return {{}, rpc::http_error(403, "this member does not serve pages of another origin; add the origin to its --cors")};
+    }
   }
   rpc::HttpAdmission admission;
   admission.headers = cors_headers(request);

@@ -87,6 +87,11 @@ class HeadersTest(ClusterTest):
                 self.assertIn('lockstep-position', names_in(response['access-control-expose-headers']))
                 self.assertTrue(response['lockstep-position'])
 
+    def test_a_listed_origin_does_not_administer(self) -> None:
+        self.start_cluster(1, '--cors=https://a.example:443')
+        for path in ('/v3/maintenance/snapshot', '/v3beta/maintenance/snapshot', '/v3/cluster/member/remove'):
+            self.assert_refused('https://a.example', path)
+
     def test_a_listed_origin_reads_errors(self) -> None:
         self.start_cluster(1, '--cors=https://a.example:443')
         response = self.send('POST', INCREMENT, {'Origin': 'https://a.example', 'Idempotency-Key': 'k' * 2000}, status=400)
