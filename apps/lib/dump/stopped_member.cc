@@ -110,7 +110,9 @@ base::Result<Origin> read_directory(io::Disk& disk, bool allows_stale, node::Row
     const std::string lag = "the store ends at index " + base::to_text(*applied) + ", but the WAL has later entries, up to index " +
                             base::to_text(log->last_command) + ", which may have been acknowledged";
     if (!allows_stale) {
-      return base::fail(base::Code::invalid, lag + "; start the member and dump it with --endpoints, or omit them with --allow-stale");
+      return base::fail(base::Code::invalid,
+                        lag + "; start the member and dump it with --endpoints, or omit them with --allow-stale. If its cluster has no " +
+                            "quorum, start a copy of the directory with --force-new-cluster, where its work can reach no other system");
     }
     origin.notes.push_back(lag + "; their changes are not in the dump");
   }

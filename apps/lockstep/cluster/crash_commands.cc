@@ -27,6 +27,7 @@ constexpr std::string_view kSkipWarning =
 struct MemberCrashes {
   std::string member;  // its name
   ListCrashesResponse list;
+  std::size_t member_count = 0;  // in its configuration
 };
 
 rpc::Status call_crashes(AdminClient& client, const std::string& method, const google::protobuf::MessageLite& request,
@@ -49,6 +50,7 @@ std::vector<std::string> visit_crashes(AdminClient& client, const std::function<
       return status;
     const ListedMember* const listed = members.find(own.list.member_id());
     own.member = listed != nullptr ? name_of(*listed) : base::hex(own.list.member_id());
+    own.member_count = members.members.size();
     visited.insert(own.member);
     return then(own);
   });
@@ -124,7 +126,13 @@ int print_crashes(const AdminOptions& options, const std::vector<MemberCrashes>&
   for (const std::vector<TableRow>* const rows : {&blocked, &handlers, &skipped, &failed, &unfinished}) {
     if (rows->size() > 1) tables.push_back(aligned_table(*rows));
   }
-  return print_result(options, tables.empty() ? "No crashes are recorded.\n" : base::joined(tables, "\n"), json);
+  if (tables.empty()) tables.emplace_back("No crashes are recorded.\n");
+  if (const std::size_t count = all.front().member_count; all.size() < count) {
+    json["is_partial"] = true;
+    tables.push_back(base::format(
+        "Only {} of {} members were asked. Each knows only its own blocked entry, and only the leader the outboxes.\n", all.size(), count));
+  }
+  return print_result(options, base::joined(tables, "\n"), json);
 }
 
 base::Result<int> run_crashes_list(const runs::Flags& flags) {

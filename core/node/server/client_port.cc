@@ -125,6 +125,12 @@ void ClientPort::serve_administrators() {
   ASSERT(listening.has_value());  // the early listener has bound these addresses, and holds them until the member stops
 }
 
+void ClientPort::serve_admin_socket() {
+  if (context_.is_serving) return;
+  health_.set_serving(false);
+  listen_on_admin_socket();
+}
+
 base::Status ClientPort::listen_on_deferred() {
   const Config& config = context_.config;
   const auto bound = static_cast<std::ptrdiff_t>(addresses_.size() - config.listen_interim.size());

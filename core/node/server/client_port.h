@@ -37,6 +37,8 @@ class ClientPort {
   base::Status listen();
   // Listens before the member serves clients, so that its operator can reach it. Health checks fail until then.
   void serve_administrators();
+  // The same for the administration socket alone. Other clients keep waiting.
+  void serve_admin_socket();
   // After listen(), listens on the addresses that Config::listen_interim has kept closed. May be called again, also after an error.
   base::Status listen_on_deferred();
   // The gRPC addresses, with the ports that were actually bound.

@@ -53,6 +53,7 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       local_port_(options.local_port.get()),
       cluster_listener_(options.cluster_listener),
       time_at_start_(machine.header().now),
+      started_at_(parts.world.clock.now()),
       callers_(parts.world, machine.schema().definition(), options.admins, options.is_admin_peer, machine.handlers().watch().get()),
       context_(parts, machine, callers_),
       version_path_(version_path(machine.schema())),
@@ -77,6 +78,10 @@ void RunningService::on_timer() {
   context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
   ticker_.schedule_tick();
   update_health();
+
+  // The operator may have to save the state of a member that has restarted without a quorum.
+  const bool is_late = context_.world.clock.now() > started_at_ + 3 * context_.config.election_timeout;
+  if (is_late && port_ != nullptr && context_.leadership.leader() == base::MemberId::none) port_->serve_admin_socket();
 
   // A new cluster may need its operator to finish its hooks and fills.
   const Machine& machine = context_.machine;
@@ -146,13 +151,12 @@ base::Status RunningService::on_serving() {
 
 // The program of an embedded member is its operator, so it must also reach a cluster that waits below the floor.
 void RunningService::open_local_port() {
-  if (local_port_ != nullptr && !std::exchange(is_local_port_open_, true)) local_port_->open(*server_);
+  if (local_port_ != nullptr && !std::exchange(is_local_port_open_, true)) local_port_->open(port_->server());
 }
 
 void RunningService::on_port_closing() {
   if (local_port_ != nullptr) local_port_->close();
-  health_ = nullptr;
-  server_ = nullptr;
+  port_ = nullptr;
 }
 
 void RunningService::add_status(etcdserverpb::StatusResponse& response) { add_crash_errors(context_.machine, crash_recovery_, response); }
@@ -171,7 +175,7 @@ void RunningService::on_leader(base::MemberId leader) {
 // Clients that check health then use the other members. An alarm without a member concerns them all, so it is left to the calls to report it.
 void RunningService::update_health() {
   const bool is_corrupt = node::has_corrupt_alarm(context_.machine, context_.machine.member());
-  if (health_ != nullptr) health_->set_services_available(!context_.is_cut_off() && !is_corrupt);
+  if (port_ != nullptr) port_->health().set_services_available(!context_.is_cut_off() && !is_corrupt);
 }
 
 void RunningService::on_applied() {
@@ -192,10 +196,10 @@ void RunningService::schedule_leader_work() {
 }
 
 void RunningService::add_to(node::ClientPort& port) {
-  server_ = &port.server();
+  port_ = &port;
   if (local_port_ != nullptr) {
     local_port_->offer_metrics([this] {
-      node::MetricsText text = node::all_families(context_, *server_, nullptr);
+      node::MetricsText text = node::all_families(context_, port_->server(), nullptr);
       add_stored_metrics(text);
       return text.take();
     });
@@ -206,8 +210,7 @@ void RunningService::add_to(node::ClientPort& port) {
   port.add<EditService>(context_, has_edits_);
   if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
   port.add<Reflection>(context_.world.loop.budget());
-  health_ = &port.health();
-  health_->add_names_of(port.server());
+  port.health().add_names_of(port.server());
   add_ui(port, context_, has_ui_rows_);
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());

@@ -85,9 +85,9 @@ class RunningService final : public node::RunningApplication, private MachineLis
   LocalPort* const local_port_;              // may be null
   ClusterListener* const cluster_listener_;  // likewise
   const lockstep::Time time_at_start_;       // the cluster time in the store that this process has opened
+  const base::Instant started_at_;
   Callers callers_;
-  rpc::HealthService* health_ = nullptr;  // while the client port exists
-  rpc::Server* server_ = nullptr;         // likewise
+  node::ClientPort* port_ = nullptr;  // while it exists
   bool is_local_port_open_ = false;
   bool has_reported_hook_ = false;
   CallContext context_;

@@ -313,6 +313,17 @@ class Rights(AdminTest):
         self.succeeded(self.shell(f'{SERVER} replay {directory}/flight/current'))
 
     @only_if(IS_SERVICE and not HAS_AUTHENTICATOR)
+    def test_a_member_that_restarts_without_a_quorum_gives_a_stale_backup(self) -> None:
+        cluster = self.start(2, '--heartbeat-interval=50', '--election-timeout=250')
+        self.endpoints = self.endpoint_of['m0']
+        self.assertIn('Only 1 of 2 members', self.tool('crashes list'))
+        for process in cluster.processes.values():
+            process.stop()
+        cluster.start('m0')
+        cluster.processes['m0'].wait_for_log('serving administrators')
+        self.assertIn('Snapshot saved', self.tool('snapshot save backup --allow-stale'))
+
+    @only_if(IS_SERVICE and not HAS_AUTHENTICATOR)
     def test_a_member_serves_if_it_cannot_make_its_socket(self) -> None:
         (self.folder / 'm0/admin.sock').mkdir(parents=True)
         self.assertIn('has no administration socket', self.start(1).processes['m0'].output())
