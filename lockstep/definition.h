@@ -148,7 +148,7 @@ using EncodedRows = std::vector<std::pair<std::string, std::string>>;  // keys a
 // Appends what the author's function makes of one row. Returns false if the row does not have the table's types.
 using Conversion = std::function<bool(std::string_view key, std::string_view value, FieldOrder order, EncodedRows& out)>;
 
-// What a build may change about a migration that has begun. It takes effect through the log, once all members have that build.
+// What a build may change about a migration that has begun. It takes effect through the log, once that build is finalized.
 struct MigrationOptions {
   std::size_t fallback_count = 0;  // of or_else()
   bool keeps_indexes = false;

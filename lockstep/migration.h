@@ -168,7 +168,7 @@ class DeclaredCopy {
     copy_.until = version;
     return *this;
   }
-  // Adds a function for the rows for which the earlier ones throw. That needs no new version, and takes effect once all members have it.
+  // Adds a function for the rows for which the earlier ones throw. That needs no new version, and takes effect with the finalization.
   template <typename Function>
   DeclaredCopy& or_else(Function convert) {
     constexpr bool kConverts = detail::is_copy_function<Source, Target, Function>();
@@ -199,7 +199,7 @@ class DeclaredRewrite {
     rewrite_.declared.keeps_indexes = true;
     return *this;
   }
-  // Adds a function for the rows for which the earlier ones throw. That needs no new version, and takes effect once all members have it.
+  // Adds a function for the rows for which the earlier ones throw. That needs no new version, and takes effect with the finalization.
   template <typename Function>
   DeclaredRewrite& or_else(Function convert) {
     constexpr bool kConverts = detail::is_rewrite_function<Key, Mapped, Function>();

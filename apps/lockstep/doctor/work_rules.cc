@@ -62,7 +62,7 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
   if (kind == "untrue-claim") {
     return Finding{.cause = Cause::work_stuck,
                    .what = "The upgrade waits, because keeps_indexes() of the migration " + name + " does not hold for all rows",
-                   .todo = "Change the row, or run a build without keeps_indexes() on all members"};
+                   .todo = "Change the row, or run a build without keeps_indexes() on all members and finalize it"};
   }
   if (kind == "wrong-index") {
     return Finding{.cause = Cause::index_wrong,
