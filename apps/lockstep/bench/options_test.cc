@@ -198,7 +198,8 @@ TEST_CASE("a server is named by its port, its URL, or the path of its socket") {
   CHECK(parse_address("unix:///run/etcd.sock") == io::Address{"/run/etcd.sock", 0});
   CHECK(parse_address("unixs:///run/etcd.sock") == io::Address{"/run/etcd.sock", 0, io::Security::clients});
   CHECK(parse_address("unix://etcd.sock") == io::Address{"./etcd.sock", 0});
-  for (const char* const wrong : {"unix://", "ftp://a:1", "/run/etcd.sock", "a"}) {
+  CHECK(parse_address("/absent/member") == io::Address{"/absent/member/admin.sock", 0});
+  for (const char* const wrong : {"unix://", "ftp://a:1", "a"}) {
     CAPTURE(wrong);
     CHECK_FALSE(parse_address(wrong).has_value());
   }
