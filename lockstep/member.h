@@ -218,6 +218,10 @@ class Member {
 
   // The functions below block, for at most MemberOptions::timeout. The program is an administrator, whatever `admin-names` says.
 
+  // Starts a new cluster, whose members all wait for this. Call it at one member, on an operator's decision: a program that calls it at
+  // every start begins again with empty tables when all members have lost their data. It fails with `deadline_exceeded` unless all members
+  // respond, and with `failed_precondition` if one has data. A lone member whose peer URL is on the loopback does not need it.
+  [[nodiscard]] std::optional<Error> found_cluster() const;
   // Returns the members, sorted by ID, after a quorum has confirmed the list.
   Result<std::vector<MemberInfo>> members() const;
   // Adds a learner, or with `is_learner` false a voter. Then start it with `initial-cluster-state` set to `existing`.
@@ -232,6 +236,10 @@ class Member {
   // Makes the upgrade to this member's build irreversible, for the whole cluster. It fails with `failed_precondition` unless all members
   // respond and run that build. It returns when the cluster has risen, or only unfinished work holds it back. It may be called again.
   [[nodiscard]] std::optional<Error> finalize_upgrade() const;
+  // Whether a restore or `force-new-cluster` holds timers, tasks or outboxes, because the original cluster may have run them.
+  Result<bool> holds_work() const;
+  // Ends that hold for the whole cluster, which then repeats whatever was pending. Without a hold it has no effect.
+  [[nodiscard]] std::optional<Error> release_work() const;
   // Returns this member's metrics in the text format of Prometheus, without those of the process. It fails while the member first joins its
   // cluster, loads its data or repairs itself.
   Result<std::string> metrics() const;

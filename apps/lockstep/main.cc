@@ -61,7 +61,7 @@ runs::CommandTable command_table(const runs::Program& program) {
   return {program.name,
           "Operates, diagnoses and backs up clusters of your own service, of lockstepd and of etcd, and measures and simulates etcd v3 servers. `lockstep --version` prints the version.",
           {{"Operate a cluster",
-            {status_command(), doctor_command(), member_list_command(), member_add_command(), member_promote_command(), member_update_command(),
+            {found_command(), status_command(), doctor_command(), member_list_command(), member_add_command(), member_promote_command(), member_update_command(),
              member_remove_command(), alarm_disarm_command(), crashes_list_command(), crashes_skip_command(), crashes_retry_command(),
              crashes_trust_command(), crashes_enable_command(), crashes_retry_work_command(), crashes_discard_work_command(),
              upgrade_status_command(), upgrade_finalize_command(), upgrade_ignore_tasks_command(),

@@ -12,13 +12,13 @@ tool_client_lib = static_library('lockstep_tool_client',
 
 # All other commands.
 subdir('new')
-tool_deps = tool_client_deps + [incident_dep, sim_etcd_dep, sim_import_dep]
+tool_deps = tool_client_deps + [client_dep, incident_dep, sim_etcd_dep, sim_import_dep]
 tool_lib = static_library('lockstep_tool',
   'arguments.cc', 'promote_command.cc',
   'archive/etcd_archive.cc', 'archive/expired_command.cc', 'archive/follow_command.cc',
   'bench/bench_command.cc',
   'cluster/admin_client.cc', 'cluster/admin_commands.cc', 'cluster/admin_errors.cc', 'cluster/admin_options.cc', 'cluster/changes.cc',
-  'cluster/crash_commands.cc', 'cluster/member_list.cc', 'cluster/new_member.cc', 'cluster/status_report.cc', 'cluster/upgrade_commands.cc',
+  'cluster/crash_commands.cc', 'cluster/member_list.cc', 'cluster/new_member.cc', 'cluster/status_report.cc', 'cluster/found_command.cc', 'cluster/upgrade_commands.cc',
   'doctor/agreement_rules.cc', 'doctor/bundle.cc', 'doctor/cluster_rules.cc', 'doctor/crash_rules.cc', 'doctor/doctor_command.cc',
   'doctor/work_rules.cc',
   'doctor/facts.cc', 'doctor/finding.cc', 'doctor/gather.cc', 'doctor/http_fetch.cc', 'doctor/listener_rules.cc', 'doctor/member_rules.cc',

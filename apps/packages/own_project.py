@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from property_tests import ROOT
+from property_tests.support.founding import found
 from property_tests.support.member import ServerProcess, free_port
 
 TIMEOUT_SECONDS = 60
@@ -28,9 +29,11 @@ def follow_tutorial(project: Path, section: str) -> None:
         file.write_text(file.read_text(encoding='utf-8').replace(old, new), encoding='utf-8')
 
 
-def start_members(test: unittest.TestCase, commands: list[list[str]], cwd: Path = Path('/')) -> None:
-    """Returns when all members are ready. They stop at the end of the test."""
+def start_members(test: unittest.TestCase, commands: list[list[str]], cwd: Path = Path('/'), founder: Path | None = None) -> None:
+    """Returns when all members are ready. They stop at the end of the test. `founder` is a data directory of a service's new cluster."""
     members = [test.enterContext(ServerProcess(command, cwd=cwd)) for command in commands]
+    if founder:
+        found(founder)
     for member in members:
         member.wait_for_log()
 
@@ -52,7 +55,7 @@ def check_new_project(test: unittest.TestCase, project: Path, command: Callable[
     clients, peers = ([f'http://127.0.0.1:{free_port()}' for _ in range(3)] for _ in range(2))
     cluster = ','.join(f'm{i}={url}' for i, url in enumerate(peers))
     start_members(test, [command('build/hit_countd', f'--name=m{i}', f'--listen-client-urls={clients[i]}', f'--listen-peer-urls={peers[i]}',
-                                 f'--initial-cluster={cluster}') for i in range(3)], project)
+                                 f'--initial-cluster={cluster}') for i in range(3)], project, project / 'm0.hit_count.Counters')
     for url, method, body in zip(clients, ('Add', 'Get', 'Get'), (b'{"name": "a", "amount": 2}', b'{"name": "a"}', b'{"name": "a"}')):
         with urllib.request.urlopen(f'{url}/hit_count.Counters/{method}', body, timeout=TIMEOUT_SECONDS) as response:
             test.assertEqual(json.load(response), {'value': '2'})

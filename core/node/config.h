@@ -60,6 +60,9 @@ struct Config {
   std::vector<InitialMember> initial_cluster = {{"default", {"http://localhost:2380"}}};
   std::string initial_cluster_token = "etcd-cluster";
 
+  // A member without a WAL founds no cluster by itself (core/peer/bootstrap_check.h), unless it is alone and only its own machine can
+  // reach it. Every service's daemon sets this.
+  bool awaits_founding = false;
   bool is_joining = false;            // --initial-cluster-state existing
   bool force_new_cluster = false;     // what the log says of other members is given up: this one goes on alone
   bool strict_reconfig_check = true;  // changes of the membership that could cost the quorum are refused

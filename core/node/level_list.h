@@ -19,9 +19,10 @@ enum class Level : std::uint32_t {
   release_0_4 = 15,
   release_0_5 = 19,
   release_0_6 = 22,
+  release_0_7 = 23,
 };
 inline constexpr Level kFloorLevel = Level::release_0_6;
-inline constexpr Level kNewestLevel = Level::release_0_6;
+inline constexpr Level kNewestLevel = Level::release_0_7;
 static_assert(Level::first == kFirstLevel);
 static_assert(kFloorLevel <= kNewestLevel);
 

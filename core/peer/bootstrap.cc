@@ -22,7 +22,7 @@ void Bootstrap::start(const replica::Options& replica, BootstrapOptions options,
 }
 
 void Bootstrap::complete(base::Status status) {
-  if (status && stage_ == Stage::reading && !seen_.has_wal() && !options_.members.empty()) {
+  if (status && stage_ == Stage::reading && !seen_.has_wal() && (!options_.members.empty() || options_.awaits_founding)) {
     stage_ = Stage::checking;
     io::Completion& checked = *this;
     check_ = std::make_unique<BootstrapCheck>(world_, identity_, configuration_, options_, checked);
@@ -50,12 +50,23 @@ bool Bootstrap::has_seen(base::MemberId peer) const {
 }
 
 void Bootstrap::on_called_before_start(const Hello& hello) {
-  if (check_ != nullptr && hello.has_seen && !refusal(hello, identity_, true)) check_->on_report(hello.from, *hello.has_seen);
+  if (check_ == nullptr || !hello.has_seen || refusal(hello, identity_, true)) return;
+  // A stream does not say whether its caller is freshly restored.
+  if (*hello.has_seen) check_->on_report(hello.from, BootstrapReport::seen);
+  else if (!options_.awaits_founding) check_->on_report(hello.from, BootstrapReport::never_seen);
+}
+
+BootstrapReport Bootstrap::report_for(base::MemberId caller) const {
+  if (has_seen(caller)) return BootstrapReport::seen;
+  if (!options_.awaits_founding) return BootstrapReport::never_seen;
+  if (stage_ == Stage::checking) return BootstrapReport::empty;
+  const bool is_restored = stage_ == Stage::running && options_.history != nullptr && options_.history->is_freshly_restored();
+  return is_restored ? BootstrapReport::restored : BootstrapReport::never_seen;
 }
 
 void Bootstrap::handle(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = unseal(request, kBootstrapPath);
-  std::optional<Hello> hello = bytes ? decode_bootstrap_request(*bytes) : std::nullopt;
+  const std::optional<Hello> hello = bytes ? decode_bootstrap_request(*bytes) : std::nullopt;
   if (!hello) return call.fail({rpc::StatusCode::unavailable, "the request is corrupt"});
   // While a member opens its files it knows neither its ID nor its state, so it can only object.
   const bool is_informed = stage_ == Stage::running || stage_ == Stage::checking || (stage_ == Stage::passed && !seen_.has_wal());
@@ -64,9 +75,9 @@ void Bootstrap::handle(rpc::UnaryCall& call, std::string_view request) {
     log_if_misdirected(world_.observer, *hello, identity_, false);
     return call.fail({rpc::StatusCode::failed_precondition, *why});
   }
-  call.respond(seal(has_seen(hello->from) ? kBootstrapSeen : kBootstrapNeverSeen, kBootstrapPath));
-  hello->has_seen = false;  // only a member without a WAL asks
-  on_called_before_start(*hello);
+  call.respond(seal(to_text(report_for(hello->from)), kBootstrapPath));
+  // Only a member without a WAL asks.
+  if (check_ != nullptr) check_->on_report(hello->from, BootstrapReport::empty);
 }
 
 }  // namespace peer

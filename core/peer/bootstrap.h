@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "core/peer/bootstrap_check.h"
 #include "core/peer/seen_peers.h"
@@ -28,6 +29,9 @@ class Bootstrap final : public PeerSightings, private rpc::UnaryHandler, private
 
   // `done` completes without an error when the replica may start. Call it once.
   void start(const replica::Options& replica, BootstrapOptions options, io::Completion& done);
+  // An operator's request. `done` follows on a later turn, unless stop() comes first. Requires: is_checking().
+  void found(FoundingCallback done) { check_->found(std::move(done)); }
+  bool is_checking() const { return check_ != nullptr; }
   // The replica has started under this identity.
   void on_started(const Identity& identity);
   // Ends the check; the completion of start() does not follow. Returns false if a job is still running; `done` then completes after it.
@@ -42,6 +46,7 @@ class Bootstrap final : public PeerSightings, private rpc::UnaryHandler, private
 
   void handle(rpc::UnaryCall& call, std::string_view request) override;
   void complete(base::Status status) override;  // the reading or the check has ended
+  BootstrapReport report_for(base::MemberId caller) const;
 
   const io::World& world_;
   SeenPeers seen_;

@@ -1,6 +1,7 @@
 #include "core/peer/bootstrap_check.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -17,10 +18,29 @@ constexpr base::Duration kBootstrapRetryInterval = std::chrono::milliseconds(250
 constexpr base::Duration kBootstrapObjectionTimeout = std::chrono::seconds(1);
 constexpr base::Duration kBootstrapFirstWarning = std::chrono::milliseconds(500);
 constexpr base::Duration kBootstrapWarningInterval = std::chrono::seconds(30);
+constexpr base::Duration kFoundingResponseTimeout = std::chrono::seconds(2);
 
 constexpr std::string_view kAlreadyBootstrapped = " has already been bootstrapped: its data directory is empty, but ";
 
+std::optional<BootstrapReport> parse_report(const std::optional<std::string>& response) {
+  using enum BootstrapReport;
+  for (const BootstrapReport report : {seen, never_seen, empty, restored}) {
+    if (response == to_text(report)) return report;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+std::string_view to_text(BootstrapReport report) {
+  switch (report) {
+    case BootstrapReport::seen: return "seen";
+    case BootstrapReport::never_seen: return "never";
+    case BootstrapReport::empty: return "empty";
+    case BootstrapReport::restored: return "restored";
+  }
+  std::unreachable();
+}
 
 base::Error already_bootstrapped(base::MemberId member, std::string_view evidence) {
   std::string text = "member " + base::to_text(member);
@@ -48,7 +68,12 @@ std::optional<Hello> decode_bootstrap_request(std::string_view bytes) {
 
 BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity, const raft::Configuration& configuration,
                                const BootstrapOptions& options, io::Completion& done)
-    : world_(world), identity_(identity), history_(options.history), done_(done), warn_at_(world.clock.now() + kBootstrapFirstWarning) {
+    : world_(world),
+      identity_(identity),
+      history_(options.history),
+      awaits_founding_(options.awaits_founding),
+      done_(done),
+      warn_at_(world.clock.now() + kBootstrapFirstWarning) {
   for (const raft::Member& member : configuration.members) {
     if (member.is_learner && !options.is_joining) learners_.insert(member.id);
   }
@@ -84,8 +109,9 @@ void BootstrapCheck::send_request(Target& target) const {
 void BootstrapCheck::on_timer() {
   const base::Instant now = world_.clock.now();
   if (seen_by_ != base::MemberId::none) {
-    return done_.complete(base::fail(already_bootstrapped(identity_.self, "member " + base::to_text(seen_by_) + " has seen it running")));
+    return finish(base::fail(already_bootstrapped(identity_.self, "member " + base::to_text(seen_by_) + " has seen it running")));
   }
+  if (awaits_founding_) return await_founding();
   if (!objections_until_) {
     for (Target& target : targets_) {
       if (!target.question->is_asking() && !confirmed_.contains(target.peer)) send_request(target);
@@ -103,15 +129,76 @@ void BootstrapCheck::on_timer() {
                       {{"confirmed", static_cast<std::int64_t>(confirmed_.size())}, {"needed", static_cast<std::int64_t>(needed_)}});
 }
 
-// Every decision is made in on_timer(), so that `done_` has a turn of its own.
-void BootstrapCheck::schedule() {
-  if (seen_by_ != base::MemberId::none || has_majority()) world_.clock.arm(*this, world_.clock.now());
+void BootstrapCheck::found(FoundingCallback done) {
+  ASSERT(awaits_founding_);
+  if (operators_.empty()) {
+    reports_.clear();
+    refuses_operators_at_ = world_.clock.now() + kFoundingResponseTimeout;
+  }
+  operators_.push_back(std::move(done));
+  world_.clock.arm(*this, world_.clock.now());
 }
 
-void BootstrapCheck::on_report(base::MemberId peer, bool has_seen) {
+// The members without a report, each with its last error.
+std::string BootstrapCheck::unconfirmed_text() const {
+  std::string text;
+  for (const Target& target : targets_) {
+    if (reports_.contains(target.peer)) continue;
+    text += (text.empty() ? "" : ", ") + io::to_text(target.address);
+    if (!target.logged_error.empty()) text += " (" + target.logged_error + ")";
+  }
+  return text;
+}
+
+void BootstrapCheck::await_founding() {
+  const base::Instant now = world_.clock.now();
+  const std::string unconfirmed = unconfirmed_text();
+  const auto has_data = [this](const Target& one) {
+    return reports_.contains(one.peer) && reports_.at(one.peer) != BootstrapReport::empty;
+  };
+  if (const auto holder = std::ranges::find_if(targets_, has_data); holder != targets_.end()) {
+    answer_operators(base::fail(base::Code::invalid, "the member at " + io::to_text(holder->address) + " has data"));
+  } else if (!unconfirmed.empty() && now >= refuses_operators_at_) {
+    answer_operators(base::fail(base::Code::unavailable, "these members have not confirmed that they are empty: " + unconfirmed));
+  }
+
+  const bool can_join = std::ranges::contains(reports_ | std::views::values, BootstrapReport::never_seen);
+  if (unconfirmed.empty() && (can_join || !operators_.empty())) return finish({});
+
+  for (Target& target : targets_) {
+    if (!target.question->is_asking()) send_request(target);
+  }
+  world_.clock.arm(*this, now + kBootstrapRetryInterval);
+  if (now < warn_at_) return;
+  warn_at_ = now + kBootstrapWarningInterval;
+  world_.observer.log(io::Level::warn, kAwaitsFoundingText, {{"silent-members", std::string_view(unconfirmed)}});
+}
+
+void BootstrapCheck::answer_operators(const base::Status& result) {
+  for (const FoundingCallback& done : std::exchange(operators_, {})) done(result);
+}
+
+void BootstrapCheck::finish(const base::Status& status) {
+  if (status && !operators_.empty()) world_.observer.log(io::Level::info, "founding the cluster, because all its members are empty");
+  answer_operators(status);
+  done_.complete(status);
+}
+
+// Every decision is made in on_timer(), so that `done_` has a turn of its own.
+void BootstrapCheck::schedule() {
+  if (seen_by_ != base::MemberId::none || (!awaits_founding_ && has_majority())) world_.clock.arm(*this, world_.clock.now());
+}
+
+void BootstrapCheck::on_report(base::MemberId peer, BootstrapReport report) {
   constexpr std::size_t kConfirmedMax = 256;  // callers choose their IDs
-  if (has_seen) seen_by_ = peer;
+  if (report == BootstrapReport::seen) seen_by_ = peer;
   else if (confirmed_.size() < kConfirmedMax) confirmed_.insert(peer);
+
+  if (awaits_founding_ && std::ranges::contains(targets_, peer, &Target::peer)) {
+    const bool is_news = !reports_.contains(peer) || reports_.at(peer) != report;
+    reports_[peer] = report;
+    if (is_news) world_.clock.arm(*this, world_.clock.now());
+  }
   schedule();
 }
 
@@ -119,10 +206,10 @@ void BootstrapCheck::on_peer_answer(PeerQuestion& question, std::optional<std::s
   const auto target = std::find_if(targets_.begin(), targets_.end(), [&](const Target& one) { return one.question.get() == &question; });
   ASSERT(target != targets_.end());
   if (!target->is_in_fallback) {
-    if (response == kBootstrapSeen || response == kBootstrapNeverSeen) return on_report(target->peer, response == kBootstrapSeen);
+    if (const std::optional<BootstrapReport> report = parse_report(response)) return on_report(target->peer, *report);
     return on_failure(*target);
   }
-  if (response && history_->has_run(identity_.self, *response)) return on_report(target->peer, true);
+  if (response && history_->has_run(identity_.self, *response)) return on_report(target->peer, BootstrapReport::seen);
   schedule();
 }
 

@@ -39,6 +39,9 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
   // If none are given it asks none, and nothing protects the cluster from a member that lost its data.
   void start(replica::Options options, BootstrapOptions bootstrap = {});
 
+  // The check of start(), at which an operator may found the cluster.
+  Bootstrap& bootstrap() { return bootstrap_; }
+
   // Where members are reached; this one may be among them, and then tells the others where it is. In the listener's on_started(), unless the tenant gives up there, and
   // again when that changes (on_configuration() tells). If `hastens_election`, a member that reaches the others does not wait out its first election timeout.
   void join(const std::map<base::MemberId, std::vector<io::Address>>& members, bool hastens_election);

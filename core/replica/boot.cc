@@ -55,7 +55,7 @@ void Boot::complete(base::Status status) {
                              "the WAL ends at index " + base::to_text(last.index) + ", but the store has applied index " +
                                  base::to_text(machine_.applied()) +
                                  ": the WAL has lost acknowledged entries. Restore this member from a snapshot, or, in a "
-                                 "cluster, remove it, delete its data directory and add it again."));
+                                 "cluster, remove it, move its data directory away and add it again."));
   }
   finish(std::move(*recovered_));
 }

@@ -29,7 +29,7 @@ base::Error contradicted_by(base::MemberId leader) {
           "the leader " + base::to_text(leader) +
               " has committed other entries than this member, so a majority has lost data, for example by going back to older copies of "
               "its disks. Some acknowledged writes may be only in this data directory, so keep a copy. To go on with the cluster's data, "
-              "replace this member: remove it, delete its data directory and add it again. To go on with this member's, stop all others "
+              "replace this member: remove it, move its data directory away and add it again. To go on with this member's, stop all others "
               "and start it once with --force-new-cluster"};
 }
 

@@ -72,7 +72,7 @@ test('service_member', executable('service_member_test',
   'recovery/recovery_test.cc', 'recovery/start_check_test.cc',
   'reflection/reflection_test.cc',
   'request/callers_test.cc', 'request/read_call_test.cc', 'request/stream_test.cc', 'request/write_call_test.cc',
-  'server/health_test.cc',
+  'server/health_test.cc', 'server/resumption_test.cc',
   'ui/rows_endpoint_test.cc',
   proto_code.process('script.proto', 'tokens.proto'),
   implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]), timeout: 180)

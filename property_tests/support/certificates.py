@@ -22,7 +22,7 @@ class Authority:
         subprocess.run(['openssl', *arguments], check=True, capture_output=True, cwd=self.directory)
 
     def issue(self, name: str, hosts: str = 'DNS:localhost,IP:127.0.0.1', into: str | None = None,
-              days: tuple[int, int] = (0, 30)) -> tuple[str, str]:
+              days: tuple[float, float] = (0, 30)) -> tuple[str, str]:
         """The files of a certificate with this CommonName, and of its key. Good from the first to the second of these days, from now."""
         stem = os.path.join(self.directory, into or name)
         with open(stem + '.ext', 'w', encoding='utf-8') as extensions:
@@ -38,7 +38,7 @@ class Authority:
         os.replace(stem + '.crt.new', stem + '.crt')
         return stem + '.crt', stem + '.key'
 
-    def _issue_since(self, stem: str, days: tuple[int, int]) -> None:
+    def _issue_since(self, stem: str, days: tuple[float, float]) -> None:
         """`openssl x509` knows no other beginning than now."""
         begins, ends = (time.strftime('%Y%m%d%H%M%SZ', time.gmtime(time.time() + 86400 * day)) for day in days)
         with open(self.path('issued'), 'w', encoding='utf-8'):

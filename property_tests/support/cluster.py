@@ -4,6 +4,7 @@ import signal
 import subprocess
 import time
 
+from property_tests.support.founding import found
 from property_tests.support.member import READY, WAIT_SECONDS_MAX, ServerProcess, free_port, metric, wait_until
 from property_tests.support.proxy import Proxy
 
@@ -21,6 +22,8 @@ class Cluster:
         self.initial = {}  # with whom a member begins, unless with all
         self.states = {}   # `existing` for who joined later
         self.processes = {}
+        # start() founds a service's cluster as soon as all members run.
+        self.awaits_founding = size > 1 and not os.path.basename(program).startswith(('lockstepd', 'etcd'))
         self.paused = set()
         self.proxy = None
         self.advertised_ports = self.peer_ports
@@ -76,6 +79,9 @@ class Cluster:
 
     def start(self, name):
         self.processes[name] = ServerProcess(self.command(name), os.path.join(self.directory, name + '.log'))
+        if self.awaits_founding and self.processes.keys() >= set(self.names):
+            self.awaits_founding = False
+            found(self.admin_endpoint(self.names[0]), lambda: self.processes[self.names[0]].poll() is not None)
 
     def wait_until_ready(self, *names, timeout=WAIT_SECONDS_MAX):
         """Until these members, or all, have logged since their last start that they serve. Fails if one of them exits first."""

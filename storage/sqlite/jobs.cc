@@ -18,7 +18,7 @@ namespace {
 base::Error with_advice(base::Error error) {
   if (error.code != base::Code::damaged) return error;
   error.detail +=
-      "; the store is damaged and cannot be used. In a cluster, remove this member, delete its data directory and add "
+      "; the store is damaged and cannot be used. In a cluster, remove this member, move its data directory away and add "
       "it again; otherwise restore it from a snapshot";
   return error;
 }

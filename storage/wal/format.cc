@@ -122,7 +122,7 @@ std::unexpected<base::Error> damaged(std::string_view path, std::string_view det
   std::string text(path);
   text.append(": ").append(detail);
   text.append(
-      ". The WAL of this member is damaged and cannot be trusted. In a cluster, remove the member, empty its data directory "
+      ". The WAL of this member is damaged and cannot be trusted. In a cluster, remove the member, move its data directory away "
       "and add it again; otherwise restore it from a snapshot");
   return base::fail(base::Code::damaged, std::move(text));
 }

@@ -36,6 +36,7 @@ class ExampleTest(unittest.TestCase):
         cluster = ','.join(f'm{i}={url}' for i, url in enumerate(peers))
         programs = [self.start(f'name=m{i}', f'data-dir={self.folder}/m{i}', f'listen-peer-urls={peers[i]}', f'initial-cluster={cluster}')
                     for i in range(3)]
+        subprocess.run([LOCKSTEP, 'found', '--endpoints', self.folder / 'm0'], check=True)
         for _, server in programs:
             server.wait_for_log('the member is ready')
         self.assertEqual([call(address, 'Add', 2) for address, _ in programs], [b'\x08\x02', b'\x08\x04', b'\x08\x06'])

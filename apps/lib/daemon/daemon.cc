@@ -174,6 +174,9 @@ void Daemon::on_failed(const base::Error& error) {
 // Nothing went wrong (behaviour reference §7.5): the exit code is 0, and the supervisor need not restart the member.
 void Daemon::on_removed(const base::Error& /*why*/) {
   is_removed_ = true;
+  // Scripts look for etcd's line. But after --force-new-cluster, this directory may have the only copy of some writes.
+  world_.world().observer.log(io::Level::warn, settings_.program->is_etcd() ? "data-dir used by this member must be removed"
+                                                                            : "this data directory cannot be used again; move it away");
   server_.stop(*this);
 }
 

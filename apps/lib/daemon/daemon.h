@@ -1,8 +1,10 @@
 // apps/lib/daemon/daemon.h: one member on this machine, from start to stop. Its owner has all that concerns the process.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "apps/lib/daemon/discovery.h"
 #include "apps/lib/daemon/owner.h"
@@ -42,6 +44,8 @@ class Daemon final : private node::ServerListener, private io::Completion {
   bool is_ending() const { return is_stopping_ || is_removed_ || needs_restart_; }
   // Stops gracefully. Requires: !is_ending().
   void stop();
+  // See node::Server::found().
+  void found(std::function<void(const base::Status& result)> done) { server_.found(std::move(done)); }
   void set_log_level(io::Level level);
 
   // --- afterwards ---

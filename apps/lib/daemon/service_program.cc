@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/lib/client/founding.h"
 #include "apps/lib/daemon/handlers/handler_notes.h"
 #include "apps/lib/daemon/service_flags.h"
 #include "apps/lib/directory/paths.h"
@@ -207,6 +208,11 @@ std::string ServiceProgram::first_call(const std::string& endpoint) const {
   return "curl" + credentials + " -d '{" + fields + "}' " + endpoint + "/" + service() + "/" + method.name;
 }
 
+bool ServiceProgram::try_founding(const std::filesystem::path& data_directory) const {
+  const base::Status founded = client::request_founding({(data_directory / io::real::kAdminSocketName).string(), 0});
+  return founded || founded.error().code != base::Code::unavailable;
+}
+
 // The member may be running, so this reads the copy that it keeps beside its store.
 base::Result<std::string> ServiceProgram::check_data(const Settings& settings, const std::string& directory) const {
   if (boolean_of(settings, "unsafe-skip-schema-check")) return "schema: not compared, because of --unsafe-skip-schema-check\n";
@@ -235,6 +241,7 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   const Parsed<io::Address> admin_socket = admin_socket_of(member, connect_ != nullptr);
   if (!admin_socket) return std::unexpected(admin_socket.error());
   member.config.admin_socket = *admin_socket;
+  member.config.awaits_founding = true;
   if (const Parsed<bool> safe = check_peer_authentication(settings, member); !safe) return std::unexpected(safe.error());
   if (boolean_of(settings, "enable-ui-rows") && !member.config.has_json_gateway) {
     return refuse(ExitCode::failed, "--enable-ui-rows requires --enable-grpc-gateway");

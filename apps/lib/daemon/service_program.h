@@ -41,6 +41,7 @@ class ServiceProgram final : public Program {
   std::string usage() const override;
   std::string first_call(const std::string& endpoint) const override;
   std::string version_text() const override;
+  bool try_founding(const std::filesystem::path& data_directory) const override;
   base::Result<std::string> check_data(const Settings& settings, const std::string& directory) const override;
   Parsed<Member> make_member(const Settings& settings, const Host& host, bool is_replay) const override;
   std::shared_ptr<io::Redaction> make_redaction() const override;

@@ -30,7 +30,7 @@ ScratchService::ScratchService(const io::real::DataDirectory& directory, const a
 
 base::Status ScratchService::open(const service::BackupFile& backup,
                                   const std::function<void(std::uint64_t done, std::uint64_t all)>& on_progress) {
-  const node::BackupRows rows = [&backup](node::RowConsumer& consumer) { return backup.visit_restored(consumer, false); };
+  const node::BackupRows rows = [&backup](node::RowConsumer& consumer) { return backup.visit_restored(consumer); };
   const base::Result<node::RowTotals> totals = node::check_rows(rows);
   if (!totals) return base::fail(totals.error());
   CopyProgress progress;

@@ -62,6 +62,8 @@ class Program {
   virtual std::string version_text() const = 0;
   // A shell command that calls the member at `host:port`, for a newcomer.
   virtual std::string first_call(const std::string& endpoint) const { return "etcdctl --endpoints " + endpoint + " put greeting hello"; }
+  // `dev` calls this for a member of a new cluster, until it returns true. It may block for seconds.
+  virtual bool try_founding(const std::filesystem::path& /*data_directory*/) const { return true; }
   // --check calls this for a directory that has data. Returns lines to print, or why this build would refuse that data.
   virtual base::Result<std::string> check_data(const Settings& /*settings*/, const std::string& /*directory*/) const {
     return std::string();

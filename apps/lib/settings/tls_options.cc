@@ -234,6 +234,7 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const node::Config& config
       options.monitors->checks_callers = side.verifies_dialled;
     }
     side.checks_callers = !is_for_clients && side.verifies_dialled && !is_on(settings, "peer-skip-client-san-verification");
+    side.closes_at_expiry = is_for_clients && !settings.program->is_etcd();
     (is_for_clients ? options.clients : options.members) = std::move(side);
   }
   return options;

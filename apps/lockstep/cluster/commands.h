@@ -5,6 +5,7 @@
 
 namespace lockstep {
 
+runs::Command found_command();
 runs::Command status_command();
 runs::Command member_list_command();
 runs::Command member_add_command();

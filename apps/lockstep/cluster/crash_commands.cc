@@ -539,7 +539,7 @@ runs::Command snapshot_release_command() {
           .arguments = "",
           .summary = "start the timers, tasks and outboxes that a restore holds",
           .description =
-              "Ends the hold of `snapshot restore --hold` on all members, for good. The cluster then repeats whatever was pending in the "
+              "Ends the hold of a restore or of --force-new-cluster on all members. The cluster then repeats whatever was pending in the "
               "backup, so never release a copy of a cluster that still runs. Without a hold it has no effect.",
           .flags = admin_flags({{"keep-outboxes", "", "release only the timers and tasks, so that a copy can rehearse an upgrade"}}),
           .example = "snapshot release --endpoints /var/lib/member",

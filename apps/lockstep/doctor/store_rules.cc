@@ -138,7 +138,7 @@ void judge_corrupt(const ClusterFacts& facts, const ActiveAlarm& alarm, Findings
       finding.commands = {"lockstep snapshot status FILE", "lockstep snapshot restore FILE --data-dir DIRECTORY"};
     } else {
       finding.todo =
-          "Keep a copy of its data directory. Then remove the member, delete its data directory, add the member again, "
+          "Remove the member, move its data directory away, add the member again, "
           "start it, and disarm the alarm";
       std::string add = "member add " + shell_word(name) + " --peer-urls=" + shell_word(base::joined(member->listed.peer_urls, ","));
       std::vector<std::string> client_urls = member->listed.client_urls;

@@ -116,17 +116,9 @@ base::Status restore_etcd(const RestoreOptions& options, base::Result<BackupSour
   return {};
 }
 
-const char* hold_notice(const service::BackupSummary& backup, bool holds) {
-  if (backup.holds_only_outboxes && !holds) {
-    return "The backup is of a cluster that holds its outboxes, which wait for `lockstep snapshot release`. Its timers and tasks will run.";
-  }
-  if (backup.is_held && !backup.holds_only_outboxes) {
-    return "The backup is of a held cluster. With or without --hold, timers, tasks and outboxes wait for `lockstep snapshot release`.";
-  }
-  if (holds) return "Timers, tasks and outboxes wait for `lockstep snapshot release`. Restore every member with --hold.";
-  return "The restored cluster will run its timers and tasks, and deliver any pending outbox requests, even if the original has done so. "
-         "To prevent that, as for a copy, restore every member with --hold instead.";
-}
+constexpr std::string_view kHoldNotice =
+    "The cluster will hold its timers, tasks and outboxes, because the original may have run them. Unless this is a side copy, run "
+    "`lockstep snapshot release` once it serves.";
 
 // The file is verified before anything is created, because the defaults of the flags depend on the service that it names.
 base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
@@ -146,7 +138,7 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
   std::string pending_text;
   const auto rows = [&](node::RowConsumer& consumer) {
     PendingWork pending(consumer);
-    base::Status visited = file->visit_restored(pending, flags.has("hold"));
+    base::Status visited = file->visit_restored(pending);
     pending_text = pending.summary();
     return visited;
   };
@@ -157,7 +149,7 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
     return Fields{{"service", summary.service}, {"version", summary.version}, {"rows", summary.row_count}};
   };
   if (base::Status restored = restore_into(*place, *options, write); !restored) return restored;
-  base::println(stderr, "{}\n{}", printable(pending_text), hold_notice(summary, flags.has("hold")));
+  base::println(stderr, "{}\n{}", printable(pending_text), kHoldNotice);
   return {};
 }
 
@@ -193,7 +185,7 @@ runs::Command snapshot_restore_command() {
       .description =
           "Creates the data directory of a new member from a backup of lockstepd, of etcd 3.4 or later, or of your own service. To restore a cluster, "
           "run the command once per member, with the same file and the same --initial-cluster. Then start each member with "
-          "--data-dir.",
+          "--data-dir. A restored service holds its timers, tasks and outboxes until `snapshot release`.",
       .flags = restore_flags(),
       .example = "snapshot restore backup.db --data-dir restored.etcd",
       .exit_codes = "0 success; 1 the restore failed; 5 it was interrupted; 128 invalid command line.",

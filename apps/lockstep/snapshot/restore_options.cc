@@ -23,7 +23,7 @@ std::vector<runs::Flag> restore_flags() {
       {"skip-hash-check", "", "do not verify the checksum; needed for a file that was copied from an etcd data directory"},
       {"bump-revision", "N", "add N to the revision, so that clients never see it go backwards; etcd only; requires --mark-compacted", "0"},
       {"mark-compacted", "", "mark older revisions as compacted, so that watchers resynchronize; etcd only; requires --bump-revision"},
-      {"hold", "", "run no timers, tasks or outboxes until `snapshot release`; services only; must be the same for all members"},
+      {"hold", "", "fail unless the file is a service's backup, whose work every restore holds"},
       {kAllowCorruptFlag, "", "restore a service's backup even if it was saved with this flag during the CORRUPT alarm"},
       {"initial-memory-map-size", "BYTES", ""},
   });

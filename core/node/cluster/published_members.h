@@ -3,8 +3,10 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/api/cluster.pb.h"
 #include "core/node/forwarding/paths.h"
@@ -15,11 +17,13 @@ namespace node::inline lockstep_internal {
 
 class PublishedMembers final : public peer::MemberHistory {
  public:
-  explicit PublishedMembers(const Machine& machine) : machine_(machine) {}
+  PublishedMembers(const Machine& machine, std::function<bool()> is_restored) : machine_(machine), is_restored_(std::move(is_restored)) {}
 
   bool has_run(base::MemberId member) const override {
     return machine_.is_open() && machine_.members().is_published(member);  // a fenced store is not open
   }
+
+  bool is_freshly_restored() const override { return !machine_.is_open() || (!machine_.members().is_founded() && is_restored_()); }
 
   std::string_view fallback_path() const override { return kPeerMembersPath; }
   bool has_run(base::MemberId member, const std::string& fallback_response) const override {
@@ -30,6 +34,7 @@ class PublishedMembers final : public peer::MemberHistory {
 
  private:
   const Machine& machine_;
+  const std::function<bool()> is_restored_;
 };
 
 }  // namespace node

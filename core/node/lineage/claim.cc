@@ -23,14 +23,14 @@ std::optional<std::string> new_member_mismatch(const LineageClaim& member, const
   if (!member.is_new) return std::nullopt;
   if (other.knows_other) {
     return claimant(member) + " has a restored or empty data directory, but " + claimant(other) +
-           " belongs to a history in which it has run before. Restore the same backup on all members, or remove it from the cluster, delete "
-           "its data directory and add it again";
+           " belongs to a history in which it has run before. Restore the same backup on all members, or remove it from the cluster, move "
+           "its data directory away and add it again";
   }
   // An empty member may join a history of any origin, because it gets a snapshot. A restored one would keep its own data.
   const bool is_restored = member.origin > kEmptyOrigin;
   if (is_restored && other.origin != 0 && other.origin != member.origin) {
     return claimant(member) + " was restored from a backup, but " + claimant(other) +
-           " began with other data. Restore the same backup on all members, with the same release of the tool, and with --hold on all or none";
+           " began with other data. Restore the same backup on all members, with the same release of the tool";
   }
   return std::nullopt;
 }

@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
+#include "core/node/level_list.h"
 
 namespace node::inline lockstep_internal {
 
@@ -18,11 +19,12 @@ using LineageStage = LineageRecord::Stage;
 constexpr const char* kCorruptClaim = "the caller's lineage was corrupted in transit";
 
 base::Error superseded_by(const std::string& caller) {
-  return {base::Code::invalid,
-          "lineage mismatch: this member founded a cluster alone, but " + caller +
-              " has called it as a member of another history with the same IDs. If this member had lost its data, remove it from that "
-              "cluster, delete its data directory and add it again; the writes that it has accepted meanwhile are only in this directory. "
-              "If the other history is obsolete, start this member once with --force-new-cluster"};
+  return {
+      base::Code::invalid,
+      "lineage mismatch: this member founded a cluster alone, but " + caller +
+          " has called it as a member of another history with the same IDs. If this member had lost its data, remove it from that "
+          "cluster, move its data directory away and add it again; the writes that it has accepted meanwhile are only in this directory. "
+          "If the other history is obsolete, start this member once with --force-new-cluster"};
 }
 
 std::uint64_t draw_lineage(io::Random& random) { return std::max<std::uint64_t>(random.draw("lineage", {}), 1); }
@@ -75,6 +77,13 @@ bool Lineage::is_restored() const {
   return member_->replica().log().last_dropped().index != base::LogIndex();
 }
 
+bool Lineage::is_resuming() const {
+  if (members() == nullptr || !machine_.tracks_resumptions()) return false;
+  const std::uint64_t committed = members()->lineage().id();
+  if (forced_id_ != 0) return committed != forced_id_;
+  return committed == 0 && !members()->is_founded() && is_restored();
+}
+
 // --- start and stop -----------------------------------------------------------------------------------
 
 base::Status Lineage::load(const LineageRecord& record) {
@@ -118,6 +127,7 @@ LineageRecord Lineage::first_record() const {
 }
 
 void Lineage::prepare_publication() {
+  ASSERT(is_level_set_);
   is_publication_due_ = true;
   // The members of a new cluster wait for their leader's publication, and that waits for its record.
   writer_->jobs().set_awaited(true);
@@ -180,9 +190,15 @@ void Lineage::draw_if_leader() {
   const replica::Status status = replica.status();
   // Until a leader has applied an entry of its own term, its state may lack a lineage that is committed.
   if (status.role != raft::Role::leader || status.applied_term != status.term || reconciler_->is_pending()) return;
+  if (is_resuming() && !is_level_set_) return;
   if (has_proposed_) world_.observer.reached(base::Mark::lineage_proposed_again);
   lockstep::FeatureLevel request;
-  request.set_level(to_number(members()->level()));
+  // A forced member is its cluster's only one, so no other can lack its level.
+  const Level level = is_resuming() && forced_id_ != 0 ? config_.understood_level : members()->level();
+  request.set_level(to_number(level));
+  if (is_resuming() && level >= Level::release_0_7) {
+    request.set_resumed_at(static_cast<std::uint64_t>(std::max<std::int64_t>(world_.clock.wall_now().nanoseconds / 1000, 1)));
+  }
   lockstep::Lineage& lineage = *request.mutable_lineage();
   lineage.set_id(forced_id_ != 0 ? forced_id_ : draw_lineage(world_.random));
   lineage.set_previous(members()->lineage().id());

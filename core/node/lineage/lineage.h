@@ -14,6 +14,9 @@
 // Invariant: a member proposes its publication only after its record (record.h) durably says that it is no longer new. So if a peer knows
 // a publication of a new member, then that came from another data directory.
 //
+// A history *resumes* if it begins with a state that another one may have continued: after a restore, or with --force-new-cluster. If the
+// state machine tracks that, the entry with the lineage says so, and has the leader's wall clock. No handler runs before that entry.
+//
 // After a crash before the first record is durable, the member is new again if its log has no entries. Raft does not wait for the record, so
 // the log may have some; the member then counts as published. A crash at any later time leaves the old stage or the next one.
 #pragma once
@@ -61,10 +64,15 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
   base::Status load(const LineageRecord& record);
   // Requires: the member's replica has started, and its transport has not.
   void start(peer::Member& member, Leadership& leadership);
-  // LineageListener::on_publication_allowed() follows. Requires: the feature level of a new cluster is set (cluster/founding.h).
+  // The member has accepted its data, and the feature level of a new cluster is set (cluster/founding.h).
+  void on_level_set() { is_level_set_ = true; }
+  // LineageListener::on_publication_allowed() follows. Requires: on_level_set() was called.
   void prepare_publication();
-  // Whether the cluster has begun with data. In doubt it has.
+
+  // Whether the cluster has begun with data. In doubt it has. Requires: start() was called.
   bool is_restored() const;
+  // Whether the state machine has yet to apply the entry which says that its history resumes.
+  bool is_resuming() const;
 
   // May be called twice, and at any stage.
   void stop();
@@ -106,6 +114,7 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
   std::optional<Reconciler> reconciler_;  // from start() on
   std::uint64_t forced_id_ = 0;           // with --force-new-cluster, the lineage that this member claims and commits
   bool has_proposed_ = false;
+  bool is_level_set_ = false;
   bool is_running_ = false;  // from start() until stop()
   bool is_publication_due_ = false;
   bool was_leaderless_ = false;

@@ -52,7 +52,8 @@ void VoterPoll::on_round_over(std::vector<PeerResponse> responses) {
   on_outvoted_(
       {base::Code::invalid,
        base::format("lineage mismatch: {} of {} voters belong to another history with the same IDs. The cluster was restored or founded "
-                    "again without this member. Remove this member from the cluster, delete its data directory and add it again",
+                    "again without this member. Remove this member from the cluster, move its data directory away and add it "
+                    "again; that directory may have the only copy of some writes",
                     foreign_count, configuration.voter_count())});
 }
 

@@ -17,6 +17,7 @@ namespace node::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kNeedsAll = "only --self-repair=all lets a member return under a new ID";
+constexpr std::string_view kNeedsPeers = "--initial-cluster lists no other member";
 
 void add_peer(PeerAddresses& peers, const std::vector<std::string>& urls) {
   std::vector<io::Address> addresses;
@@ -108,7 +109,7 @@ void SelfRepair::on_start_failed(const base::Error& error, bool is_booting, base
     const auto wait_once = [status = base::Status(base::fail(error))](io::Disk& /*disk*/) mutable { return std::exchange(status, {}); };
     return context_.submit(wait_once, [this] { context_.host.restart(); });
   }
-  if (is_on() && has_run) return context_.refuse(error, kNeedsAll);
+  if (is_on() && has_run) return context_.refuse(error, context_.config.self_repair == RepairMode::all ? kNeedsPeers : kNeedsAll);
   if (!is_on() || !is_booting || error.code != base::Code::damaged || damage_) return context_.host.on_repair_failed(explained(error));
   context_.world.observer.log(io::Level::error, "the WAL is damaged", {{"error", std::string_view(error.detail)}});
   on_step(RepairStep::wal_damaged);

@@ -7,7 +7,6 @@
 #include "core/api/checks.pb.h"
 #include "core/base/mark.h"
 #include "core/node/cluster/member_change.h"
-#include "core/node/cluster/published_members.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
@@ -104,7 +103,7 @@ void Successors::on_round_over(std::vector<PeerResponse> responses) {
       context_.world.observer.reached(base::Mark::repair_promotion_outdated);
       continue;
     }
-    if (!PublishedMembers(context_.machine).has_run(response.member)) continue;
+    if (!context_.machine.is_open() || !context_.machine.members().is_published(response.member)) continue;
     const MemberStates states = {{response.member, hashes_of(message)}, {context_.machine.member(), context_.machine.state_marks().all()}};
     const bool agrees = last_equal_index(states, {}) != base::LogIndex() && !find_difference(states, 2, {});
     const base::LogIndex applied = states.at(response.member).empty() ? base::LogIndex() : states.at(response.member).rbegin()->first;

@@ -1,6 +1,7 @@
 // core/node/request/context.h: what every service of a member works with.
 #pragma once
 
+#include <functional>
 #include <optional>
 
 #include "core/node/config.h"
@@ -58,9 +59,10 @@ struct Context : MemberParts {
   Quota* quota = nullptr;                     // null: there is none, not even a default
   bool is_serving = false;                    // the client listeners have been opened
   Repairs* repairs = nullptr;                 // null only in tests
-  bool is_restored = false;                   // the cluster has begun with data; valid once it has its feature level
-  bool has_feature_level = false;             // this member knows that the cluster has set its first one (cluster/founding.h)
   bool is_finalized = false;                  // an operator has let the cluster rise to this process's build
+  // Lineage::is_restored() and Lineage::is_resuming().
+  std::function<bool()> is_restored = [] { return false; };
+  std::function<bool()> is_resuming = [] { return false; };
 
   bool awaits_finalization() const { return config.finalizes_manually && !is_finalized; }
 };

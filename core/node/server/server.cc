@@ -1,6 +1,7 @@
 #include "core/node/server/server.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <optional>
 #include <utility>
@@ -20,6 +21,7 @@
 #include "core/node/server/application.h"
 #include "core/node/server/client_port.h"
 #include "core/node/server/early_client_listener.h"
+#include "core/node/server/founding_port.h"
 #include "core/node/server/membership_notifier.h"
 #include "core/node/server/options.h"
 #include "core/node/server/peer_service.h"
@@ -55,6 +57,7 @@ class Server::Impl final : private io::EndOfTurn,
   void start();
   void stop(io::Completion& done);
   void plan_restart();
+  void found(peer::FoundingCallback done);
   const std::vector<io::Address>& client_addresses() const;
   std::string metrics() const { return clients_ != nullptr && clients_->is_open() ? clients_->metrics() : std::string(); }
 
@@ -114,11 +117,13 @@ class Server::Impl final : private io::EndOfTurn,
   void on_restart_permitted() override;
 
   void on_repairs_loaded();
-  void serve_repair_probes();
+  void serve_repair_probes() { serve_probes("the member is repairing itself; use another member", &repair_); }
+  void serve_probes(std::string_view reason, const Repairs* repairs);
+  void await_founding();
   void adopt_peer_urls();
   void publish();
   void on_published();
-  void found(AgreedLevel level);
+  void agree_on(AgreedLevel level);
   base::Status check_opened();
   void fail(base::Error error);
   void fail_removed();
@@ -139,13 +144,14 @@ class Server::Impl final : private io::EndOfTurn,
   bool is_fenced_ = false;             // the store of a running member was fenced
   bool is_restart_due_ = false;
   base::MemberId configured_;         // the ID by the flags, of a member without a WAL
+  bool awaits_founding_ = false;      // it has no WAL, and has neither passed nor failed its bootstrap check
   bool had_log_ = false;              // it has run before
   bool is_notification_due_ = false;  // notify the listener of stage_ or failed_ on the next turn
 
   // These members are declared in dependency order, and destroyed in reverse.
   Machine& machine_ = application_->machine();
-  PublishedMembers published_members_{machine_};
   Lineage lineage_{world_, config_, machine_, *this};
+  PublishedMembers published_members_{machine_, [this] { return lineage_.is_restored(); }};
   PeerService peer_service_{config_, lineage_};
   Startup startup_;
   SelfRepair repair_;
@@ -159,6 +165,7 @@ class Server::Impl final : private io::EndOfTurn,
   base::StoreGeneration publishing_store_;            // with which the publisher has begun
   EarlyClientListener early_listener_;                // open from the start
   std::unique_ptr<StartingProbes> probes_;            // while a member without a WAL boots
+  std::unique_ptr<FoundingPort> founding_port_;       // likewise, if it awaits founding
   std::unique_ptr<ClientPort> clients_;               // from publishing on; only for metrics until the member serves
   std::optional<PlannedRestart> planned_restart_;     // from serving on
   DamageNotice damage_notice_;
@@ -210,14 +217,28 @@ void Server::Impl::on_repairs_loaded() {
 }
 
 // A client port with TLS cannot turn gRPC clients away before their first call, so its connections wait, as they do during any start.
-void Server::Impl::serve_repair_probes() {
+void Server::Impl::serve_probes(std::string_view reason, const Repairs* repairs) {
   std::vector<io::Address> addresses = config_.listen_metrics;
   addresses.insert(addresses.end(), config_.listen_http.begin(), config_.listen_http.end());
   const std::vector<io::Address>& for_clients = first_client_addresses(config_);
   std::copy_if(for_clients.begin(), for_clients.end(), std::back_inserter(addresses),
                [](const io::Address& one) { return one.security == io::Security::none; });
   probes_.reset();
-  probes_ = std::make_unique<StartingProbes>(world_, early_listener_, std::move(addresses), &repair_);
+  probes_ = std::make_unique<StartingProbes>(world_, early_listener_, std::move(addresses), reason, repairs);
+}
+
+void Server::Impl::await_founding() {
+  awaits_founding_ = true;
+  serve_probes(peer::kAwaitsFoundingText, nullptr);
+  if (!config_.admin_socket) return;
+  founding_port_ = std::make_unique<FoundingPort>(world_, early_listener_, *config_.admin_socket, std::bind_front(&Impl::found, this));
+}
+
+void Server::Impl::found(peer::FoundingCallback done) {
+  if (stopping_.is_asked() || failed_) return done(base::fail(base::Code::unavailable, "this member is stopping"));
+  if (awaits_founding_ && member_.bootstrap().is_checking()) return member_.bootstrap().found(std::move(done));
+  if (awaits_founding_ || stage_ < Stage::booting) return done(base::fail(base::Code::unavailable, "this member is starting"));
+  done(base::fail(base::Code::invalid, "this member already belongs to a cluster"));
 }
 
 // Binds the ports before the member boots, so that peers and clients can connect, and a busy port is detected before anything is written.
@@ -264,15 +285,21 @@ void Server::Impl::on_startup_over(base::Result<Joined> beginning) {
   options.repair = repair_.listener();
   configured_ = options.identity.member;
   options.configuration = std::move(beginning->configuration);
-  if (!has_log && !config_.listen_metrics.empty())
+  // A member with a WAL has no initial members here, and only responds to those that await founding.
+  const bool is_strict = has_log ? config_.awaits_founding : must_await_founding(config_, options.configuration.members.size());
+  peer::BootstrapOptions bootstrap{peers_of(options.configuration, options.identity.member), config_.is_joining, &published_members_,
+                                   is_strict};
+  if (!has_log && is_strict) await_founding();
+  else if (!has_log && !config_.listen_metrics.empty())
     probes_ = std::make_unique<StartingProbes>(world_, early_listener_, config_.listen_metrics);
-  peer::BootstrapOptions bootstrap{peers_of(options.configuration, options.identity.member), config_.is_joining, &published_members_};
   if (!has_log) repair_.on_empty(bootstrap.members);
   member_.start(std::move(options), std::move(bootstrap));
 }
 
 void Server::Impl::on_started() {
   ASSERT(stage_ == Stage::booting);
+  awaits_founding_ = false;
+  founding_port_.reset();
   probes_.reset();
   const wal::Identity identity = member_.replica().identity();
   listener_.on_identified(identity.member);
@@ -293,6 +320,8 @@ void Server::Impl::on_started() {
   const MemberParts parts{
       world, config_, tuning_, member_.replica(), machine_, timeouts_, leadership_, member_.transport(), running_listener, world.loop};
   running_ = std::make_unique<RunningMember>(parts, *application_, member_, running_listener);
+  running_->context().is_restored = [this] { return lineage_.is_restored(); };
+  running_->context().is_resuming = [this] { return lineage_.is_resuming(); };
   repair_.on_running(running_->context());
   peer_service_.begin(running_->cluster_context(), running_->alarm_for_others());
   clients_ = std::make_unique<ClientPort>(running_->cluster_context(), early_listener_);
@@ -306,19 +335,18 @@ void Server::Impl::complete(base::Status status) {
   status ? publish() : fail(status.error());
 }
 
-void Server::Impl::publish() { found(feature_level(running_->context())); }
+void Server::Impl::publish() { agree_on(feature_level(running_->context())); }
 
-void Server::Impl::found(AgreedLevel level) {
+void Server::Impl::agree_on(AgreedLevel level) {
   FoundingListener& founding_listener = *this;
   foundings_.push_back(std::make_unique<Founding>(running_->context(), member_, std::move(level), founding_listener));
   foundings_.back()->start();
 }
 
 void Server::Impl::on_founded() {
-  running_->context().has_feature_level = true;
-  running_->context().is_restored = lineage_.is_restored();
+  lineage_.on_level_set();
   const AgreedLevel* const own_level = running_->application().own_level();
-  if (own_level != nullptr && foundings_.size() == 1) return found(*own_level);
+  if (own_level != nullptr && foundings_.size() == 1) return agree_on(*own_level);
   lineage_.prepare_publication();
 }
 
@@ -438,6 +466,7 @@ void Server::Impl::on_membership_changed() {
 // --- failure ----------------------------------------------------------------------------------------
 
 void Server::Impl::on_stopped(const base::Error& why) {
+  awaits_founding_ = false;
   const bool is_start = stage_ == Stage::booting && !member_.replica().is_fenced() && !failed_ && !stopping_.is_asked();
   is_start ? repair_.on_start_failed(why, true, configured_) : fail(repair_.explained(why));
 }
@@ -476,11 +505,10 @@ void Server::Impl::fail(base::Error error) {
   world_.loop.on_next_turn(*this);
 }
 
-// The messages are etcd's (behaviour reference §7.5).
+// The message is etcd's (behaviour reference §7.5).
 void Server::Impl::fail_removed() {
   if (failed_ || stopping_.is_asked()) return;
   world_.observer.log(io::Level::warn, "server error", {{"error", "the member has been permanently removed from the cluster"}});
-  world_.observer.log(io::Level::warn, "data-dir used by this member must be removed");
   is_removed_ = true;
   fail({base::Code::invalid, "the member has been permanently removed from the cluster"});
 }
@@ -648,6 +676,7 @@ Server::Server(const io::World& world, std::unique_ptr<Application> application,
 Server::~Server() = default;
 void Server::start() { impl_->start(); }
 void Server::stop(io::Completion& done) { impl_->stop(done); }
+void Server::found(std::function<void(const base::Status& result)> done) { impl_->found(std::move(done)); }
 void Server::plan_restart() { impl_->plan_restart(); }
 const std::vector<io::Address>& Server::client_addresses() const { return impl_->client_addresses(); }
 std::string Server::metrics() const { return impl_->metrics(); }

@@ -5,6 +5,7 @@
 // that wait.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -68,6 +69,10 @@ class Server {
   // Stops as soon as the cluster can spare this member (restart/planned_restart.h); on_restart_needed() follows. No effect while it stops.
   // Requires: on_ready() was called, and Config::planned_restarts is not off.
   void plan_restart();
+
+  // Founds the cluster, as the request on the administration socket does (founding_port.h). `done` follows at once or on a later turn,
+  // unless the server stops first. `unavailable` means that a later attempt may succeed.
+  void found(std::function<void(const base::Status& result)> done);
 
   // The addresses bound, with the ports that were chosen. Requires: on_ready() was called.
   const std::vector<io::Address>& client_addresses() const;

@@ -12,8 +12,8 @@
 namespace node::inline lockstep_internal {
 
 StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& early_listener, std::vector<io::Address> addresses,
-                               const Repairs* repairs)
-    : world_(io::with_network(world, early_listener)), addresses_(std::move(addresses)), repairs_(repairs) {
+                               std::string_view reason, const Repairs* repairs)
+    : world_(io::with_network(world, early_listener)), addresses_(std::move(addresses)), reason_(reason), repairs_(repairs) {
   world_.clock.arm(*this, world_.clock.now() + std::chrono::seconds(repairs == nullptr ? 1 : 0));
 }
 
@@ -23,7 +23,7 @@ void StartingProbes::on_timer() {
   server_ = std::make_unique<rpc::Server>(world_, rpc::ServerOptions());
   for (const std::string_view path : {"/livez", "/livez/serializable_read", "/readyz", "/readyz/", "/health", "/metrics"})
     server_->add_http(path, *this);
-  if (repairs_ != nullptr) server_->add_http("/", *this);  // every other path
+  if (!reason_.empty()) server_->add_http("/", *this);  // every other path
   for (const io::Address& address : addresses_) {
     const base::Result<io::Address> bound = server_->listen(address, rpc::Traffic::pages);
     ASSERT(bound.has_value());  // the listener is open already
@@ -34,8 +34,8 @@ void StartingProbes::handle(rpc::HttpCall& call) {
   const rpc::HttpRequest& request = call.request();
   const bool is_probe = request.path.starts_with("/livez") || request.path == "/metrics";
   if (repairs_ != nullptr && request.path == "/health") return call.respond(health_answer("SELF-REPAIR"));
-  if (repairs_ != nullptr && !is_probe) return call.respond(rpc::http_error(503, "the member is repairing itself; use another member"));
   if (request.path == "/health") return call.respond(health_answer(request.parameter("serializable") == "true" ? "" : "RAFT NO LEADER"));
+  if (!reason_.empty() && !is_probe) return call.respond(rpc::http_error(503, reason_));
   if (request.path.starts_with("/readyz")) return call.respond(rpc::http_error(503, "the member is waiting for the other members"));
   rpc::HttpResponse response;
   response.body = "ok\n";

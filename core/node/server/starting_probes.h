@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "core/node/repairs.h"
@@ -18,9 +19,10 @@ namespace node::inline lockstep_internal {
 class StartingProbes final : private io::Timer, private rpc::HttpHandler {
  public:
   // Takes over these listeners of `early_listener` after a second, and returns them when it is destroyed. Earlier requests wait, as they do
-  // at every start. With `repairs` the member is being repaired, and it takes them over at once. All references outlive it.
+  // at every start. With `repairs` the member is being repaired, and it takes them over at once. Requests other than probes are
+  // refused with `reason`, unless that is empty. All arguments outlive it.
   StartingProbes(const io::World& world, EarlyClientListener& early_listener, std::vector<io::Address> addresses,
-                 const Repairs* repairs = nullptr);
+                 std::string_view reason = {}, const Repairs* repairs = nullptr);
   ~StartingProbes();
   StartingProbes(const StartingProbes&) = delete;
   StartingProbes& operator=(const StartingProbes&) = delete;
@@ -31,6 +33,7 @@ class StartingProbes final : private io::Timer, private rpc::HttpHandler {
 
   const io::World world_;
   const std::vector<io::Address> addresses_;
+  const std::string_view reason_;
   const Repairs* const repairs_;
   std::unique_ptr<rpc::Server> server_;
 };

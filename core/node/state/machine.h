@@ -103,6 +103,8 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   virtual bool is_removing() { return false; }
   // The size of the rows that will be deleted soon without any request.
   virtual std::uint64_t expiring_bytes() const { return 0; }
+  // Whether the state must know that its history resumes from a backup or a survivor (lineage/lineage.h).
+  virtual bool tracks_resumptions() const { return false; }
   // Reads a little, for health checks. Returns the reason if the read is refused. An error is the disk's.
   virtual base::Result<std::optional<ErrorId>> check_read() = 0;
 

@@ -119,12 +119,7 @@ class StoreCheck {
       return later_backup("has feature level " + std::to_string(header_->level) + ", which this release lacks");
     if (header_->level != 0 && EarlierRules::at(level) != nullptr)
       return damaged_backup("has a header row with an impossible feature level");
-    return BackupSummary{.service = header_->name,
-                         .version = header_->version,
-                         .row_count = row_count_,
-                         .is_held = header_->is_held,
-                         .level = level,
-                         .holds_only_outboxes = header_->holds_only_outboxes};
+    return BackupSummary{.service = header_->name, .version = header_->version, .row_count = row_count_, .level = level};
   }
 
  private:
@@ -138,7 +133,7 @@ class StoreCheck {
 // Turns the rows of a backup into those of a restored member.
 class RestoredRows final : public node::RowConsumer {
  public:
-  RestoredRows(node::RowConsumer& next, node::Level level, bool holds) : next_(next), level_(level), holds_(holds) {}
+  RestoredRows(node::RowConsumer& next, node::Level level) : next_(next), level_(level) {}
 
   base::Status take(const sqlite::RowView& row) override {
     if (row.bucket == Header::kBucket) return take_header(*decode_header(row.value));
@@ -153,14 +148,13 @@ class RestoredRows final : public node::RowConsumer {
  private:
   base::Status take_header(Header header) {
     if (base::Status taken = next_.take(node::Members::level_row(level_).view()); !taken) return taken;
-    header.is_held = header.is_held || holds_;
-    header.holds_only_outboxes = header.holds_only_outboxes && !holds_;
+    header.is_held = true;
+    header.holds_only_outboxes = false;
     return next_.take(sqlite::Row{Header::kBucket, Header::kRow, 0, 0, encode(header)}.view());
   }
 
   node::RowConsumer& next_;
   const node::Level level_;
-  const bool holds_;
   std::map<std::string, std::uint64_t> skips_;  // their positions, by key
 };
 
@@ -230,8 +224,8 @@ base::Result<BackupSummary> BackupFile::read_rows(node::RowConsumer* consumer) c
   return summary;
 }
 
-base::Status BackupFile::visit_restored(node::RowConsumer& consumer, bool holds) const {
-  RestoredRows restored(consumer, summary_.level, holds);
+base::Status BackupFile::visit_restored(node::RowConsumer& consumer) const {
+  RestoredRows restored(consumer, summary_.level);
   return visit(restored);
 }
 

@@ -25,9 +25,7 @@ struct BackupSummary {
   std::uint64_t row_count = 0;  // the store's rows, including sessions, timers and superseded rows that are not yet deleted
   std::uint64_t file_bytes = 0;
   base::LogIndex applied = {};  // the last log entry whose changes it has
-  bool is_held = false;         // Header::is_held
   node::Level level = {};       // the feature level at which a restore begins
-  bool holds_only_outboxes = false;
   bool may_be_corrupt = false;  // an operator has insisted on it during the CORRUPT alarm
 };
 
@@ -40,9 +38,9 @@ class BackupFile {
   const BackupSummary& summary() const { return summary_; }
   // Reads the rows again. It repeats the checks of the rows, in case the file has changed.
   base::Status visit(node::RowConsumer& consumer) const;
-  // As visit(), but gives the rows of a restored member, for node::restore_rows(). That has the backup's feature level. With `holds`, it
-  // holds its timers, tasks and outboxes (Header::is_held).
-  base::Status visit_restored(node::RowConsumer& consumer, bool holds) const;
+  // As visit(), but gives the rows of a restored member, for node::restore_rows(). That has the backup's feature level, and holds its
+  // timers, tasks and outboxes (Header::is_held).
+  base::Status visit_restored(node::RowConsumer& consumer) const;
 
  private:
   BackupFile(base::Source& source, std::uint64_t snapshot_bytes) : source_(&source), snapshot_bytes_(snapshot_bytes) {}

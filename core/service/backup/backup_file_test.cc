@@ -241,6 +241,7 @@ TEST_CASE("a cluster that is restored from a backup has its rows, sessions and t
   CHECK_GE(std::stoll(restored.write(0, "now")), saved_at);
   CHECK_EQ(restored.write(1, "add", in_session(session, 1)), "1");  // a retry gets the first response
   CHECK_EQ(restored.write(1, "add", in_session(session, 2)), "2");
+  release_work(restored);
   restored.sim.run_for(5s);
   CHECK_EQ(restored.read(0, "t"), "");
   restored.sim.run_for(6s);

@@ -194,11 +194,13 @@ bool check_restore(const History& history, const HistoryBackup& backup, std::siz
         needed.push_back(oldest_release(history, needed.back()));
         continue;
       }
+      release_work(cluster);
       cluster.wait_for_version(needed.back());
       cluster.sim.run_for(1s);
       needed.pop_back();
     }
   }
+  release_work(cluster);
   cluster.wait_for_version(release);
 
   Numbers rows = backup.rows;

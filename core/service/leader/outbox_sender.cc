@@ -61,6 +61,7 @@ void OutboxSender::wake_at(base::Instant at) {
 // Each of these conditions changes with an entry, after which schedule_deliveries() is called.
 bool OutboxSender::may_deliver() {
   const Machine& machine = context_.machine;
+  if (context_.is_resuming()) return false;
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
   if (context_.is_below_floor() || !machine.has_accepted_build() || machine.is_dropped(name())) return false;

@@ -41,8 +41,7 @@ std::optional<base::Instant> Ticker::next_tick() const {
   // Before the first entry of its term is applied, the last stamp is another leader's.
   if (is_proposed_ || term_ != context_.machine.backend().applied_term()) return std::nullopt;
   if (context_.is_below_floor() || !context_.machine.has_accepted_build()) return std::nullopt;
-  // An old backup has timers, and its founders may yet agree on better rules than it had.
-  if (!context_.has_feature_level && !context_.machine.is_founded()) return std::nullopt;
+  if (context_.is_resuming()) return std::nullopt;
   const std::optional<Deadline> timer = context_.machine.work().next(may_unpark());
   if (!timer) return std::nullopt;
   const Header& header = context_.machine.header();

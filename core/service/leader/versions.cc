@@ -73,13 +73,10 @@ bool founds_with_schema(const Machine& machine, std::uint32_t target) {
   return !machine.is_founded() && machine.state().follows_schema() && target == machine.declared_schema().version;
 }
 
-// Chooses the next version of a new cluster. SchemaMonitor raises that of a running one.
-std::optional<std::uint32_t> next_version(const CallContext& context, std::uint32_t target) {
-  const Machine& machine = context.machine;
+// Chooses the next version of a new cluster. SchemaMonitor raises that of a running or restored one.
+std::optional<std::uint32_t> next_version(const Machine& machine, std::uint32_t target) {
   const lockstep::detail::Definition& definition = machine.schema().definition();
-  if (machine.is_founded() || must_wait(machine, context.is_restored)) return std::nullopt;
-  // KeptIndexMonitor reports an error of the disk.
-  if (context.is_restored && machine.has_accepted_build() && !context.machine.kept_indexes().advance().value_or(false)) return std::nullopt;
+  if (machine.is_founded() || must_wait(machine, false)) return std::nullopt;
   std::uint32_t version = next_stop(machine, target);
   if (!founds_with_schema(machine, target)) {
     if (machine.stored_schema() != nullptr) return std::nullopt;
@@ -96,13 +93,10 @@ bool is_under_way(const StoredSchema* stored) {
 
 bool has_crashed(const Machine& machine, std::string_view handler) { return !machine.crash_tables().crashes_of(handler).crashes.empty(); }
 
-// A new cluster serves once each hook has succeeded or was discarded. A restored one serves as soon as its upgrade must wait, as a running
-// cluster does.
-bool may_serve(const CallContext& context, bool has_target, bool has_step) {
-  const Machine& machine = context.machine;
+// A new cluster serves once each hook has succeeded or was discarded.
+bool may_serve(const Machine& machine, bool has_target, bool has_step) {
   if (has_target && !has_failed_hook(machine)) return true;
   if (has_step || machine.header().version == 0) return false;
-  if (context.is_restored) return true;
   // It waits for another build, or a drop waits for work, which only a running cluster does.
   return !must_wait(machine, false) && machine.header().version >= machine.declared_schema().oldest_version;
 }
@@ -212,8 +206,8 @@ node::AgreedLevel service_version(const CallContext& context, std::string_view p
     return version_command(machine, version, founds_with_schema(machine, target) ? to_text(schema_at(machine, version)) : "");
   };
   const auto log_raised = [&context] { log_version(context); };
-  const auto step = [&context](std::uint32_t target) { return next_version(context, target); };
-  const auto is_usable = [&context](bool has_target, bool has_step) { return may_serve(context, has_target, has_step); };
+  const auto step = [&context](std::uint32_t target) { return next_version(context.machine, target); };
+  const auto is_usable = [&context](bool has_target, bool has_step) { return may_serve(context.machine, has_target, has_step); };
   return {path, definition.version, current, raise_command, log_raised, step, is_usable};
 }
 

@@ -145,7 +145,7 @@ void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRe
   if (!failed) return call.fail(no_such_work());
   if (!context_.machine.schema().has_handler(failed->kind, failed->handler)) return call.fail(no_such_handler());
   const Header& header = context_.machine.header();
-  if (header.is_held && !header.holds_only_outboxes && failed->kind != WorkKind::hook) {
+  if (context_.is_resuming() || (header.is_held && !header.holds_only_outboxes && failed->kind != WorkKind::hook)) {
     return call.fail(failure(rpc::StatusCode::failed_precondition, "a restore holds this work; see `lockstep snapshot release --help`"));
   }
   if (!context_.allows(Growth::reserve)) {
@@ -173,8 +173,7 @@ void CrashService::release(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequ
 
 void CrashService::release_timers(rpc::UnaryCall& call, const lockstep::ReleaseWorkRequest& /*request*/) {
   if (!context_.machine.header().is_held) {
-    return call.fail(failure(rpc::StatusCode::failed_precondition,
-                             "this cluster is not held, so it delivers its outboxes; restore every member with --hold"));
+    return call.fail(failure(rpc::StatusCode::failed_precondition, "this cluster is not held, so it delivers its outboxes"));
   }
   writes_.take(context_, writes_).start(call, encode({CommandKind::release_timers}));
 }

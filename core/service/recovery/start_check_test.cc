@@ -225,7 +225,7 @@ TEST_CASE("a restored member refuses an index function that does not match its b
   FeaturesCluster cluster(1);
   cluster.start();
   cluster.put(0, row("a", "", "bob"));
-  restore_member(cluster[0], save_backup(cluster, 0), true);
+  restore_member(cluster[0], save_backup(cluster, 0));
   cluster[0].make_service = [] {
     auto service = std::make_unique<Features>();
     for_bob("other")(lockstep::detail::definition_of(*service));

@@ -87,8 +87,10 @@ void RunningService::on_timer() {
   const Machine& machine = context_.machine;
   if (machine.build_check().is_comparing()) crash_recovery_.serve_administrators();
   if (context_.is_below_floor() || !machine.has_accepted_build()) return;
-  if (!machine.is_founded() && !version_.step(version_.supported)) crash_recovery_.serve_administrators();
-  if (!machine.is_founded() && !context_.is_restored) report_failed_hook();
+  if (!machine.is_founded() && own_level() != nullptr) {
+    if (!version_.step(version_.supported)) crash_recovery_.serve_administrators();
+    report_failed_hook();
+  }
 
   const replica::Status status = context_.replica.status();
   if (status.role != raft::Role::leader || may_refuse_build() || context_.machine.crash_gate().pending() != nullptr ||
@@ -96,6 +98,11 @@ void RunningService::on_timer() {
     return;
   const std::optional<std::string> command = next_upgrade_command(machine);
   if (command) static_cast<void>(upgrade_.propose_in_term(*command));
+}
+
+// A restored cluster serves at the version of its backup, and then upgrades like any other.
+const node::AgreedLevel* RunningService::own_level() const {
+  return context_.machine.header().version != 0 && context_.is_restored() ? nullptr : &version_;
 }
 
 // A pending hook runs again by itself.
@@ -119,10 +126,11 @@ std::vector<std::unique_ptr<node::BackgroundTask>> RunningService::make_tasks() 
   return tasks;
 }
 
-// Until a leader has applied an entry of its own term, its log may hold a schema that its build does not fit.
+// Until a leader has applied an entry of its own term, its log may hold a schema that its build does not fit. One whose history resumes
+// waits likewise, because hooks must not run yet.
 bool RunningService::may_refuse_build() const {
   const replica::Status status = context_.replica.status();
-  return !context_.machine.has_accepted_build() || status.applied_term != status.term;
+  return !context_.machine.has_accepted_build() || status.applied_term != status.term || context_.is_resuming();
 }
 
 bool RunningService::begin_initial_check(io::Completion& done) {
@@ -140,6 +148,11 @@ base::Status RunningService::on_serving() {
   }
 
   start_check_.on_serving();
+  if (machine.header().is_held) {
+    context_.world.observer.log(io::Level::warn,
+                                "a restore or --force-new-cluster holds this cluster's timers, tasks or outboxes, because the original "
+                                "may have run them; unless this is a side copy, run `lockstep snapshot release`");
+  }
 
   // A request may have waited in an accepted connection since the process started.
   context_.known_time.reset(context_.world.clock.now(), time_at_start_);

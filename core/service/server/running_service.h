@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/node/cluster/level_monitor.h"
+#include "core/node/cluster/founding.h"
 #include "core/node/request/running_application.h"
 #include "core/node/tracing/request_observer.h"
 #include "core/rpc/health.h"
@@ -49,7 +49,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
 
   node::Context& context() override { return context_; }
   std::vector<std::unique_ptr<node::BackgroundTask>> make_tasks() override;
-  const node::AgreedLevel* own_level() const override { return &version_; }
+  const node::AgreedLevel* own_level() const override;
   bool may_refuse_build() const override;
   node::RequestObserver& request_observer() override { return observer_; }
   void add_to(node::ClientPort& port) override;

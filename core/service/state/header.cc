@@ -31,6 +31,14 @@ void Header::advance(base::Instant stamp) {
   last_stamp = stamp;
 }
 
+void Header::resume(std::uint64_t wall_microseconds) {
+  // If this clock is behind that of an earlier resumption, the count leaps over two years of a thousand writes per second.
+  constexpr std::uint64_t kLeapWithoutClock = std::uint64_t{1} << 36U;
+  write_count = wall_microseconds > write_count ? wall_microseconds : write_count + kLeapWithoutClock;
+  is_held = true;
+  holds_only_outboxes = false;
+}
+
 std::string encode(const Header& header) {
   std::string row;
   row.reserve(80 + header.name.size());

@@ -24,7 +24,7 @@ struct Header {
   std::string name;           // the service's name; empty until the cluster has set its version
   std::uint64_t version = 0;  // that all members run
   std::uint64_t next_row = 1;
-  std::uint64_t write_count = 0;  // lockstep::Write::index; the log index would restart after a restore
+  std::uint64_t write_count = 0;  // lockstep::Write::index; the log index would repeat after a restore
   std::uint64_t changes = 0;      // a hash of all changes, which puts erased rows into the state hash
   lockstep::Time now;
   std::optional<base::Instant> last_stamp;  // the stamp of the current leader's newest entry
@@ -42,6 +42,9 @@ struct Header {
   bool has_kept_work = false;  // a timer is parked, or the list of failed work is not empty
 
   void advance(base::Instant stamp);
+  // The history resumes from this state, which another one may have continued. So it holds all work, and moves `write_count` beyond the
+  // values that the other can have reached. No cluster writes once per microsecond, so the wall clock is such a value.
+  void resume(std::uint64_t wall_microseconds);
 };
 
 std::string encode(const Header& header);

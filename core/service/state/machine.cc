@@ -5,6 +5,7 @@
 
 #include "core/node/answer.h"
 #include "core/node/command.h"
+#include "core/node/parse.h"
 #include "core/node/state/cluster_change_log.h"
 #include "core/node/state/node_commands.h"
 #include "core/node/state/response_header.h"
@@ -184,6 +185,7 @@ base::Status Machine::apply_for_node(std::string_view command, std::string& answ
   etcdserverpb::ResponseHeader response_header;
   node::fill_header(*this, response_header);
   const EarlierRules* const before = state_.earlier();
+  const std::uint64_t lineage_before = members().lineage().id();
   if (!node::apply_node_command(state_.store(), kind, command.substr(1), understood_, response_header, &answer)) {
     if (kind != node::kRaiseLevelCommand) return schema().foreign_command();
     return base::fail(base::Code::invalid, "the log sets a feature level that this build does not support; use the version that wrote it");
@@ -191,8 +193,16 @@ base::Status Machine::apply_for_node(std::string_view command, std::string& answ
   changes.log_members();
   if (kind == node::kAlarmCommand) changes.log_alarm(command.substr(1));
   work_.earlier().on_node_command(before);
+  if (members().lineage().id() != lineage_before) resume_if_told(command.substr(1));
   if (state_.earlier() == nullptr && header().level != node::to_number(members().level())) state_.store().write_header();
   return {};
+}
+
+void Machine::resume_if_told(std::string_view level_request) {
+  lockstep::FeatureLevel request;
+  if (!node::parse(request, level_request) || request.resumed_at() == 0) return;
+  state_.header().resume(request.resumed_at());
+  state_.store().write_header();
 }
 
 base::Status Machine::apply_for_service(const replica::Command& logged, std::string& answer, bool has_client) {

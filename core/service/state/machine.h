@@ -77,6 +77,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   std::uint64_t key_count() const override { return tables().row_count(); }
   std::uint64_t key_memory_bytes() const override { return tables().key_memory_bytes() + state_.store().key_index().memory_bytes(); }
   std::uint64_t expiring_bytes() const override { return state_.store().key_index().row_bytes(header().now); }
+  bool tracks_resumptions() const override { return true; }
   base::Result<std::optional<node::ErrorId>> check_read() override;
   std::map<base::LogIndex, base::Hash128> reported_hashes() const override;
 
@@ -100,6 +101,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
 
   base::Status check(const std::optional<Command>& command) const;
   base::Status apply_for_node(std::string_view command, std::string& answer);
+  void resume_if_told(std::string_view level_request);
   base::Status apply_for_service(const replica::Command& logged, std::string& answer, bool has_client);
   base::Status execute(EntryContext& entry);
 

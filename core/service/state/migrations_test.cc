@@ -412,7 +412,7 @@ TEST_CASE_FIXTURE(MigratingCluster, "a held copy rehearses an upgrade, and neith
   CHECK(has_text(release_timers().error().message, "is not held"));
   put(0, row("a", "first"));
   REQUIRE_EQ(run(0, "Send", row("b")), "");
-  restore_member(*members[0], save_backup(*this, 0), true);
+  restore_member(*members[0], save_backup(*this, 0));
   REQUIRE_EQ(deploy(2, copy_by_value), 2);
   CHECK_EQ(get_in("new", "rung"), "none");
 

@@ -10,6 +10,7 @@
 #include "core/node/restore/restore.h"
 #include "core/node/server/options.h"
 #include "core/service/backup/backup_file.h"
+#include "core/service/crash/crashes.pb.h"
 #include "core/service/testing/test_cluster.h"
 
 namespace service::testing {
@@ -20,10 +21,10 @@ struct RestoreProgress final : node::RestoreTimeouts {
   std::function<void()> on_piece = [] {};
 };
 
-inline base::Status restore_backup(TestMember& member, const BackupFile& file, RestoreProgress progress = {}, bool holds = false) {
+inline base::Status restore_backup(TestMember& member, const BackupFile& file, RestoreProgress progress = {}) {
   const Options& options = member.options;
   const node::RestoreTarget target{initial_ids(options.config), store_options(options.tuning), log_options(options.tuning)};
-  const auto rows = [&](node::RowConsumer& consumer) { return file.visit_restored(consumer, holds); };
+  const auto rows = [&](node::RowConsumer& consumer) { return file.visit_restored(consumer); };
   return restore_rows(member.machine.world().disk, member.machine.world().random, rows, target, progress);
 }
 
@@ -59,14 +60,18 @@ inline std::string save_backup(TestCluster& cluster, std::size_t member, const r
   return download.file;
 }
 
+inline void release_work(TestCluster& cluster) {
+  REQUIRE(static_cast<bool>(cluster.call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/Release", lockstep::ReleaseWorkRequest())));
+}
+
 // Replaces the member's disk, and leaves the member stopped.
-inline void restore_member(TestMember& member, const std::string& backup, bool holds = false) {
+inline void restore_member(TestMember& member, const std::string& backup) {
   member.crash();
   if (member.machine.is_up()) static_cast<void>(member.machine.crash(io::sim::CrashKind::process_kill));  // it has never run
   member.machine.wipe_disk();
   member.machine.restart();
   base::MemorySource source(backup);
-  REQUIRE(restore_backup(member, *BackupFile::open(source), {}, holds).has_value());
+  REQUIRE(restore_backup(member, *BackupFile::open(source)).has_value());
 }
 
 }  // namespace service::testing

@@ -227,7 +227,7 @@ base::Result<ContextPtr> Credentials::make(Role role, const Shown* shown, const 
 base::Result<std::unique_ptr<io::tls::Session>> Credentials::accept(Complaints& complaints) {
   const base::Result<ContextPtr> context = for_accepting(complaints);
   if (!context) return base::fail(context.error());
-  return std::make_unique<OpensslSession>(*context, settings_.admission);
+  return std::make_unique<OpensslSession>(*context, settings_);
 }
 
 base::Result<std::unique_ptr<io::tls::Session>> Credentials::dial(const std::string& host, Complaints& complaints) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -69,7 +70,8 @@ struct OpensslSession::Pipe {
   }
 };
 
-OpensslSession::OpensslSession(const ContextPtr& context, Admission admission) : admission_(std::move(admission)) {
+OpensslSession::OpensslSession(const ContextPtr& context, const Settings& settings)
+    : admission_(settings.admission), closes_at_expiry_(settings.closes_at_expiry) {
   begin(context);
   SSL_set_accept_state(ssl_.get());
 }
@@ -108,6 +110,7 @@ OpensslSession::Step OpensslSession::handshake(std::string_view arrived) {
   kept_.append(std::exchange(arrived_, {}));
   if (result == 1) {
     if (const X509* const certificate = SSL_get0_peer_certificate(ssl_.get())) peer_ = parse(*certificate);
+    if (closes_at_expiry_ && is_verified_) closes_after_ = validities().front().ends;
     return Step::done;
   }
   if (const int why = SSL_get_error(ssl_.get(), result); why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return Step::more;
@@ -168,8 +171,15 @@ std::string OpensslSession::server_name() const {
 
 // --- after it ------------------------------------------------------------------------------------------
 
+bool OpensslSession::fail_if_expired() {
+  if (!closes_after_ || std::time(nullptr) <= *closes_after_) return false;
+  failure_ = "tls: the client's certificate has expired";
+  return true;
+}
+
 OpensslSession::Taken OpensslSession::read(std::span<std::byte> into) {
   using Then = Taken::Then;
+  if (fail_if_expired()) return {0, Then::failed};
   Taken taken;
   while (taken.count < into.size()) {
     ERR_clear_error();
@@ -196,6 +206,7 @@ OpensslSession::Taken OpensslSession::read(std::span<std::byte> into) {
 bool OpensslSession::has_input() const { return kept_taken_ < kept_.size() || SSL_has_pending(ssl_.get()) == 1; }
 
 bool OpensslSession::write(std::span<const std::byte> data) {
+  if (fail_if_expired()) return false;
   while (!data.empty()) {
     ERR_clear_error();
     std::size_t count = 0;

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,6 +11,7 @@
 
 #include "io/real/tls/openssl.h"
 #include "io/real/tls/pem.h"
+#include "io/real/tls/settings.h"
 #include "io/tls/session.h"
 
 namespace io::real::tls::inline lockstep_internal {
@@ -16,7 +19,7 @@ namespace io::real::tls::inline lockstep_internal {
 class OpensslSession final : public io::tls::Session {
  public:
   // Creates the session of an accepted connection.
-  OpensslSession(const ContextPtr& context, Admission admission);
+  OpensslSession(const ContextPtr& context, const Settings& settings);
   // Creates the session of a dialled connection. The server's certificate must be valid for `host`.
   OpensslSession(const ContextPtr& context, Admission admission, const std::string& host);
   OpensslSession(const OpensslSession&) = delete;
@@ -44,9 +47,12 @@ class OpensslSession final : public io::tls::Session {
   void begin(const ContextPtr& context);
   int check(X509_STORE_CTX& store);
   void fail();
+  bool fail_if_expired();
 
   const Admission admission_;
   const std::string host_;  // empty: accepted
+  const bool closes_at_expiry_ = false;
+  std::optional<std::int64_t> closes_after_;  // in seconds since 1970
   SslPtr ssl_;
   Stream* wire_ = nullptr;
   std::string_view arrived_;  // during a step

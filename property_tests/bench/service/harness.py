@@ -19,6 +19,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from property_tests.support.founding import request_founding
+
 Result = dict[str, float]
 IDLE_CORES = 0.03  # A member that uses less than this is idle.
 TIMEOUT_SECONDS = 300
@@ -64,6 +66,9 @@ class Cluster:
                        '--initial-cluster', initial, *self.program.flags]
             with open(self.directory / 'log', 'ab') as log:
                 self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
+        first = self.directory / 'm1'
+        # Only a service has the socket, and only its new cluster is not ready by itself.
+        self.wait('founded', lambda: get(self.clients[0], '/readyz') is not None or request_founding(first))
         self.wait('ready', lambda: all(get(client, '/readyz') is not None for client in self.clients) and bool(self.leader()))
 
     def stop(self) -> None:

@@ -4,7 +4,7 @@
 usage: record.py OUTPUT RECORDING...
 
 A RECORDING is a name in RECORDINGS, such as 2f2f7b1f/failures. It becomes the file OUTPUT/2f2f7b1f/failed-work/failures.tar.xz.
-The releases are built from git, unless variables such as WORKD_2f2f7b1f and LOCKSTEP_2f2f7b1f name their programs.
+The releases are built from git, unless variables such as BUILT_2f2f7b1f_WORKD name their programs.
 """
 import contextlib
 import functools

@@ -25,6 +25,12 @@ TEST_CASE("the lineage's command, claim and report are those of version 1") {
   pieces.add("report", node::encode_lineage_report({base::ClusterId(0xc1), claim.member}, claim.id));
   check_golden("lineage-v1.txt", pieces.text());
 
+  request.set_level(23);
+  request.set_resumed_at(1'800'000'000'000'000);
+  Pieces resumed("docs/formats/lineage.md, from feature level 23 on");
+  resumed.add("command", node::encode_command(node::kRaiseLevelCommand, request));
+  check_golden("lineage-resumed-v1.txt", resumed.text());
+
   CHECK(node::decode_claim(Pieces::read(read_golden("lineage-v1.txt"))["claim"]) == claim);
 }
 

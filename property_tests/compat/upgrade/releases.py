@@ -7,11 +7,11 @@ from pathlib import Path
 
 
 def build_released(source: Path, commit: str, folder: Path, target: str, addition: Path | None = None) -> Path:
-    """Builds a program of this commit, unless a variable such as LOCKSTEPD_<commit> names it. Raises SkipTest without the commit.
+    """Builds a program of this commit, unless a variable such as BUILT_<commit>_LOCKSTEPD names it. Raises SkipTest without the commit.
 
     The first call with this `folder` may give an `addition`, which is a folder with a meson.build that becomes a part of the release.
     """
-    if built := os.environ.get(f'{Path(target).name.upper()}_{commit}'):
+    if built := os.environ.get(f'BUILT_{commit}_{Path(target).name.upper()}'):
         return Path(built)
     tree = folder / 'released'
     if not tree.exists():

@@ -16,6 +16,7 @@ PACKAGED_PROGRAMS = ('bin/busybox', 'usr/bin/containerd', 'usr/bin/containerd-sh
                      'usr/lib/cni/ptp', 'usr/lib/cni/host-local', 'usr/lib/cni/loopback')
 HOST_PROGRAMS = ('kubelet', 'kubeadm', 'curl')
 ETCD_TAG = '3.7.1'  # kubeadm chooses etcd's flags by the tag of its image.
+BIN = '/usr/local/bin'
 LOADER = 'lib64/ld-linux-x86-64.so.2'
 
 
@@ -62,12 +63,15 @@ def install(program: Path, root: Path, path: str) -> None:
         copy(Path(source), root / 'lib/x86_64-linux-gnu' / Path(name).name)
 
 
-def make_image(archive: Path, tag: str, program: Path, *entrypoint: str) -> None:
-    """Writes an image that has only this program, at the path `entrypoint[0]`."""
+def make_image(archive: Path, tag: str, programs: dict[str, Path], *arguments: str) -> None:
+    """Writes an image that has only these programs, by their paths there. The first is its entrypoint."""
+    entrypoint = [next(iter(programs)), *arguments]
     with tempfile.TemporaryDirectory() as folder:
         buildah = ('buildah', '--root', f'{folder}/storage', '--runroot', f'{folder}/run', '--storage-driver', 'vfs')
         container = run(*buildah, 'from', 'scratch')
-        install(program, Path(run(*buildah, 'mount', container)), entrypoint[0].lstrip('/'))
+        mounted = Path(run(*buildah, 'mount', container))
+        for path, program in programs.items():
+            install(program, mounted, path.lstrip('/'))
         run(*buildah, 'config', '--env', 'PATH=/usr/local/bin', '--entrypoint', json.dumps(entrypoint), container)
         run(*buildah, 'commit', '--quiet', '--rm', container, f'oci-archive:{archive}:{tag}')
 
@@ -83,7 +87,20 @@ def add_lockstep(build: Path, root: Path) -> None:
             install(Path(folder, 'image-root', path), root, path)
 
 
-def make_disk(folder: Path, packages: list[Path], build: Path, faulty: Path, etcd_tools: Path) -> tuple[Path, Path]:
+def add_services(folder: Path, root: Path, busybox: Path, faulty: Path, profiles: Path) -> None:
+    """Like the image of a new project, each has its daemon, the tool and a shell. The name of `profiles` selects its release."""
+    shared = {f'{BIN}/lockstep': root / 'usr/local/bin/lockstep', f'{BIN}/sh': busybox}
+    make_image(root / 'images/faulty.tar', '1', {f'{BIN}/faultyd': faulty} | shared)
+    run('strip', '-o', folder / 'profiles', profiles)
+    for release in '12':
+        script = folder / 'profilesd'
+        script.write_text(f'#!{BIN}/sh\nexec {BIN}/profiles{release} "$@"\n', encoding='ascii')
+        script.chmod(0o755)
+        programs = {f'{BIN}/profilesd': script, f'{BIN}/profiles{release}': folder / 'profiles'}
+        make_image(root / f'images/profiles{release}.tar', release, programs | shared)
+
+
+def make_disk(folder: Path, packages: list[Path], build: Path, faulty: Path, profiles: Path, etcd_tools: Path) -> tuple[Path, Path]:
     """Returns the kernel and the disk, which are both stored below `folder`."""
     unpacked, root, disk = folder / 'unpacked', folder / 'root', folder / 'disk'
     for package in packages:
@@ -104,9 +121,9 @@ def make_disk(folder: Path, packages: list[Path], build: Path, faulty: Path, etc
     install(etcd_tools / 'etcdctl', root, 'usr/bin/etcdctl')
 
     add_lockstep(build, root)
-    make_image(root / 'images/pause.tar', '1', unpacked / 'bin/busybox', '/sleep', '365d')
-    make_image(root / 'images/etcd.tar', ETCD_TAG, etcd_tools / 'etcd', '/usr/local/bin/etcd')
-    make_image(root / 'images/faulty.tar', '1', faulty, '/usr/local/bin/faultyd')
+    make_image(root / 'images/pause.tar', '1', {'/sleep': unpacked / 'bin/busybox'}, '365d')
+    make_image(root / 'images/etcd.tar', ETCD_TAG, {f'{BIN}/etcd': etcd_tools / 'etcd'})
+    add_services(folder, root, unpacked / 'bin/busybox', faulty, profiles)
 
     # The file is sparse. The free space keeps the kubelet from deleting images, which it could not pull again.
     run('mkfs.ext4', '-q', '-d', root, disk, '8G')

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""A real kubelet swaps etcd for Lockstep's image, and runs the pods of `lockstep new` while their handlers crash and hang (README.md).
+"""A real kubelet swaps etcd for Lockstep's image, and runs the pods of `lockstep new` through crashes, an upgrade and a restore (README.md).
 
-usage: kubelet_test.py BUILD FAULTY ETCD_TOOLS [TEST...]
+usage: kubelet_test.py BUILD FAULTY PROFILESD ETCD_TOOLS [TEST...]
 
 ETCD_TOOLS is a folder with etcd and etcdctl. All tests share one guest, and each test removes its pods.
 """
@@ -25,7 +25,7 @@ from property_tests.external.kubelet.guest import QEMU, boot
 from property_tests.external.kubelet.node import ADDRESS, MANIFESTS, Node
 from property_tests.external.kubelet.static_pods import static_pods
 
-BUILD, FAULTY, ETCD_TOOLS = (Path(word).resolve() for word in sys.argv[1:4])
+BUILD, FAULTY, PROFILESD, ETCD_TOOLS = (Path(word).resolve() for word in sys.argv[1:5])
 MANUAL = ROOT / 'docs/replace-etcd/kubernetes.md'
 ETCD_MANIFEST = f'{MANIFESTS}/etcd.yaml'
 LOCKSTEP_REPOSITORY = 'example.org/lockstep/etcd'
@@ -131,24 +131,25 @@ class SwapTest(NodeTest):
             self.check_data(data)
 
 
-class ServiceTest(NodeTest):
-    """Runs crashes/faulty.cc as the program of a new project. Its handler Put crashes for the key `null`, and hangs for `hang`."""
+class PodsTest(NodeTest):
+    """Runs the manifests of a new project."""
+    project: str
     manifests: str
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.node.import_image('faulty', 'example.org/faulty')
-        cls.manifests = cls.node.guest.run('cd /tmp; lockstep new faulty >&2; cat faulty/kubernetes.yaml')
+        cls.manifests = cls.node.guest.run(f'cd /tmp; lockstep new {cls.project} >&2; cat {cls.project}/kubernetes.yaml')
 
-    def deploy(self, manifests: str) -> None:
+    def deploy(self, manifests: str, **variables: str) -> None:
         self.addresses: dict[str, str] = {}
         # The pods start one after another, so that each gets the address that its peers expect.
-        for address, pod in static_pods(parse_yaml(manifests), self.node.next_pod_address(), {'FAULTY_BUGS': 'null hang'}).items():
+        for address, pod in static_pods(parse_yaml(manifests), self.node.next_pod_address(), variables).items():
             name = pod['metadata']['name']
             self.guest.write(f'{MANIFESTS}/{name}.json', json.dumps(pod))
             self.node.wait_for_container(name, started=True)
             self.assertEqual(self.node.pods()[name]['status']['podIP'], address)
             self.addresses[name] = address
+        self.assertIn('Founded', self.node.execute(name, 'lockstep found --command-timeout=2m'))
         self.wait_until_ready(restart_count=0)
 
     def wait_until_ready(self, restart_count: int) -> None:
@@ -166,6 +167,85 @@ class ServiceTest(NodeTest):
             response = self.try_call(pod, method, request, *headers)
             return [] if response.get('code') == UNAVAILABLE else [response]
         return self.node.wait_until(attempt, f'a response to {method} from {pod}')[0]
+
+
+class LifeTest(PodsTest):
+    """Follows the manual's page on deploying a service, with the first two releases of evolution/profiles.h."""
+    project = 'profiles'
+
+    def run_step(self, pod: str, part: str, backup: str = '') -> str:
+        """Runs the manual's `kubectl exec` that contains `part`, in this pod."""
+        page = (ROOT / 'docs/operating/deploying-a-service.md').read_text(encoding='utf-8')
+        [words] = [words for words in re.findall(r'(?s)\n +kubectl exec (?:-i )?queue-\d -- (.*?)\n\n', page) if part in words]
+        return self.node.execute(pod, words.replace('queue', self.project).replace('backup.db', backup))
+
+    def wait_until_waiting(self, pod: str) -> None:
+        def is_waiting() -> bool:
+            return 'lockstep found' in self.guest.run(f'curl --max-time 10 http://{self.addresses[pod]}:2381/readyz || true')
+        self.node.wait_until(is_waiting, f'{pod} to wait')
+        self.node.wait_for_container(pod, started=True, ready=False)
+
+    def put(self, pod: str, number: int) -> None:
+        self.assertEqual(self.call(pod, 'features.Rows/Put', {'count': number, 'value': 'kept'}), {})
+
+    def has_row(self, pod: str, number: int) -> bool:
+        return bool(self.call(pod, 'features.Rows/Get', {'count': number}).get('value') == 'kept')
+
+    def is_held(self, pod: str) -> bool:
+        return '"held"' in self.node.execute(pod, 'lockstep crashes list --json')
+
+    def test_found_write_upgrade_finalize_back_up_lose_two_volumes_restore_and_release(self) -> None:
+        for release in '12':
+            self.node.import_image(f'profiles{release}', 'example.org/profiles')
+        self.deploy(self.manifests)
+        first, second, survivor = self.addresses
+        self.put(first, 1)
+
+        for pod in self.addresses:
+            manifest = f'{MANIFESTS}/{pod}.json'
+            self.guest.write(manifest, self.guest.run(f'cat {manifest}').replace('/profiles:1', '/profiles:2'))
+            self.node.wait_for_container(pod, image='example.org/profiles:2', ready=True)
+        self.assertEqual(json.loads(self.node.execute(second, 'lockstep upgrade status --json'))['version'], 1)
+        self.assertIn('and version 2', self.node.execute(second, 'lockstep upgrade finalize --command-timeout=2m'))
+
+        # The container `backup` saves again once the day's file is gone.
+        self.put(second, 2)
+        backups = self.node.volume(survivor, 'backups')
+        self.guest.run(f'rm -f {backups}/*')
+        self.node.wait_until(lambda: self.guest.run(f'cp {backups}/20??-??-?? /tmp/backup && echo copied || true'), 'a backup')
+        self.put(first, 3)
+
+        processes = {pod: self.node.process_id(pod) for pod in self.addresses}
+        self.guest.run(f'kill -STOP {" ".join(map(str, processes.values()))}')
+        for pod in (first, second):
+            self.guest.run(f'rm -r {self.node.volume(pod, "data")}/*; kill -KILL {processes[pod]}')
+        for pod in (first, second):
+            self.wait_until_waiting(pod)
+        self.assertIn('nothing was founded', self.node.execute(first, 'lockstep found 2>&1 || true'))
+        self.guest.run(f'kill -KILL {processes[survivor]}')
+        self.node.wait_for_container(survivor, started=True, restartCount=2)
+
+        self.run_step(survivor, '/data/old')
+        for pod in self.addresses:
+            self.wait_until_waiting(pod)
+        for pod in (first, second):
+            self.run_step(pod, 'snapshot restore', '/tmp/backup')
+        for pod in self.addresses:
+            self.node.wait_for_container(pod, ready=True)
+            self.assertEqual([self.has_row(pod, number) for number in (1, 2, 3)], [True, True, False])
+        self.assertTrue(self.is_held(first))
+        self.run_step(first, 'snapshot release')
+        self.assertFalse(self.is_held(first))
+
+
+class ServiceTest(PodsTest):
+    """Runs crashes/faulty.cc as the program of a new project. Its handler Put crashes for the key `null`, and hangs for `hang`."""
+    project = 'faulty'
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.node.import_image('faulty', 'example.org/faulty')
 
     def crashes(self, arguments: str) -> str:
         endpoints = ','.join(f'/proc/{self.node.process_id(pod)}/root/data/member' for pod in self.addresses)
@@ -216,7 +296,7 @@ class ServiceTest(NodeTest):
         self.check_recovers('hang', 'a handler has run for longer than --handler-timeout')
 
     def test_the_pods_recover_from_a_crash_and_from_a_hang(self) -> None:
-        self.deploy(self.manifests)
+        self.deploy(self.manifests, FAULTY_BUGS='null hang')
         for pod in self.addresses:
             self.check_is_restricted(pod)
         self.check_recovers('null', 'a handler has crashed')
@@ -226,7 +306,7 @@ class ServiceTest(NodeTest):
         self.assertEqual([(entry['handler'], entry['decided_by']) for entry in skipped], [('Put', 'cluster')] * 2)
 
     def test_control_without_the_handler_timeout_the_kubelet_kills_a_hanging_member(self) -> None:
-        self.deploy(re.sub(r'.*- --handler-timeout=.*\n', '', self.manifests))
+        self.deploy(re.sub(r'.*- --handler-timeout=.*\n', '', self.manifests), FAULTY_BUGS='null hang')
         with self.assertRaisesRegex(AssertionError, 'had to be killed'):
             self.check_recovers_from_a_hang()
 
@@ -250,10 +330,10 @@ def main() -> None:
     except DownloadError as error:
         print(f'SKIP: {error}')
         sys.exit(77)
-    with tempfile.TemporaryDirectory() as folder, boot(*make_disk(Path(folder), packages, BUILD, FAULTY, ETCD_TOOLS)) as guest:
+    with tempfile.TemporaryDirectory() as folder, boot(*make_disk(Path(folder), packages, BUILD, FAULTY, PROFILESD, ETCD_TOOLS)) as guest:
         NodeTest.node = Node(guest)
         NodeTest.node.start()
-        unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)
+        unittest.main(argv=sys.argv[:1] + sys.argv[5:], verbosity=2)
 
 
 if __name__ == '__main__':

@@ -42,7 +42,7 @@ makeIPTablesUtilChains: false
 
 
 class Node:
-    """Each pod has one container. The methods name a pod as its manifest does, without the suffix that the kubelet appends."""
+    """The methods name a pod as its manifest does, without the suffix that the kubelet appends. They ignore its container `backup`."""
 
     def __init__(self, guest: Guest) -> None:
         self.guest = guest
@@ -66,16 +66,26 @@ class Node:
 
     def containers(self) -> dict[str, Any]:
         """Returns the ContainerStatus of each pod that has one."""
-        return {name: status for name, pod in self.pods().items() for status in pod['status'].get('containerStatuses', [])}
+        return {name: status for name, pod in self.pods().items() for status in pod['status'].get('containerStatuses', [])
+                if status['name'] != 'backup'}
+
+    def container_id(self, pod: str) -> str:
+        return str(self.containers()[pod]['containerID'].removeprefix('containerd://'))
 
     def process_id(self, pod: str) -> int:
-        container = self.containers()[pod]['containerID'].removeprefix('containerd://')
-        return int(self.guest.run(f'cat /run/containerd/io.containerd.runtime.v2.task/k8s.io/{container}/init.pid'))
+        return int(self.guest.run(f'cat /run/containerd/io.containerd.runtime.v2.task/k8s.io/{self.container_id(pod)}/init.pid'))
+
+    def execute(self, pod: str, words: str) -> str:
+        """Does what `kubectl exec POD -- WORDS` does."""
+        return self.guest.run(f'runc --root /run/containerd/runc/k8s.io exec {self.container_id(pod)} {words}')
+
+    def volume(self, pod: str, name: str) -> str:
+        return f'/var/lib/kubelet/pods/{self.pods()[pod]["metadata"]["uid"]}/volumes/kubernetes.io~empty-dir/{name}'
 
     def log(self, pod: str, restart_count: int) -> str:
         """Returns what the pod's container has printed after this many restarts, without the runtime's prefixes."""
         uid = self.pods()[pod]['metadata']['uid']
-        return self.guest.run(f'cut -d " " -f 4- /var/log/pods/*_{uid}/*/{restart_count}.log')
+        return self.guest.run(f'cut -d " " -f 4- /var/log/pods/*_{uid}/member/{restart_count}.log')
 
     def next_pod_address(self) -> IPv4Address:
         """The network plugin assigns addresses in ascending order, and keeps the first one for the gateway."""

@@ -105,17 +105,14 @@ class RestoreTest(CrashTest):
         return str(done.stderr)
 
     @slow
-    def test_pending_work_runs_unless_it_is_held(self) -> None:
+    def test_pending_work_runs_only_once_it_is_released(self) -> None:
         cluster = self.cluster(1, bugs={'m0': 'refusal'})
         cluster.call('m0', 'Send', {'key': 'request'})
         backup = self.save(cluster, 'first')
-        self.assertRegex(self.restore(cluster, backup), 'tasks: none.\n.*pending outbox requests.*--hold')
-        wait_until(lambda: value_of(cluster, 'request') == 'sent', 'the delivery')
-
-        self.assertIn('snapshot release', self.restore(cluster, backup, '--hold'))
+        self.assertRegex(self.restore(cluster, backup), 'tasks: none.\n.*snapshot release')
         cluster.call('m0', 'Remind', {'key': 'timer'})
         wait_until(lambda: b'$parked' in Path(self.save(cluster, 'held')).read_bytes(), 'the timer to be due')
-        self.assertRegex(self.restore(cluster, self.save(cluster, 'held')), '1 in reminders.\nThe backup is of a held cluster')
+        self.assertRegex(self.restore(cluster, self.save(cluster, 'held'), '--hold'), '1 in reminders.\n.*snapshot release')
         self.assert_equal_state(cluster, request='', timer='')
         follow_advice(cluster, 'work-held')
         wait_until(lambda: (value_of(cluster, 'request'), value_of(cluster, 'timer')) == ('sent', 'fired'), 'the released work')

@@ -258,6 +258,7 @@ TEST_CASE("a member without a quorum has metrics") {
   const Rig rig(2);
   {
     const std::array<lockstep::Member, 2> founders = {rig.start(0), rig.start(1)};
+    found(founders[0]);
     value_of(founders[0].call<Row>("Put", row("a")).get());
   }
   const lockstep::Member member = rig.start();
@@ -269,6 +270,7 @@ TEST_CASE("a member without a quorum has metrics") {
 TEST_CASE("a member without a quorum saves a backup only if it may be stale") {
   const Rig rig(2);
   std::array<lockstep::Member, 2> members = {rig.start(0), rig.start(1)};
+  found(members[0]);
   value_of(members[0].call<Row>("Put", row("a")).get());
   members[1].stop();
   const std::string backup = rig.directory / "backup";

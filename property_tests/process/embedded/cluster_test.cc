@@ -47,6 +47,30 @@ void overwrite_files(const std::filesystem::path& directory) {
   }
 }
 
+TEST_CASE("the program founds its cluster once, and releases the work that a forced survivor holds") {
+  const Rig rig(2);
+  lockstep::MemberOptions impatient = rig.options(0);
+  impatient.timeout = 3s;
+  std::optional<lockstep::Member> first = value_of(lockstep::start<Features>(impatient));
+  CHECK(says(first->found_cluster().value(), rig.peer_urls[1].substr(std::string_view("http://").size())));
+
+  std::optional<lockstep::Member> second = rig.start(1);
+  found(*second);
+  value_of(second->call<Row>("Put", row("a", "1")).get());
+  CHECK(second->found_cluster().value().code == lockstep::Code::failed_precondition);
+  CHECK_FALSE(value_of(second->holds_work()));
+
+  first.reset();
+  second.reset();
+  lockstep::MemberOptions forced = rig.options(1);
+  forced.settings["force-new-cluster"] = "true";
+  const lockstep::Member survivor = value_of(lockstep::start<Features>(forced));
+  CHECK(value_of(survivor.call<Row>("Get", row("a")).get()).value() == "1");
+  CHECK(value_of(survivor.holds_work()));
+  CHECK(text_of(survivor.release_work()) == "none");
+  CHECK_FALSE(value_of(survivor.holds_work()));
+}
+
 TEST_CASE("an upgrade waits until the program finalizes it at one member") {
   const Rig rig(3);
   std::array<std::optional<lockstep::Member>, 3> members;
@@ -58,6 +82,7 @@ TEST_CASE("an upgrade waits until the program finalizes it at one member") {
     for (const std::optional<lockstep::Member>& member : members) REQUIRE(text_of(member->wait_until_ready()) == "none");
   };
   for (std::size_t member = 0; member < 3; ++member) deploy(member, 1);
+  found(*members[0]);
   wait_until_ready();
   CHECK_FALSE(value_of(members[0]->upgrade_status()).awaits_finalization);
 
@@ -110,6 +135,7 @@ TEST_CASE("a member with a damaged store repairs itself in place") {
   std::vector<lockstep::Member> members;
   members.reserve(3);
   for (std::size_t i = 0; i < 3; ++i) members.push_back(rig.start(i));
+  found(members[0]);
   value_of(members[2].call<Row>("Put", row("a", "1")).get());
   members.pop_back();
   overwrite_files(rig.directory / "m2/store-1");
@@ -142,6 +168,7 @@ class Writers {
  public:
   explicit Writers(const Rig& rig) : rig_(rig) {
     for (std::size_t i = 0; i < members_.size(); ++i) members_[i] = std::make_shared<lockstep::Member>(rig.start(i));
+    found(*members_[0]);
     for (std::size_t i = 0; i < 8; ++i) threads_.emplace_back([this, i](const std::stop_token& stop) { write(i, stop); });
   }
 

@@ -12,6 +12,7 @@ from collections import Counter
 from pathlib import Path
 
 from property_tests.process.embedded.hosts import TIMEOUT_SECONDS, Host, cluster_settings
+from property_tests.support.founding import found
 from property_tests.support.forms import IS_SHORT
 from property_tests.support.member import READY, ServerProcess, wait_until
 
@@ -25,6 +26,7 @@ class ProcessesTest(unittest.TestCase):
 
     def test_each_write_counts_once_while_three_processes_restart_their_members(self) -> None:
         hosts = [self.enterContext(Host(PROGRAM, settings | QUICK_ELECTIONS)) for settings in cluster_settings(self.folder, 3)]
+        found(self.folder / 'm0')
         for number, host in enumerate(hosts):
             self.assertTrue(host.run(f'write {number}'))
 

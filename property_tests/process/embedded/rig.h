@@ -53,6 +53,8 @@ lockstep::Error error_of(const lockstep::Result<T>& result) {
 inline std::string text_of(const std::optional<lockstep::Error>& error) { return error ? error->message : "none"; }
 inline bool says(const lockstep::Error& error, std::string_view text) { return error.message.find(text) != std::string::npos; }
 
+inline void found(const lockstep::Member& member) { REQUIRE(text_of(member.found_cluster()) == "none"); }
+
 // Collects what other threads report.
 template <typename T>
 class Events {

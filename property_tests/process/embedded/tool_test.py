@@ -21,6 +21,7 @@ class ToolTest(unittest.TestCase):
         del all_settings[2]['listen-client-urls']
         for settings in all_settings:
             self.enterContext(Host(PROGRAM, settings))
+        subprocess.run([LOCKSTEP, 'found', '--endpoints', all_settings[2]['data-dir']], check=True)
         endpoints = ','.join(settings['data-dir'] for settings in all_settings[:2])
 
         def tool(*words: str) -> str:

@@ -5,16 +5,19 @@ usage: admin_test.py LOCKSTEP SERVER [TEST...]
 
 SERVER is lockstepd, etcd, queued or ordersd. Only ordersd has an authenticator.
 """
+import http.client
 import json
 import os
 import re
 import shlex
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
 import unittest
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -258,6 +261,26 @@ class Advice(AdminTest):
 
 
 class Rights(AdminTest):
+    @only_if(IS_SERVICE, 'etcd checks a certificate only in the handshake')
+    def test_a_connection_ends_when_its_certificate_expires(self) -> None:
+        authority = Authority(str(self.folder / 'pki'))
+        cert, key = authority.issue('server')
+        ca = authority.path('crt')
+        cluster = self.start(1, f'--cert-file={cert}', f'--key-file={key}', f'--trusted-ca-file={ca}', scheme='https')
+        context = ssl.create_default_context(cafile=ca)
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        context.load_cert_chain(*authority.issue('ann', days=(-1, 5 / 86400)))
+        connection = self.enterContext(closing(http.client.HTTPSConnection('127.0.0.1', cluster.client_ports['m0'], context=context)))
+
+        def is_closed() -> bool:
+            try:
+                connection.request('GET', '/livez')
+                return connection.getresponse().read() != b'ok\n'
+            except OSError:
+                return True
+        self.assertFalse(is_closed())
+        wait_until(is_closed, 'the connection to end', interval=0.2)
+
     def assert_denied(self, text: str) -> None:
         for words in ('member remove m0', f'member add m1 --learner --peer-urls={local_url()} --client-urls={local_url()}'):
             self.refused(words, text)

@@ -74,7 +74,7 @@ class MigrationsTest(unittest.TestCase):
     def test_a_staging_copy_keeps_holding_its_outboxes(self) -> None:
         cluster = self.start(1, 10)
         self.assertIn('is not held', cluster.tool('snapshot', 'release', '--keep-outboxes').stderr)
-        cluster.restore(cluster.backup(), '--hold')
+        cluster.restore(cluster.backup())
         cluster.deploy('2')
         cluster.call('Send', id=1)
         cluster.call('Put', profiles=[{'id': 2}], remind_after_ms=1)

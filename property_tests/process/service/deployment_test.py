@@ -125,6 +125,10 @@ class DeploymentTest(unittest.TestCase):
                    if variable['name'] == 'ETCDCTL_ENDPOINTS'}
         return f'ETCDCTL_ENDPOINTS={self.kubelet.volume(pod)}{value.removeprefix("/data")}'
 
+    def found(self) -> None:
+        output('env', self.endpoints_variable(PODS[0]), LOCKSTEP, 'found')
+        self.wait_for('readiness', *PODS)
+
     def check_only_the_pod_takes_backups(self, pod: str) -> None:
         self.assertIn('permission denied', run(LOCKSTEP, 'snapshot', 'save', self.folder / 'stolen', '--endpoints', client_url(pod)).stderr)
         backups = self.folder / 'backups'
@@ -156,7 +160,7 @@ class DeploymentTest(unittest.TestCase):
         self.start(PODS[0])
         self.assertEqual([self.kubelet.pods[PODS[0]].probe(kind) for kind in ('liveness', 'readiness')], [True, False])
         self.start(*PODS[1:])
-        self.wait_for('readiness', *PODS)
+        self.found()
         self.call(PODS[0], 'Put')
         self.check_serves(*PODS)
         self.check_only_the_pod_takes_backups(PODS[0])
@@ -194,7 +198,7 @@ class DeploymentTest(unittest.TestCase):
         self.kubectl('create', 'secret', 'generic', 'queue-tls', *(f'--from-file={file}' for file in (*files, ca)))
         self.apply_new_project('queue', with_tls)
         self.start(*PODS)
-        self.wait_for('readiness', *PODS)
+        self.found()
 
         def backup(caller: str) -> Any:
             cert, key = authority.issue(caller)

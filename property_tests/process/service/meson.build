@@ -42,6 +42,8 @@ test('queue', python, args: queue_test, suite: 'process', timeout: 300)
 test('queue_gigabyte', python, args: queue_test + ['QueueTest.test_backup_and_restore_then_a_fourth_member_and_a_wiped_one'],
   env: ['QUEUE_TEST_MEGABYTES=1024'], suite: 'long', timeout: 900, is_parallel: false)
 
+test('founding', python, args: [files('founding_test.py'), queued_exe, lockstep_exe], suite: 'process', timeout: 300)
+
 drive_test = [files('drive_test.py'), queued_exe, jobs_sim_exe, planted_sim_exe, queued2_exe, queue2_sim_exe, lockstep_exe]
 test('service_check', python, args: drive_test + ['CheckTest'], timeout: 120)
 test('service_drive', python, args: drive_test + ['DriveTest'], suite: 'process', timeout: 300)

@@ -227,7 +227,7 @@ TEST_CASE("who was removed while it was away stops when it comes back, and every
     cluster[gone].restart();
     REQUIRE(cluster.sim.run_until([&] { return cluster[gone].failure.has_value(); }, 20s));
     CHECK_EQ(cluster[gone].failure->detail, kRemoved);
-    CHECK(cluster[gone].has_logged("data-dir used by this member must be removed"));
+    CHECK(cluster[gone].has_logged("the member has been permanently removed from the cluster"));
     cluster[gone].crash(CrashKind::process_kill);
   }
   CHECK(cluster.put(other, "k", "v").ok());

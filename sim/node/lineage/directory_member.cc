@@ -13,6 +13,7 @@
 #include "core/node/ids.h"
 #include "core/node/server/options.h"
 #include "core/node/server/server.h"
+#include "core/peer/bootstrap_check.h"
 #include "io/forwarding_disk.h"
 #include "sim/addresses.h"
 
@@ -46,8 +47,10 @@ class DirectoryDisk final : public io::ForwardingDisk {
   const std::string root_;
 };
 
-node::Config config_of(std::uint32_t machine, const DataDirectory& directory) {
+node::Config config_of(std::uint32_t machine, const DataDirectory& directory, bool awaits_founding) {
   node::Config config;
+  config.awaits_founding = awaits_founding;
+  if (awaits_founding) config.admin_socket = admin_address(machine);
   config.name = member_name(machine);
   config.listen_client = {client_address(machine)};
   config.listen_peer = {peer_address(machine)};
@@ -70,7 +73,7 @@ class DirectoryMember final : public io::sim::Program, io::Observer, io::Job, no
         host_(host),
         directory_(site.current.at(machine)),
         history_(directory_->history),
-        config_(config_of(machine, *directory_)),
+        config_(config_of(machine, *directory_, site.awaits_founding)),
         is_first_start_(directory_->path.empty()),
         machine_(world),
         // A crash leaves an unfinished restore behind, and the operator begins again in another directory.
@@ -105,11 +108,16 @@ class DirectoryMember final : public io::sim::Program, io::Observer, io::Job, no
 
   void on_ready() override {
     if (directory_->has_stopped && directory_->listed_count == 1) report("serves again, although another history had called it");
+    if (directory_->fate == DataDirectory::Fate::waits) report("serves with an empty data directory, although another member has data");
+    if (directory_->backup != 0 || config_.force_new_cluster) {
+      if (const std::string fault = application_.fault_after_resumption(server_->metrics()); !fault.empty()) report(fault);
+    }
     directory_->has_served = true;
     if (config_.force_new_cluster) directory_->is_forced = false;
   }
 
   void on_failed(const base::Error& error) override {
+    if (directory_->fate == DataDirectory::Fate::waits && peer::is_already_bootstrapped(error)) return;
     if (!error.detail.starts_with("lineage mismatch")) return host_.on_failed(error);
     if (directory_->fate == DataDirectory::Fate::serves) report("stopped, although its history has a majority: " + error.detail);
     directory_->has_stopped = true;

@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/api/short_text.h"
 #include "core/node/parse.h"
+#include "core/node/server/founding_port.h"
 #include "core/rpc/client.h"
 #include "sim/addresses.h"
 #include "sim/node/lineage/directory_member.h"
@@ -49,11 +51,45 @@ struct LineageProgress {
   std::deque<OperatorStep> steps = {};
 };
 
+// Asks one member again and again to found the cluster.
+class Founder final : private io::Timer, private rpc::ClientCall {
+ public:
+  Founder(const io::World& world, std::uint32_t machine, std::function<bool()> is_wanted)
+      : world_(world), machine_(machine), is_wanted_(std::move(is_wanted)) {
+    on_timer();
+  }
+  Founder(const Founder&) = delete;
+  Founder& operator=(const Founder&) = delete;
+  ~Founder() override { world_.clock.disarm(*this); }
+
+ private:
+  void on_timer() override {
+    if (!is_wanted_()) return;
+    rpc::CallOptions options;
+    options.deadline = world_.clock.now() + std::chrono::seconds(3);
+    channel_.emplace(world_, admin_address(machine_), rpc::ChannelOptions(), nullptr);
+    channel_->unary(node::kFoundPath, {}, options, *this);
+  }
+  void on_message(std::string_view /*message*/) override {}
+  void on_status(const rpc::Status& /*status*/) override { world_.clock.arm(*this, world_.clock.now() + std::chrono::milliseconds(300)); }
+
+  const io::World& world_;
+  const std::uint32_t machine_;
+  const std::function<bool()> is_wanted_;
+  std::optional<rpc::Channel> channel_;
+};
+
 // Sends each member in turn a write and a request for the alarms, adds the members that have no data directory at first, and takes the
 // operator's steps. It uses only the node's own methods, so it works with any application.
 class LineageOperator final : public io::sim::Program, private io::Timer, private rpc::ClientCall {
  public:
-  LineageOperator(io::sim::Node& node, LineageProgress& progress) : node_(node), progress_(progress), site_(progress.site) { on_timer(); }
+  LineageOperator(io::sim::Node& node, LineageProgress& progress) : node_(node), progress_(progress), site_(progress.site) {
+    on_timer();
+    if (!site_.awaits_founding) return;
+    // Two operators may ask at the same time.
+    for (const std::uint32_t machine : {0U, 1U})
+      founders_.emplace_back(node.world(), machine, [this] { return site_.is_founding && !is_done(); });
+  }
   LineageOperator(const LineageOperator&) = delete;
   LineageOperator& operator=(const LineageOperator&) = delete;
   ~LineageOperator() override { node_.world().clock.disarm(*this); }
@@ -62,6 +98,8 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
   enum class Request : std::uint8_t { add_member, write, list_alarms };
 
   base::Duration now() const { return node_.host().now().since_start(); }
+
+  bool is_done() const { return progress_.steps.empty() && now() >= site_.plan.faults_until && !progress_.obstacle(true); }
 
   void take_due_steps() {
     std::deque<OperatorStep>& steps = progress_.steps;
@@ -136,14 +174,14 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
 
   void on_status(const rpc::Status& /*status*/) override {
     ++count_;
-    const bool is_done = progress_.steps.empty() && now() >= site_.plan.faults_until && !progress_.obstacle(true);
-    if (!is_done) node_.world().clock.arm(*this, node_.world().clock.now() + std::chrono::milliseconds(20));
+    if (!is_done()) node_.world().clock.arm(*this, node_.world().clock.now() + std::chrono::milliseconds(20));
   }
 
   io::sim::Node& node_;
   LineageProgress& progress_;
   Site& site_;
   bool has_begun_ = false;  // with the steps
+  std::deque<Founder> founders_;
   std::uint32_t count_ = 0;
   // These fields describe the request in flight.
   Request request_ = Request::write;
@@ -155,7 +193,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
 class LineageRun final : public SystemUnderTest {
  public:
   LineageRun(const Plan& plan, Findings& findings, Situation situation, const LineageApplication& application)
-      : progress_{Site{plan, findings}}, situation_(situation), application_(application) {
+      : progress_{Site{plan, findings, application.awaits_founding()}}, situation_(situation), application_(application) {
     progress_.steps = set_up_situation(situation, progress_.site);
   }
 
@@ -199,8 +237,8 @@ class LineageScenario final : public Scenario {
     plan.scenario = name();
     plan.seed = seed;
     // Consecutive seeds take the situations in turn, so that a short test has them all.
-    const auto situation = static_cast<Situation>(seed % kSituationCount);
-    plan.sizes[kSituationSize] = seed % kSituationCount;
+    const auto situation = static_cast<Situation>(seed % situation_count_);
+    plan.sizes[kSituationSize] = seed % situation_count_;
     plan.members = situation != Situation::empties_first && decisions.below("lineage-has-five", {}, 4) == 0 ? 5 : 3;
     plan.faults_until = std::chrono::seconds(10);
     plan.duration = std::chrono::seconds(60);
@@ -214,11 +252,12 @@ class LineageScenario final : public Scenario {
 
   base::Result<std::unique_ptr<SystemUnderTest>> make_tenant(const Plan& plan, Findings& findings) const override {
     const auto situation = plan.sizes.find(kSituationSize);
-    const bool has_situation = plan.sizes.size() == 1 && situation != plan.sizes.end() && situation->second < kSituationCount;
+    const bool has_situation = plan.sizes.size() == 1 && situation != plan.sizes.end() && situation->second < situation_count_;
     if (!has_situation || plan.members < 3 || plan.members % 2 == 0 || plan.clients != 1 || plan.faults_until < kFirstChangeAt) {
       return base::fail(base::Code::invalid,
                         "the scenario `lineage` needs an odd number of at least three members, one client, 4 s of faults, and the size "
-                        "`situation` from 0 to 6");
+                        "`situation` from 0 to " +
+                            std::to_string(situation_count_ - 1));
     }
     return std::make_unique<LineageRun>(plan, findings, static_cast<Situation>(situation->second), *application_);
   }
@@ -241,6 +280,7 @@ class LineageScenario final : public Scenario {
   }
 
   const std::unique_ptr<LineageApplication> application_;
+  const std::uint64_t situation_count_ = situation_count(application_->awaits_founding());
 };
 
 }  // namespace

@@ -21,6 +21,7 @@ struct DataDirectory {
     serves,
     stops,  // because of its lineage
     any,    // it may also wait, or learn that it was removed
+    waits,  // or is refused. It must never serve, because it is empty and another member has data
   };
 
   std::uint32_t history = 0;
@@ -46,9 +47,11 @@ struct Site {
 
   const Plan& plan;
   Findings& findings;
+  const bool awaits_founding;
   Machines* machines = nullptr;
   std::vector<std::shared_ptr<DataDirectory>> current = {};  // by machine; null: no member runs there
   std::uint32_t path_count = 0;
+  bool is_founding = true;  // the operator asks the members to found the cluster
   // Maps each command to the history in whose log it appeared first. Its request ID makes every command unique.
   std::map<base::Hash128, std::uint32_t> history_of_command = {};
 };

@@ -36,6 +36,7 @@ class OperatorScript {
       case Situation::reuses_token: reuse_token(); break;
       case Situation::empties_first: empty_first(); break;
       case Situation::forces_one: force_one(); break;
+      case Situation::loses_majority: lose_majority(); break;
     }
     return std::move(steps_);
   }
@@ -101,11 +102,12 @@ class OperatorScript {
     const std::uint32_t of_majority = draw("lineage-majority-is-empty", 3) == 0 ? kNoBackup : kBackup;
     const bool is_minority_empty = of_majority == kBackup && draw("lineage-minority-is-empty", 2) == 0;
     const std::uint32_t minority_from = draw("lineage-minority-from", count_);
+    const bool majority_waits = of_majority == kNoBackup && site_.awaits_founding;
     stop_all();
     for (std::uint32_t place = 0; place < count_; ++place) {
       const bool is_of_majority = (place + minority_from) % count_ >= count_ / 2;
       if (is_of_majority) {
-        install(machine(place), directory(1, of_majority, Fate::serves));
+        install(machine(place), directory(1, of_majority, majority_waits ? Fate::waits : Fate::serves));
       } else if (is_minority_empty) {
         install(machine(place), directory(1, kNoBackup, Fate::serves));  // an empty member adopts the restored history
       } else {
@@ -129,12 +131,30 @@ class OperatorScript {
       return made;
     };
     site_.current[0] = alone(0, kNoBackup, Fate::serves);
-    install(0, alone(1, draw("lineage-first-is-restored", 2) == 0 ? kBackup : kNoBackup, Fate::stops));
+    const bool is_restored = draw("lineage-first-is-restored", 2) == 0;
+    // The command would find all listed members empty.
+    if (site_.awaits_founding) add([&site = site_] { site.is_founding = false; });
+    install(0, alone(1, is_restored ? kBackup : kNoBackup, !is_restored && site_.awaits_founding ? Fate::waits : Fate::stops));
   }
 
   void force_one() {
     give_up_current(Fate::any);
-    add([&site = site_, survivor = machine(0)] {
+    force(machine(0));
+  }
+
+  void lose_majority() {
+    const std::shared_ptr<DataDirectory> survivor = site_.current[machine(0)];
+    give_up_current(Fate::any);
+    stop_all();
+    for (std::uint32_t place = 1; place < count_; ++place) install(machine(place), directory(2, kNoBackup, Fate::waits));
+    // That is long enough for a command to give up on the survivor.
+    steps_.push_back({steps_.back().at + std::chrono::seconds(3), false, [] {}});
+    install(machine(0), survivor);
+    force(machine(0));
+  }
+
+  void force(std::uint32_t survivor) {
+    add([&site = site_, survivor] {
       DataDirectory& forced = *site.current[survivor];
       forced.history = 1;
       forced.fate = Fate::serves;
@@ -161,6 +181,7 @@ std::string_view to_text(Situation situation) {
     case Situation::reuses_token: return "reuses_token";
     case Situation::empties_first: return "empties_first";
     case Situation::forces_one: return "forces_one";
+    case Situation::loses_majority: return "loses_majority";
   }
   ASSERT(false && "a situation outside the enumeration");
   return {};

@@ -20,8 +20,10 @@ enum class Situation : std::uint8_t {
   reuses_token,       // empties all members, and later brings back the old data directory of one
   empties_first,      // the cluster has grown from one member, whose flags still list only itself; that one is emptied or restored
   forces_one,         // starts one member with --force-new-cluster while the others keep running
+  loses_majority,     // all members but one lose their data while that one is down; it returns, and is forced
 };
-inline constexpr std::uint64_t kSituationCount = 7;
+// The last one is only for an application that awaits founding.
+constexpr std::uint64_t situation_count(bool awaits_founding) { return awaits_founding ? 8 : 7; }
 std::string_view to_text(Situation situation);
 
 // The operator begins with the changes at this time, and faults begin shortly before.

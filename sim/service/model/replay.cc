@@ -1,6 +1,7 @@
 #include "sim/service/model/replay.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <tuple>
 
@@ -49,8 +50,10 @@ Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::Cr
   return std::exchange(effect_, {});
 }
 
-Changes Replay::begin_history(bool is_held, std::uint32_t level) {
-  is_held_ = is_held;
+Changes Replay::begin_history(std::uint32_t level, std::uint64_t used_index) {
+  is_held_ = true;
+  holds_only_outboxes_ = false;
+  used_index_ = used_index;
   is_founded_ = false;
   is_restored_ = true;
   entry_ = {};
@@ -159,13 +162,23 @@ void Replay::apply_for_node(std::string_view command) {
     effect_.what = "raise the feature level";
     lockstep::FeatureLevel raised;
     if (node::parse(raised, command.substr(1))) level_ = std::max(level_, raised.level());
-    if (raised.lineage().id() != 0 && raised.lineage().previous() == lineage_) lineage_ = raised.lineage().id();
+    const bool sets_lineage = raised.lineage().id() != 0 && raised.lineage().previous() == lineage_;
+    if (sets_lineage) lineage_ = raised.lineage().id();
+    if (sets_lineage && raised.resumed_at() != 0) resume(raised.resumed_at());
   } else if (kind != node::kAlarmCommand || !node::parse(alarm, command.substr(1))) {
     effect_.problem = "is not a command of a service";
   } else {
     effect_.what = alarm.action() == etcdserverpb::AlarmRequest::ACTIVATE ? "raise an alarm" : "disarm an alarm";
     alarms_.replay(command.substr(1), entry_.index);
   }
+}
+
+// No simulated clock is behind the count of writes.
+void Replay::resume(std::uint64_t wall_microseconds) {
+  effect_.what = "resume from a backup";
+  reference_.moment.index = wall_microseconds;
+  is_held_ = true;
+  holds_only_outboxes_ = false;
 }
 
 void Replay::apply_for_service(const ::service::Command& command, std::string_view caller) {
@@ -178,6 +191,9 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
   last_stamp_ = stamp;
   build_ = command.build();
   ++moment.index;
+  using Kind = ::service::CommandKind;
+  const bool runs_handlers = std::ranges::contains(std::array{Kind::call, Kind::tick, Kind::set_version, Kind::retry_work}, command.kind);
+  if (runs_handlers && moment.index <= used_index_) effect_.problem = "gives a handler an `at.index` that the original cluster has used";
   switch (command.kind) {
     case ::service::CommandKind::call: {
       const lockstep::detail::Method* const method = find_method(definition_, command.name);

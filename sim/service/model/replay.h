@@ -83,8 +83,8 @@ class Replay {
   Effect apply(const base::Entry& entry, std::vector<::service::CrashCommand> skips = {});
 
   // The entries that follow are those of a cluster that was restored from the current state, and begins at this feature level. Returns what
-  // the restore changes.
-  Changes begin_history(bool is_held, std::uint32_t level);
+  // the restore changes. The original cluster may have used any `at.index` up to `used_index`.
+  Changes begin_history(std::uint32_t level, std::uint64_t used_index);
 
   const Timers& timers() const { return timers_; }
   const AlarmLog& alarms() const { return alarms_; }
@@ -165,6 +165,7 @@ class Replay {
   std::optional<std::pair<WorkName, lockstep::Time>> named_work(std::uint64_t id) const;
 
   void apply_for_node(std::string_view command);
+  void resume(std::uint64_t wall_microseconds);
   void apply_for_service(const ::service::Command& command, std::string_view caller);
   Fate call(const ::service::Command& command);
   void tick(const ::service::Command& command);
@@ -217,6 +218,7 @@ class Replay {
   std::set<std::pair<base::LogIndex, std::uint64_t>> thrown_;  // the entries and steps whose work has thrown
   std::set<WorkName> begun_;                                   // the tasks that hooks have started, directly or through other tasks
   bool is_restored_ = false;
+  std::uint64_t used_index_ = 0;                                   // by the history that this one was restored from
   std::map<std::string, std::map<std::uint64_t, Crash>> crashes_;  // by handler and ID
 };
 

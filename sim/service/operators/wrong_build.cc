@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "core/base/hash.h"
+#include "sim/exemptions.h"
 
 namespace sim::service::inline lockstep_internal {
 

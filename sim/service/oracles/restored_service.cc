@@ -8,6 +8,7 @@
 #include <span>
 #include <utility>
 
+#include "core/node/cluster/finalization.h"
 #include "core/replica/command.h"
 #include "core/service/backup/backup_file.h"
 #include "core/service/client/client.h"
@@ -70,14 +71,17 @@ class RestoredService final : public Restoration {
   std::string run() {
     const bool is_life = backup_.plan.scenario == kLifeScenario;
     handlers_.has_bug = is_life && draws(1);
-    is_held_ = is_life && draws(2);
     quota_bytes_ = static_cast<std::int64_t>(size_or(backup_.plan, kQuotaSize, 0));
     std::string wrong = cluster_.restore();
     if (wrong.empty() && is_life && !handlers_.has_bug) draws(5) ? cluster_.interrupt_start() : cluster_.lose_last_founder();
     if (wrong.empty() && handlers_.has_bug && draws(4)) cluster_.delay_last_member();
     if (wrong.empty() && quota_bytes_ > 0) wrong = outgrow_quota();
     if (wrong.empty()) wrong = follow_crash_advice();
-    if (wrong.empty() && is_held_) wrong = release();
+    // The operator finalizes before or after the release.
+    const bool finalizes_first = draws(2);
+    if (wrong.empty() && finalizes_first) wrong = finalize();
+    if (wrong.empty()) wrong = release();
+    if (wrong.empty() && !finalizes_first) wrong = finalize();
     if (wrong.empty()) wrong = cluster_.stop();
     if (wrong.empty()) wrong = replay_log();
     return wrong.empty() ? cluster_.compare_stores() : wrong;
@@ -145,7 +149,7 @@ class RestoredService final : public Restoration {
     base::MemorySource source(backup_.bytes);
     const base::Result<::service::BackupFile> file = ::service::BackupFile::open(source);
     if (!file) return base::fail(file.error());
-    const auto rows = [&](node::RowConsumer& consumer) { return file->visit_restored(consumer, is_held_); };
+    const auto rows = [&](node::RowConsumer& consumer) { return file->visit_restored(consumer); };
     return node::restore_rows(world.disk, world.random, rows, target, timeouts);
   }
 
@@ -162,6 +166,8 @@ class RestoredService final : public Restoration {
     ::service::Options options;
     options.config = config;
     options.config.quota_backend_bytes = quota_bytes_;
+    options.config.finalizes_manually = true;
+    options.config.awaits_founding = true;
     options.checks_invariants = true;
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
@@ -188,6 +194,7 @@ class RestoredService final : public Restoration {
     std::uint64_t quiet_rounds = 0;
     for (std::uint64_t round = 0; round < kRoundsMax && quiet_rounds < 3; ++round) {
       cluster_.simulation().run_for(std::chrono::milliseconds(200));
+      if (is_finalizing_) send_finalization();
       lockstep::ListCrashesResponse list;
       const bool is_listed =
           cluster_.call("/lockstep.Crashes/List", {}, response).code == rpc::StatusCode::ok && list.ParseFromString(response);
@@ -199,7 +206,7 @@ class RestoredService final : public Restoration {
         return work.kind() == "held" || work.kind() == "retrying" || work.kind() == "outbox" || work.kind() == "drop" ||
                work.kind() == "migrating" || work.kind() == "awaited" || work.kind() == "held-outboxes";
       };
-      const bool is_quiet = is_listed && cluster_.is_ready() && (has_last_version() || waits_for_drop(list)) &&
+      const bool is_quiet = is_listed && cluster_.is_ready() && !can_upgrade(list) &&
                             std::all_of(list.unfinished().begin(), list.unfinished().end(), is_expected);
       quiet_rounds = is_quiet ? quiet_rounds + 1 : 0;
       if (is_quiet) handlers_.has_bug = false;
@@ -214,13 +221,44 @@ class RestoredService final : public Restoration {
     });
   }
 
-  bool has_last_version() const {
-    return backup_.version == backup_.workload.definition().version || std::ranges::any_of(cluster_.log(), [this](const auto& applied) {
-             const base::Result<replica::DecodedCommand> record = replica::decode_command(applied.second.entry.bytes());
-             const std::optional<::service::Command> command = record ? ::service::decode(record->bytes) : std::nullopt;
-             return command && command->kind == ::service::CommandKind::set_version &&
-                    command->number == backup_.workload.definition().version;
-           });
+  bool can_upgrade(const lockstep::ListCrashesResponse& list) const {
+    const auto needs_release = [](const auto& work) { return work.kind() == "awaited" || work.kind() == "drop"; };
+    if (!is_released_ && std::ranges::any_of(list.unfinished(), needs_release)) return false;
+    return is_finalizing_ && !has_last_version() && !waits_for_drop(list);
+  }
+
+  // The original cluster was finalized, and had taken the first of several steps to its build's version.
+  bool was_upgrade_under_way() const {
+    Tables tables = *backup_.oracle.rows_at(backup_.applied);
+    return std::ranges::any_of(tables["$schema"], [](const auto& row) {
+      const base::Result<::service::StoredSchema> schema = ::service::parse_schema(row.first);
+      return schema && !schema->builds.empty() && schema->builds.back().version > schema->version;
+    });
+  }
+
+  std::uint64_t newest_version() const {
+    std::uint64_t version = backup_.version;
+    for (const auto& applied : cluster_.log()) {
+      const base::Result<replica::DecodedCommand> record = replica::decode_command(applied.second.entry.bytes());
+      const std::optional<::service::Command> command = record ? ::service::decode(record->bytes) : std::nullopt;
+      if (command && command->kind == ::service::CommandKind::set_version) version = std::max(version, command->number);
+    }
+    return version;
+  }
+  bool has_last_version() const { return newest_version() == backup_.workload.definition().version; }
+
+  // A member that restarts forgets the request, so the operator repeats it.
+  void send_finalization() {
+    std::string response;
+    lockstep::UpgradeStatus status;
+    if (cluster_.call("/lockstep.Upgrades/Status", {}, response).code != rpc::StatusCode::ok || !status.ParseFromString(response)) return;
+    if (status.lacks_schema()) cluster_.call("/lockstep.Upgrades/Finalize", node::finalize_request(status).SerializeAsString(), response);
+  }
+
+  std::string finalize() {
+    if (newest_version() != backup_.version && !was_upgrade_under_way()) return "its version rises before the upgrade is finalized";
+    is_finalizing_ = true;
+    return follow_crash_advice();
   }
 
   std::string release() {
@@ -232,6 +270,7 @@ class RestoredService final : public Restoration {
     }
     if (handlers_.delivery_count > 0) return "a held copy delivers the requests of an outbox";
     const rpc::Status status = cluster_.call("/lockstep.Crashes/Release", {}, response);
+    is_released_ = true;
     return status.code == rpc::StatusCode::ok ? follow_crash_advice() : "a held copy cannot be released (" + rpc::to_text(status) + ")";
   }
 
@@ -255,7 +294,7 @@ class RestoredService final : public Restoration {
     if (workload.covers_all_versions() && replay.version() < workload.definition().version && !replay.needs_operator())
       in_turn = rows_after_upgrades_in_turn(workload, reference.tables(), reference.moment, replay.begun_tasks());
 
-    changes_[base::LogIndex()] = replay.begin_history(is_held_, backup_.level);
+    changes_[base::LogIndex()] = replay.begin_history(backup_.level, used_index());
     work.expect_newest_level();
     CrashOracle decisions(kRestoredMax, findings_, counts);
     for (const auto& applied : cluster_.log()) decisions.on_committed(applied.second.entry);
@@ -275,6 +314,14 @@ class RestoredService final : public Restoration {
     return unfinished.empty() ? "" : "in the restored cluster, " + unfinished;
   }
 
+  // The highest `at.index` of the original cluster.
+  std::uint64_t used_index() const {
+    std::uint64_t used = 0;
+    for (base::LogIndex entry = backup_.applied; backup_.oracle.effect_of(entry) != nullptr; entry = entry.next())
+      used = std::max(used, backup_.oracle.effect_of(entry)->write_count);
+    return used;
+  }
+
   std::string compare_with(const Tables& in_turn, Tables restored) const {
     ++backup_.counts["restores_compared_with_upgrades"];
     std::erase_if(restored, [&in_turn](const auto& table) { return !in_turn.contains(table.first); });
@@ -284,7 +331,8 @@ class RestoredService final : public Restoration {
 
   const ServiceBackup& backup_;
   Findings& findings_;
-  bool is_held_ = false;
+  bool is_finalizing_ = false;
+  bool is_released_ = false;
   std::int64_t quota_bytes_ = 0;  // of the processes that start from now on
   mutable RestoredHandlers handlers_;
   std::map<base::LogIndex, Changes> changes_;  // the changes of the restored cluster's entries

@@ -1,8 +1,11 @@
 // sim/service/oracles/restored_service.h: the life of a service after a restore, in a world of its own (sim/node/backup/restored_cluster.h).
 //
 // The members run the newest release with all its handlers, and the reference goes on from the backup with their log. The outside systems
-// are down. In the scenario `life` the restore may hold the work, and a member loses power, or the first hook or timer crashes. A second restore then follows under
-// running streams, each of which must fail. A backup of an earlier version must get the rows of upgrades in turn (upgrades_in_turn.h).
+// are down. The cluster must hold its work until the operator releases it, keep its version until the operator finalizes, and repeat no
+// `at.index`. A backup of an earlier version must get the rows of upgrades in turn (upgrades_in_turn.h).
+//
+// In the scenario `life` a member loses power, or the first hook or timer crashes. A second restore then follows under running streams, each
+// of which must fail.
 #pragma once
 
 #include <string>

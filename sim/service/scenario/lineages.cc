@@ -1,5 +1,6 @@
 #include "sim/service/scenario/lineages.h"
 
+#include <string>
 #include <utility>
 
 #include "core/service/server/application.h"
@@ -34,6 +35,12 @@ class ServiceLineages final : public LineageApplication {
     const sqlite::Row row{::service::Header::kBucket, ::service::Header::kRow, 0, 0, encode(header)};
     const auto rows = [&row](node::RowConsumer& consumer) { return consumer.take(row.view()); };
     return node::restore_rows(world.disk, world.random, rows, target, timeouts);
+  }
+
+  bool awaits_founding() const override { return true; }
+
+  std::string fault_after_resumption(const std::string& metrics) const override {
+    return metrics.contains("{kind=\"held\"") ? "" : "resumes from a backup or a survivor, but does not hold its work";
   }
 
  private:

@@ -159,14 +159,18 @@ base::Result<int> run_cluster_in(const std::filesystem::path& directory, const P
   const base::Result<int> port = choose_ports(flags, directory);
   if (!port) return base::fail(port.error());
   std::list<ChildMember> members;
+  bool has_data = false;
   for (int number = 0; number < kDevMemberCount; ++number) {
+    std::error_code error;
+    has_data = has_data || std::filesystem::exists(directory / dev_member_name(number) / "wal", error);
     std::vector<std::string> command = member_command(program, directory, *port, number);
     command.insert(command.end(), flags.words().begin(), flags.words().end());
     members.emplace_back(dev_member_name(number), std::move(command));
   }
 
   const std::string about_data = (flags.is_given("data-dir") ? "keeps their data in " : "deletes their data in ") + directory.string();
-  const base::Status ended = supervise(members, [&] { print_instructions(program, members, *port, directory, about_data); });
+  const auto try_founding = [&] { return has_data || program.try_founding(directory / dev_member_name(0)); };
+  const base::Status ended = supervise(members, try_founding, [&] { print_instructions(program, members, *port, directory, about_data); });
   if (!ended) return base::fail(ended.error());
   return 0;
 }

@@ -57,11 +57,12 @@ std::string end_text(int status) {
 
 }  // namespace
 
-base::Status supervise(std::list<ChildMember>& members, const std::function<void()>& on_ready) {
+base::Status supervise(std::list<ChildMember>& members, const std::function<bool()>& try_founding, const std::function<void()>& on_ready) {
   catch_stop_signals();
   std::map<std::string, SteadyClock::time_point> starts_at;  // by name
   SteadyClock::time_point logged_at = SteadyClock::now();
   SteadyClock::time_point unready_at = logged_at;
+  bool is_founded = false;
   bool has_announced = false;
 
   while (is_dev_stopping == 0) {
@@ -81,6 +82,7 @@ base::Status supervise(std::list<ChildMember>& members, const std::function<void
       if (!member.is_running() || !member.was_ready()) unready_at = now;
     }
 
+    is_founded = is_founded || try_founding();
     const bool is_time = unready_at < now && (now > logged_at + kLogPause || now > unready_at + kLogPauseTimeout);
     if (is_time && !std::exchange(has_announced, true)) on_ready();
     if (forward_logs(members)) logged_at = now;

@@ -8,7 +8,8 @@
 
 namespace hosting::inline lockstep_internal {
 
-// Starts the members, and restarts those that die. It calls `on_ready` once, when all serve. It fails if one refuses its first start.
-base::Status supervise(std::list<ChildMember>& members, const std::function<void()>& on_ready);
+// Starts the members, and restarts those that die. It calls `try_founding` until that returns true, and `on_ready` once, when all serve.
+// It fails if one refuses its first start.
+base::Status supervise(std::list<ChildMember>& members, const std::function<bool()>& try_founding, const std::function<void()>& on_ready);
 
 }  // namespace hosting

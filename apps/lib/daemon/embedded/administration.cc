@@ -1,4 +1,4 @@
-// Defines the functions of lockstep::Member that block: membership, upgrades, metrics and backups (lockstep/member.h).
+// Defines the functions of lockstep::Member that block: founding, membership, upgrades, metrics and backups (lockstep/member.h).
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -14,11 +14,14 @@
 #include "core/api/upgrade.pb.h"
 #include "core/node/cluster/finalization.h"
 #include "core/node/maintenance/snapshot_operation.h"
+#include "core/service/crash/crashes.pb.h"
 #include "lockstep/member.h"
 
 namespace lockstep {
 
 namespace {
+
+constexpr Duration kPollInterval = std::chrono::milliseconds(100);
 
 // These requests have no sessions. The client repeats one only if the member has not served it.
 template <typename Response>
@@ -100,6 +103,23 @@ std::optional<Error> copy_backup(hosting::OpenStream& stream, PartFile& file) {
 
 }  // namespace
 
+std::optional<Error> Member::found_cluster() const {
+  if (member_ == nullptr) return detail::member_moved_from();
+  if (std::optional<Error> error = hosting::check_calling_thread()) return error;
+  const hosting::Deadline deadline = hosting::deadline_after(member_->caller().default_timeout());
+  std::string obstacle;
+  for (;; std::this_thread::sleep_for(kPollInterval)) {
+    const base::Status founded = member_->try_founding(deadline);
+    if (founded) return std::nullopt;
+    if (founded.error().code != base::Code::unavailable)
+      return client::client_error(Code::failed_precondition, "nothing was founded: " + founded.error().detail);
+    // The deadline cuts the last attempt short, so an earlier one has the better reason.
+    const bool is_late = deadline && std::chrono::steady_clock::now() >= *deadline;
+    if (!is_late || obstacle.empty()) obstacle = founded.error().detail;
+    if (is_late) return client::client_error(Code::deadline_exceeded, "the cluster is not founded yet: " + obstacle);
+  }
+}
+
 Result<std::vector<MemberInfo>> Member::members() const {
   const Result<etcdserverpb::MemberListResponse> list = list_members(member_.get(), {});
   if (!list) return list.error();
@@ -150,7 +170,6 @@ Result<UpgradeInfo> Member::upgrade_status() const {
 
 // It repeats the request until the cluster has risen, because a member that restarts forgets it.
 std::optional<Error> Member::finalize_upgrade() const {
-  constexpr Duration kPollInterval = std::chrono::milliseconds(100);
   if (member_ == nullptr) return detail::member_moved_from();
   const hosting::Deadline deadline = hosting::deadline_after(member_->caller().default_timeout());
   const auto until_deadline = [&deadline] {
@@ -173,6 +192,16 @@ std::optional<Error> Member::finalize_upgrade() const {
     std::this_thread::sleep_for(kPollInterval);
   }
   return client::client_error(Code::deadline_exceeded, "the cluster has not risen yet, but may still; " + advice);
+}
+
+Result<bool> Member::holds_work() const {
+  const auto list = administer<ListCrashesResponse>(member_.get(), "/lockstep.Crashes/List", ListCrashesRequest());
+  if (!list) return list.error();
+  return std::ranges::any_of(list->unfinished(), [](const auto& work) { return work.kind().starts_with("held"); });
+}
+
+std::optional<Error> Member::release_work() const {
+  return error_in(administer<CrashesResponse>(member_.get(), "/lockstep.Crashes/Release", ReleaseWorkRequest()));
 }
 
 Result<std::string> Member::metrics() const {

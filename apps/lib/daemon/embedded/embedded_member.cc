@@ -183,10 +183,26 @@ std::optional<Error> EmbeddedMember::wait_until_ready(std::optional<Duration> ti
   if (!deadline) stage_changed_.wait(lock, is_settled);
   if (deadline && !stage_changed_.wait_until(lock, *deadline, is_settled)) {
     return client::client_error(Code::deadline_exceeded,
-                                "this member is not ready; its log says whether it waits for a quorum or for an operator");
+                                "this member is not ready; its log says whether it waits for a quorum, for "
+                                "found_cluster() or for an operator");
   }
   if (stage_ == Stage::ready) return std::nullopt;
   return failure_.value_or(hosting::member_stopped());
+}
+
+base::Status EmbeddedMember::try_founding(hosting::Deadline deadline) {
+  // A member that stops drops the request, and the last owner of the result then delivers it as it is.
+  const auto promise = std::make_shared<std::promise<base::Status>>();
+  std::future<base::Status> future = promise->get_future();
+  std::shared_ptr<base::Status> result(
+      new base::Status(base::fail(base::Code::invalid, hosting::member_stopped().message)),
+      [promise](const base::Status* status) { promise->set_value(*std::unique_ptr<const base::Status>(status)); });
+  static_cast<void>(queue_->post([this, result = std::move(result)](hosting::LoopCalls* calls) {
+    if (calls != nullptr) daemon_->found([result](const base::Status& status) { *result = status; });
+  }));
+  if (deadline && future.wait_until(*deadline) == std::future_status::timeout)
+    return base::fail(base::Code::unavailable, "not all members have responded");
+  return future.get();
 }
 
 // --- on the loop's thread -----------------------------------------------------------------------------
@@ -267,7 +283,8 @@ std::optional<Error> EmbeddedMember::run_program(hosting::ServiceProgram& progra
 
 std::optional<Error> EmbeddedMember::failure_at(const hosting::MemberEnd& end) const {
   if (!end.status) return failure_of(end.status.error());
-  if (end.is_removed) return Error{Code::not_found, "the member has been permanently removed from the cluster; delete its data directory"};
+  if (end.is_removed)
+    return Error{Code::not_found, "the member has been permanently removed from the cluster; move its data directory away"};
   if (!is_corrupt_) return std::nullopt;
   return Error{Code::data_loss,
                "the CORRUPT alarm names this member; remove it from the cluster, and add a new one with an empty directory"};
@@ -302,7 +319,10 @@ void EmbeddedMember::notify(Callback MemberOptions::* callback, Arguments... arg
   if (*options_.*callback) callbacks_->post(event(callback, std::move(arguments)...));
 }
 
-void EmbeddedMember::on_starting(hosting::Daemon& daemon) { calls_.emplace(daemon.world(), *queue_, *port_, has_authenticator_); }
+void EmbeddedMember::on_starting(hosting::Daemon& daemon) {
+  daemon_ = &daemon;
+  calls_.emplace(daemon.world(), *queue_, *port_, has_authenticator_);
+}
 
 void EmbeddedMember::on_turn_over(hosting::Daemon& daemon) {
   constexpr Duration kStopGrace = std::chrono::seconds(1);
@@ -328,6 +348,7 @@ void EmbeddedMember::on_ended(hosting::Daemon& daemon) {
   calls_->end_all(daemon.needs_restart() ? client::client_error(Code::unavailable, "this member restarts to repair itself")
                                          : hosting::member_stopped());
   calls_.reset();
+  daemon_ = nullptr;
 }
 
 void EmbeddedMember::on_leader(base::MemberId leader, bool is_self, base::Term term) {

@@ -48,6 +48,9 @@ class EmbeddedMember final : private hosting::Owner, private service::ClusterLis
   bool is_in_own_directory(const std::filesystem::path& file) const;
   std::optional<Error> wait_until_ready(std::optional<Duration> timeout);
 
+  // Makes one attempt to found the cluster. `unavailable` means that a later one may succeed.
+  base::Status try_founding(hosting::Deadline deadline);
+
   hosting::Caller& caller() { return *caller_; }
 
  private:
@@ -101,7 +104,8 @@ class EmbeddedMember final : private hosting::Owner, private service::ClusterLis
   // Only the loop's thread uses the rest.
   io::real::Guest guest_;
   std::shared_ptr<hosting::HandlerNotes> notes_;
-  service::LocalPort* port_ = nullptr;  // these two belong to one start, whose application owns the port
+  hosting::Daemon* daemon_ = nullptr;  // these three belong to one start, whose application owns the port
+  service::LocalPort* port_ = nullptr;
   std::optional<hosting::LoopCalls> calls_;
   hosting::Deadline stop_at_;  // until then a stop waits for the open calls
   bool is_corrupt_ = false;

@@ -26,6 +26,7 @@ import urllib.request
 import grpc
 
 from property_tests import ROOT
+from property_tests.support.founding import found
 from property_tests.support.member import Member, environment, free_port, wait_until
 
 BANKD, BANK = (os.path.abspath(program) for program in sys.argv[1:3])
@@ -123,6 +124,7 @@ class Bank(unittest.TestCase):
     def start_all(self):
         """A member is ready only once it has a quorum."""
         with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(found, self.members[0].data_directory)
             list(pool.map(Member.start, self.members))
 
     def bank(self, *arguments):
