@@ -22,7 +22,7 @@ void Bootstrap::start(const replica::Options& replica, BootstrapOptions options,
 }
 
 void Bootstrap::complete(base::Status status) {
-  if (status && stage_ == Stage::reading && !seen_.has_wal() && (!options_.members.empty() || options_.awaits_founding)) {
+  if (status && stage_ == Stage::reading && !seen_.has_wal() && (!options_.members.empty() || options_.awaits_founding())) {
     stage_ = Stage::checking;
     io::Completion& checked = *this;
     check_ = std::make_unique<BootstrapCheck>(world_, identity_, configuration_, options_, checked);
@@ -51,17 +51,17 @@ bool Bootstrap::has_seen(base::MemberId peer) const {
 
 void Bootstrap::on_called_before_start(const Hello& hello) {
   if (check_ == nullptr || !hello.has_seen || refusal(hello, identity_, true)) return;
-  // A stream does not say whether its caller is freshly restored.
+  // A stream does not say whether its caller admits this member.
   if (*hello.has_seen) check_->on_report(hello.from, BootstrapReport::seen);
-  else if (!options_.awaits_founding) check_->on_report(hello.from, BootstrapReport::never_seen);
+  else if (!options_.is_strict) check_->on_report(hello.from, BootstrapReport::never_seen);
 }
 
 BootstrapReport Bootstrap::report_for(base::MemberId caller) const {
   if (has_seen(caller)) return BootstrapReport::seen;
-  if (!options_.awaits_founding) return BootstrapReport::never_seen;
+  if (!options_.is_strict) return BootstrapReport::never_seen;
   if (stage_ == Stage::checking) return BootstrapReport::empty;
-  const bool is_restored = stage_ == Stage::running && options_.history != nullptr && options_.history->is_freshly_restored();
-  return is_restored ? BootstrapReport::restored : BootstrapReport::never_seen;
+  const bool is_closed = stage_ == Stage::running && options_.history != nullptr && !options_.history->admits(caller);
+  return is_closed ? BootstrapReport::closed : BootstrapReport::never_seen;
 }
 
 void Bootstrap::handle(rpc::UnaryCall& call, std::string_view request) {

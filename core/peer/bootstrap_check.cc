@@ -24,7 +24,7 @@ constexpr std::string_view kAlreadyBootstrapped = " has already been bootstrappe
 
 std::optional<BootstrapReport> parse_report(const std::optional<std::string>& response) {
   using enum BootstrapReport;
-  for (const BootstrapReport report : {seen, never_seen, empty, restored}) {
+  for (const BootstrapReport report : {seen, never_seen, empty, closed}) {
     if (response == to_text(report)) return report;
   }
   return std::nullopt;
@@ -37,7 +37,7 @@ std::string_view to_text(BootstrapReport report) {
     case BootstrapReport::seen: return "seen";
     case BootstrapReport::never_seen: return "never";
     case BootstrapReport::empty: return "empty";
-    case BootstrapReport::restored: return "restored";
+    case BootstrapReport::closed: return "closed";
   }
   std::unreachable();
 }
@@ -45,7 +45,10 @@ std::string_view to_text(BootstrapReport report) {
 base::Error already_bootstrapped(base::MemberId member, std::string_view evidence) {
   std::string text = "member " + base::to_text(member);
   text.append(kAlreadyBootstrapped).append(evidence);
-  return {base::Code::invalid, text + ". Restore its data directory, or remove it from the cluster and add it as a new member."};
+  text +=
+      ". Mount its data directory, but never an older copy. If that is lost, remove the member and add it as a new one, or, if a "
+      "majority is lost, start a survivor with --force-new-cluster.";
+  return {base::Code::invalid, text};
 }
 
 bool is_already_bootstrapped(const base::Error& error) { return error.detail.find(kAlreadyBootstrapped) != std::string::npos; }
@@ -71,7 +74,8 @@ BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity,
     : world_(world),
       identity_(identity),
       history_(options.history),
-      awaits_founding_(options.awaits_founding),
+      is_strict_(options.is_strict),
+      awaits_founding_(options.awaits_founding()),
       done_(done),
       warn_at_(world.clock.now() + kBootstrapFirstWarning) {
   for (const raft::Member& member : configuration.members) {
@@ -191,8 +195,9 @@ void BootstrapCheck::schedule() {
 
 void BootstrapCheck::on_report(base::MemberId peer, BootstrapReport report) {
   constexpr std::size_t kConfirmedMax = 256;  // callers choose their IDs
+  const bool confirms = !is_strict_ || report == BootstrapReport::never_seen;
   if (report == BootstrapReport::seen) seen_by_ = peer;
-  else if (confirmed_.size() < kConfirmedMax) confirmed_.insert(peer);
+  else if (confirms && confirmed_.size() < kConfirmedMax) confirmed_.insert(peer);
 
   if (awaits_founding_ && std::ranges::contains(targets_, peer, &Target::peer)) {
     const bool is_news = !reports_.contains(peer) || reports_.at(peer) != report;

@@ -4,10 +4,11 @@
 // committed entry. So it is refused if any peer has seen it, and it waits until a majority of the voters, itself included, has not.
 // docs/internals/fault-model.md describes the one case that this leaves open.
 //
-// By that rule, a majority that has lost its data founds an empty cluster. A member that *awaits founding* has a stricter one:
+// By that rule, a majority that has lost its data founds an empty cluster. By the *strict* rule, a joining member needs a confirmation from
+// one that admits it, and any other *awaits founding*:
 //
 //   - Every other member must confirm that it has not seen this one.
-//   - One of them must have a cluster to join, or an operator must found the cluster at this member.
+//   - One of them must admit it, or an operator must found the cluster at this member.
 //
 // An operator's request needs new responses, in which all members say that they are empty. This member then creates its WAL, and so has a
 // cluster for the others to join. Nothing else is stored, so after a crash the cluster is either founded or not.
@@ -40,9 +41,9 @@ inline constexpr std::string_view kBootstrapPath = "/lockstep.peer.Peer/Bootstra
 enum class BootstrapReport : std::uint8_t {
   seen,
   never_seen,
-  // Only a member that awaits founding gives these two, instead of `never_seen`.
-  empty,     // it has no WAL
-  restored,  // its cluster has never served, and would lose its data to a majority of empty members
+  // Only a member with the strict rule gives these two, instead of `never_seen`.
+  empty,   // it has no WAL
+  closed,  // it has data, but no cluster that the caller could join (MemberHistory::admits())
 };
 std::string_view to_text(BootstrapReport report);
 // The request carries the cluster, `from` and `to`.
@@ -62,8 +63,9 @@ class MemberHistory {
  public:
   // Requires: the replica has started.
   virtual bool has_run(base::MemberId member) const = 0;
-  // Whether the state is from a backup, and no member has served with it yet. Requires: the replica has started.
-  virtual bool is_freshly_restored() const = 0;
+  // Whether that member, which is empty, would get this one's state. Otherwise it might outvote this one together with other empty members.
+  // Requires: the replica has started.
+  virtual bool admits(base::MemberId member) const = 0;
   // The path of a method of the service that provides the same information. It is used for peers with another cluster ID.
   virtual std::string_view fallback_path() const = 0;
   virtual bool has_run(base::MemberId member, const std::string& fallback_response) const = 0;
@@ -78,7 +80,9 @@ struct BootstrapOptions {
   bool is_joining = false;
   // It outlives the member.
   const MemberHistory* history = nullptr;
-  bool awaits_founding = false;
+  bool is_strict = false;
+
+  bool awaits_founding() const { return is_strict && !is_joining; }
 };
 
 // Gets the result of an operator's request to found the cluster. `unavailable`: a member does not respond. `invalid`: one has data.
@@ -124,6 +128,7 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
   const io::World& world_;
   const Identity identity_;
   const MemberHistory* const history_;
+  const bool is_strict_;
   const bool awaits_founding_;
   io::Completion& done_;
   std::vector<Target> targets_;

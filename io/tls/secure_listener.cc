@@ -66,7 +66,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
   // --- the handshake ---
   void on_secured() override {
     std::unique_ptr<Stream> wire = handshake_->take_stream();
-    hand_to_handler(std::make_unique<SecureStream>(owner_.world_.loop, std::move(wire), handshake_->take_session()));
+    hand_to_handler(std::make_unique<SecureStream>(owner_.world_.loop, owner_.world_.clock, std::move(wire), handshake_->take_session()));
   }
   void on_refused(const base::Error& why) override {
     // A probe that only checks whether the port is open deserves no warning.

@@ -21,10 +21,11 @@ std::uint64_t kilobytes(std::size_t size) { return (size + 1023) / 1024; }
 
 }  // namespace
 
-SecureStream::SecureStream(Loop& loop, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session)
-    : loop_(loop), peer_(wire->peer_text()), wire_(std::move(wire)), session_(std::move(session)) {
+SecureStream::SecureStream(Loop& loop, Clock& clock, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session)
+    : loop_(loop), clock_(&clock), peer_(wire->peer_text()), wire_(std::move(wire)), session_(std::move(session)) {
   wire_->set_handler(*this);
   session_->attach(*wire_);
+  if (const std::optional<base::Duration> lifetime = session_->lifetime()) clock.arm(*this, clock.now() + *lifetime);
   // Application data may have arrived with the end of the handshake.
   if ((may_read_ = session_->has_input())) schedule_next_turn();
 }
@@ -40,6 +41,7 @@ SecureStream::SecureStream(Loop& loop, Observer& observer, Side& side, Network& 
 SecureStream::~SecureStream() {
   if (is_gone_ != nullptr) *is_gone_ = true;
   loop_.forget(*this);
+  if (is_armed()) clock_->disarm(*this);
   if (!is_open() || is_finished_) return;
   session_->finish();
   flush();
@@ -104,6 +106,12 @@ void SecureStream::on_closed(const base::Error& why) {
   if (failure_) return;  // on_end_of_turn() reports it
   failure_ = why;
   handler_->on_closed(why);
+}
+
+void SecureStream::on_timer() {
+  if (failure_) return;
+  failure_ = base::Error{base::Code::io, peer_ + ": tls: the client's certificate has expired"};
+  schedule_next_turn();
 }
 
 void SecureStream::schedule_next_turn() {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "io/clock.h"
 #include "io/loop.h"
 #include "io/network.h"
 #include "io/observer.h"
@@ -14,10 +15,10 @@
 
 namespace io::tls::inline lockstep_internal {
 
-class SecureStream final : public Stream, private StreamHandler, private HandshakeListener, private EndOfTurn {
+class SecureStream final : public Stream, private StreamHandler, private HandshakeListener, private EndOfTurn, private Timer {
  public:
-  // Wraps an accepted connection whose handshake is complete.
-  SecureStream(Loop& loop, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session);
+  // Wraps an accepted connection whose handshake is complete. It fails at the end of the session's lifetime.
+  SecureStream(Loop& loop, Clock& clock, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session);
   // Dials `address` on `network`, and logs problems to `observer`.
   SecureStream(Loop& loop, Observer& observer, Side& side, Network& network, const Address& address, StreamHandler& handler);
   ~SecureStream() override;
@@ -39,6 +40,7 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
   void on_refused(const base::Error& why) override;
   void on_complaint(std::string_view message, const std::string& error) override;
   void on_end_of_turn() override;
+  void on_timer() override;
 
   bool is_open() const { return session_ != nullptr && !failure_; }
   void serve_reader();
@@ -47,6 +49,7 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
   void fail();
 
   Loop& loop_;
+  Clock* const clock_ = nullptr;        // null: dialled
   Observer* const observer_ = nullptr;  // null: accepted
   StreamHandler* handler_ = nullptr;
   std::string peer_;

@@ -9,12 +9,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/base/time.h"
 #include "io/certificate.h"
 #include "io/network.h"
 
@@ -48,10 +50,13 @@ class Session {
   // The bytes to send. The caller erases what it has sent.
   std::string& output() { return output_; }
   const std::string& failure() const { return failure_; }
+  // After the handshake of an accepted connection: how long it may stay open, if there is a limit.
+  std::optional<base::Duration> lifetime() const { return lifetime_; }
 
  protected:
   std::string output_;
   std::string failure_;
+  std::optional<base::Duration> lifetime_;
 };
 
 // A problem that should be logged although handshakes continue.

@@ -136,6 +136,9 @@ TEST_CASE("a peer port beyond the loopback interface must tell members from all 
   for (const std::string name : {"ca", "other"}) {
     const io::real::tls::Issued authority = io::real::tls::issue({.is_authority = true}, nullptr);
     REQUIRE(io::real::tls::save(authority, directory.path(name), directory.path("key")).has_value());
+    if (name != "ca") continue;
+    const io::real::tls::Issued intermediate = io::real::tls::issue({.is_authority = true}, &authority);
+    REQUIRE(io::real::tls::save(intermediate, directory.path("intermediate"), directory.path("key")).has_value());
   }
   std::filesystem::copy_file(directory.path("ca"), directory.path("copy"));
   arguments.push_back("--peer-trusted-ca-file=" + directory.path("ca"));
@@ -144,6 +147,8 @@ TEST_CASE("a peer port beyond the loopback interface must tell members from all 
   arguments.insert(arguments.end(), {"--listen-client-urls=https://0.0.0.0:7", "--cert-file=a", "--key-file=b"});
   arguments.push_back("--trusted-ca-file=" + directory.path("other"));
   CHECK_EQ(refusal_of(arguments), "");
+  arguments.back() = "--trusted-ca-file=" + directory.path("intermediate");
+  CHECK(refusal_of(arguments).contains("--peer-cert-allowed-cn"));
   arguments.back() = "--trusted-ca-file=" + directory.path("copy");
   CHECK(refusal_of(arguments).contains("--peer-cert-allowed-cn"));
   arguments.emplace_back("--peer-cert-allowed-cn=queue");

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -41,6 +42,12 @@ base::Result<MemberDirectories> prepare_member(const Settings& settings, Member&
 
 MemberEnd run_member(const Settings& settings, const Host& host, const MemberDirectories& directories, const Member& member,
                      Handover& handover, Owner& owner) {
+  // A renewal drops the flag by itself, although the operator's configuration may still have it.
+  const bool records_start = !settings.program->is_etcd() && member.options.has_log && handover.renewals == 0;
+  if (records_start) {
+    if (base::Status recorded = record_start(directories.data, member.config.force_new_cluster); !recorded) return {recorded};
+  }
+  bool has_served = false;
   MemberEnd end;
   for (;;) {
     if (handover.directories) end.status = check_wal(*handover.directories, directories.data);
@@ -50,7 +57,12 @@ MemberEnd run_member(const Settings& settings, const Host& host, const MemberDir
     const base::Status status = daemon->run();
     settings.program->on_stopped();
     end = {status, daemon->was_ready(), daemon->is_removed()};
-    if (!daemon->needs_restart()) return end;
+    has_served = has_served || end.was_ready;
+    if (!daemon->needs_restart()) {
+      // The operator may repeat a start that has failed, for example at a busy port.
+      if (records_start && !has_served) std::ignore = record_start(directories.data, false);
+      return end;
+    }
 
     const bool is_renewal = daemon->is_renewal();
     daemon.reset();

@@ -12,6 +12,7 @@
 #include "apps/lib/settings/small_file.h"
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"
+#include "io/real/whole_file.h"
 
 namespace hosting::inline lockstep_internal {
 namespace {
@@ -84,6 +85,19 @@ base::Status write_marker(const io::real::DataDirectory& directory) {
   // Also if the file was there: the process that created it may have ended before this point.
   if (::fsync(directory.descriptor()) != 0 && errno != EINVAL) return failed(errno);
   return {};
+}
+
+base::Status record_start(const io::real::DataDirectory& directory, bool is_forced) {
+  const fs::path path = fs::path(directory.path()) / kForcedStartFile;
+  std::error_code error;
+  if (!is_forced) {
+    fs::remove(path, error);
+    return error ? base::fail(io::real::error_of(error.value(), path.string() + " cannot be removed")) : base::Status();
+  }
+  if (!fs::exists(path, error)) return io::real::replace_file(path, "");
+  return base::fail(base::Code::invalid,
+                    "the previous start already had --force-new-cluster, and another would drop the members that were added since. Remove "
+                    "the flag. If the quorum is lost again, start the member once without the flag, and then with it");
 }
 
 }  // namespace hosting

@@ -31,4 +31,11 @@ bool is_marker(const std::filesystem::path& path);
 // Creates the marker if it is missing, and makes it durable. Call it before the directory gets any data.
 base::Status write_marker(const io::real::DataDirectory& directory);
 
+// A service's directory has this file while its member's latest start had --force-new-cluster. A flag that stays in the configuration would
+// otherwise drop all other members again at any later restart.
+inline constexpr std::string_view kForcedStartFile = "forced-start";
+
+// Records durably whether this start is forced. It fails if the previous one was too.
+base::Status record_start(const io::real::DataDirectory& directory, bool is_forced);
+
 }  // namespace hosting

@@ -31,15 +31,17 @@ bool founds_cluster_without_users(const Settings& settings, const Member& member
   return !member.options.has_log && !member.config.is_joining && settings.get("standby-source").empty();
 }
 
-// A CA's renewed certificate has the same key. A file that cannot be read stops the start later, with its own error.
-bool share_a_key(const std::string& first_file, const std::string& second_file) {
-  const auto first = io::real::tls::read_certificates(first_file);
-  const auto second = io::real::tls::read_certificates(second_file);
-  if (!first || !second) return false;
-  const auto have_same_key = [](const io::real::tls::X509Ptr& one, const io::real::tls::X509Ptr& other) {
-    return X509_PUBKEY_eq(X509_get_X509_PUBKEY(one.get()), X509_get_X509_PUBKEY(other.get())) == 1;
+// Whether a CA of the peers has the key of a CA of the clients, as a renewed certificate does, or has signed one. A file that cannot be
+// read stops the start later, with its own error.
+bool vouches_for(const std::string& peers_file, const std::string& clients_file) {
+  const auto of_peers = io::real::tls::read_certificates(peers_file);
+  const auto of_clients = io::real::tls::read_certificates(clients_file);
+  if (!of_peers || !of_clients) return false;
+  const auto vouches = [](const io::real::tls::X509Ptr& peers, const io::real::tls::X509Ptr& clients) {
+    return X509_PUBKEY_eq(X509_get_X509_PUBKEY(peers.get()), X509_get_X509_PUBKEY(clients.get())) == 1 ||
+           X509_verify(clients.get(), X509_get0_pubkey(peers.get())) == 1;
   };
-  return std::ranges::find_first_of(*first, *second, have_same_key) != first->end();
+  return std::ranges::find_first_of(*of_peers, *of_clients, vouches) != of_peers->end();
 }
 
 // Whether the CA of the peers also issues the certificates of ordinary clients, and no name tells the two apart.
@@ -47,7 +49,7 @@ bool admits_clients_as_peers(const TlsOptions& tls) {
   const auto& admission = tls.members->admission;
   if (!admission.common_names.empty() || !admission.host_names.empty()) return false;
   if (!tls.clients || tls.clients->trusted_ca_file.empty()) return false;
-  return share_a_key(tls.clients->trusted_ca_file, tls.members->trusted_ca_file);
+  return vouches_for(tls.members->trusted_ca_file, tls.clients->trusted_ca_file);
 }
 
 }  // namespace
@@ -64,7 +66,7 @@ Parsed<bool> check_peer_authentication(const Settings& settings, const Member& m
                                           "--unsafe-no-peer-auth if a firewall admits only members");
     }
     if (admits_clients_as_peers(tls)) {
-      return refuse(ExitCode::failed, "--peer-trusted-ca-file has the CA of the clients, so every client" + danger +
+      return refuse(ExitCode::failed, "--peer-trusted-ca-file has the CA of the clients or its issuer, so every client" + danger +
                                           "name the members' certificates with --peer-cert-allowed-cn or --peer-cert-allowed-hostname, "
                                           "or give the peers a CA of their own");
     }

@@ -249,7 +249,7 @@ void fill_access(const Settings& settings, node::Config& config) {
   const std::string_view origins = settings.get("cors");
   if (origins == "*" && !settings.program->is_etcd()) config.cors_origins = {"*"};
   if (!origins.empty() && origins != "*") {
-    const base::Result<std::vector<base::Url>> urls = read_urls(origins);
+    const base::Result<std::vector<base::Url>> urls = read_urls(settings.program->is_etcd() ? std::string(origins) : base::lower(origins));
     ASSERT(urls.has_value());
     config.cors_origins = texts_of(*urls);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
+#include <filesystem>
 #include <iterator>
 #include <utility>
 
@@ -91,7 +92,9 @@ base::Result<bool> read_client_tls(const Flags& flags, io::real::tls::Settings& 
 }
 
 base::Status read_client_endpoints(std::string_view list, bool wants_tls, ClientOptions& out) {
-  for (const std::string_view item : base::split(list, ',')) {
+  std::error_code error;
+  const bool is_one_path = list.contains(',') && std::filesystem::exists(list, error);
+  for (const std::string_view item : is_one_path ? std::vector{list} : base::split(list, ',')) {
     const std::string one(base::trimmed(item));
     if (one.empty()) continue;
     const std::optional<io::Address> address = parse_address(one, wants_tls);

@@ -55,6 +55,13 @@ bool awaits_finalization(const ClusterFacts& facts) {
   });
 }
 
+bool holds_work(const ClusterFacts& facts) {
+  const auto is_hold = [](const Metrics::Sample& work) { return work.label("kind").starts_with("held") && work.value > 0; };
+  return std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
+    return member.answer && std::ranges::any_of(member.answer->metrics.all("lockstep_service_unfinished_work"), is_hold);
+  });
+}
+
 std::string why_no_list(const ClusterFacts& facts) {
   const std::string only_given = "Only the given endpoints are shown: ";
   if (facts.is_closed_standby) return only_given + "the client URLs of this standby are closed until it is promoted";
@@ -144,6 +151,7 @@ std::string status_text(const ClusterFacts& facts, const ClusterStatus& status) 
     out += "\n" + aligned_table(rows);
   }
   if (awaits_finalization(facts)) out += "\nAn upgrade waits for `lockstep upgrade finalize`; see `lockstep upgrade status`.\n";
+  if (holds_work(facts)) out += "\nA restore holds pending work until `lockstep snapshot release`.\n";
   if (status.problems.empty()) return out;
   out += "\n";
   for (const std::string& problem : status.problems) out += printable(problem) + ".\n";
@@ -156,6 +164,7 @@ Json status_json(const ClusterFacts& facts, const ClusterStatus& status) {
   if (const ServiceFacts* const service = service_of(facts); service != nullptr && !service->name.empty()) out["service"] = service->name;
   out["problems"] = status.problems;
   if (awaits_finalization(facts)) out["awaits_finalization"] = true;
+  if (holds_work(facts)) out["holds_work"] = true;
   out["alarms"] = alarms_json(alarms_of(facts));
   Json members = json_of(facts);
   for (std::size_t i = 0; i < facts.members.size(); ++i) {

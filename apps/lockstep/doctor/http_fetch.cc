@@ -59,7 +59,7 @@ void HttpFetch::on_secured() {
   is_connected_ = true;
   std::unique_ptr<io::tls::Session> session = handshake_->take_session();
   certificates_ = static_cast<const io::real::tls::OpensslSession&>(*session).validities();
-  stream_ = std::make_unique<io::tls::SecureStream>(world_.loop, handshake_->take_stream(), std::move(session));
+  stream_ = std::make_unique<io::tls::SecureStream>(world_.loop, world_.clock, handshake_->take_stream(), std::move(session));
   stream_->set_handler(*this);
   on_writable();
 }

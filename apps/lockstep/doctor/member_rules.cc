@@ -18,6 +18,13 @@ constexpr std::string_view kMute =
     "T means stopped (resume it with `kill -CONT PID`), and D means blocked on disk I/O";
 constexpr std::string_view kGone =
     "Start the member on its machine, and check its log for why it exited. If its data is lost, remove it and add a new one";
+constexpr std::string_view kAwaitsFounding =
+    "Its data directory is empty. If the cluster is new, start all members and run `lockstep found --endpoints DATA-DIR` at one. "
+    "Otherwise start the members that have data, or restore a backup";
+
+bool is_awaiting_founding(const ProbeResult& probe) {
+  return probe.metrics.sum("lockstep_awaits_founding") > 0 || probe.failure.contains("`lockstep found");
+}
 
 std::vector<std::string> start_commands(const ClusterFacts& facts) {
   const std::string service = unit_of(facts);
@@ -251,16 +258,20 @@ void judge_no_response(const ClusterFacts& facts, Findings& findings) {
   bool is_any_mute = false;
   bool wants_user = false;
   bool is_taken = false;
+  bool awaits_founding = false;
   for (const ProbeResult& answer : facts.answers) {
     wants_user = wants_user || answer.wants_user;
     is_taken = is_taken || answer.is_taken;
+    awaits_founding = awaits_founding || is_awaiting_founding(answer);
     seen.push_back(answer.url + ": " + (answer.is_mute ? "accepts connections but does not respond" : answer.failure));
     is_secure = is_secure || answer.failure.contains("tls: ") || answer.failure.contains("x509: ");
     is_any_mute = is_any_mute || answer.is_mute;
   }
   finding.what = facts.answers.size() == 1 ? "No member responds at " + facts.answers[0].url : "No member responds at any endpoint";
   finding.seen = base::joined(seen, "; ");
-  if (wants_user) {
+  if (awaits_founding) {
+    finding.todo = kAwaitsFounding;
+  } else if (wants_user) {
     finding.todo = "Pass a user with --user, or a service's token with --auth-jwt-token";
   } else if (is_secure) {
     finding.todo = "Pass the members' CA with --cacert, and a client certificate with --cert and --key";
@@ -298,12 +309,30 @@ bool judge_services(const ClusterFacts& facts, Findings& findings) {
   return true;
 }
 
+// After --force-new-cluster, the members that were dropped may still serve among themselves, with the same cluster ID.
+void judge_unlisted(const ClusterFacts& facts, Findings& findings) {
+  const auto id_of = [](const MemberFacts& member) { return member.listed.id; };
+  std::vector<std::string> urls;
+  for (const ProbeResult& answer : facts.answers) {
+    const bool is_leading = answer.failure.empty() && answer.status.leader != 0 && answer.status.leader == answer.status.member;
+    if (is_leading && !std::ranges::contains(facts.members, answer.status.member, id_of)) urls.push_back(answer.url);
+  }
+  if (urls.empty() || !facts.has_list) return;
+  findings.push_back({Cause::two_clusters,
+                      "The endpoints belong to two clusters with the same ID, and both accept writes",
+                      {},
+                      "the member at " + base::joined(urls) + " leads, but the other cluster does not list it",
+                      "One member was probably started with --force-new-cluster while the others kept running. Stop one of the clusters, "
+                      "keep its data directories, and add its members to the other as new ones",
+                      {}});
+}
+
 void judge_clusters(const ClusterFacts& facts, Findings& findings) {
   std::map<std::uint64_t, std::vector<std::string>> urls;  // the URLs of each cluster
   for (const ProbeResult& answer : facts.answers) {
     if (answer.failure.empty()) urls[answer.status.cluster].push_back(answer.url);
   }
-  if (urls.size() < 2) return;
+  if (urls.size() < 2) return judge_unlisted(facts, findings);
   std::vector<std::string> seen;
   seen.reserve(urls.size());
   for (const auto& [cluster, members] : urls) seen.push_back("cluster " + base::hex(cluster) + " at " + base::joined(members));
@@ -312,8 +341,8 @@ void judge_clusters(const ClusterFacts& facts, Findings& findings) {
                       {},
                       base::joined(seen, "; "),
                       "Pass the endpoints of one cluster. If these members should form one cluster, they were started with different "
-                      "values of --initial-cluster or --initial-cluster-token. In that case, delete the data of the members that have "
-                      "nothing worth keeping, and add them to the other cluster",
+                      "values of --initial-cluster or --initial-cluster-token. In that case, choose one cluster, move the data "
+                      "directories of the other's members away, and add those as new members",
                       {}});
 }
 

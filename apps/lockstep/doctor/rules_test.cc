@@ -201,6 +201,12 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
        },
        "out-of-reach"},
       {"endpoints of two clusters", 3, [](ClusterFacts& facts) { facts.answers[2].status.cluster = 78; }, "two-clusters"},
+      {"a forced member leads beside those that it has dropped", 3,
+       [](ClusterFacts& facts) {
+         ProbeResult& forced = facts.answers.emplace_back(facts.answers[2]);
+         forced.status.leader = forced.status.member = 99;
+       },
+       "two-clusters"},
       {"open to the network", 3, [](ClusterFacts& facts) { answer_of(facts, 0).url = "http://10.0.0.1:2379"; }, "open-to-all"},
       {"profiles are open to anyone", 3,
        [](ClusterFacts& facts) {

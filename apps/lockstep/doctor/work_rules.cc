@@ -25,8 +25,9 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
     return Finding{
         .cause = Cause::work_in_progress,
         .what = "The service's next version waits for the tasks " + name,
-        .todo = "Let them finish. If they never end, and that version does not need their result, run `lockstep upgrade ignore-tasks " +
-                shell_word(name) + " --accept-data-loss`"};
+        .todo =
+            "Let them finish, which during a hold needs `lockstep snapshot release`. If they never end, and that version does not need their result, run `lockstep upgrade ignore-tasks " +
+            shell_word(name) + " --accept-data-loss`"};
   }
   if (kind == "drop" || kind == "migrating") {
     return Finding{
@@ -79,10 +80,12 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
   const std::string list = command(facts, "crashes list");
   const std::string deploy = "Run a fixed build of " + unit_of(facts) + " on all members";
   if (kind == "founding") {
-    return {.cause = Cause::not_serving,
-            .what = "The cluster is new, and serves no clients yet",
-            .todo = "It serves once it has run its hooks and filled its indexes. Another finding names any of them that is stuck",
-            .commands = {list}};
+    return {
+        .cause = Cause::not_serving,
+        .what = "The cluster is new or restored, and serves no clients yet",
+        .todo =
+            "It serves once it has a majority, and has run its hooks and filled its indexes. Another finding names any of them that is stuck",
+        .commands = {list}};
   }
   if (kind == "held" || kind == "held-outboxes") {
     return {.cause = Cause::work_held,

@@ -37,9 +37,10 @@ std::string why_not_empty(const std::string& path) {
   const std::string lock = path + "/" + std::string(io::real::kLockFileName);
   if (fs::exists(path + "/" + std::string(node::kUnfinishedRestore), error))
     return ": an earlier restore into it was interrupted; delete the directory";
-  if (!fs::exists(lock, error)) return "";
+  constexpr const char* kHasData = ": move it away, and keep it until the restored cluster serves";
+  if (!fs::exists(lock, error)) return fs::exists(path + "/wal", error) ? kHasData : "";
   const base::Result<io::real::DataDirectory> held = io::real::DataDirectory::open(path);
-  return !held && held.error().code == base::Code::unavailable ? ": a running member uses it" : "";
+  return !held && held.error().code == base::Code::unavailable ? ": a running member uses it" : kHasData;
 }
 
 }  // namespace

@@ -143,7 +143,7 @@ base::Status apply_member_changes(const LearnerRule& rule, EtcdDirectory& direct
   const base::MemberId self = directory.log.identity.member;
   if (directory.members.current.contains(self)) return {};
   if (directory.members.removed.contains(self))
-    return not_importable("member " + base::to_text(self) + " was removed from the etcd cluster; delete its data directory");
+    return not_importable("member " + base::to_text(self) + " was removed from the etcd cluster; move its data directory away");
   return not_importable("member " + base::to_text(self) +
                         " has not finished joining the etcd cluster; start etcd on all members, and let it catch up or remove it");
 }

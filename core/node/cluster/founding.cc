@@ -90,7 +90,11 @@ void Founding::on_round_over(std::vector<PeerResponse> responses) {
     if (response.answer) lowest = std::min(lowest, understood_level(response.answer));
     else awaits_member = awaits_member || member_.has_seen(response.member);
   }
-  if (lowest < level_.floor) {
+  // A member of an earlier release would let a restored history go on where its backup ends (lineage/lineage.h).
+  const bool lacks_resumption = lowest < level_.supported && context_.is_resuming();
+  if (lacks_resumption)
+    context_.world.observer.log(io::Level::warn, "the restored cluster waits until all its members run the same release");
+  if (lowest < level_.floor || lacks_resumption) {
     // That member may be silent in the next round because it restarts, and then gets the whole wait.
     round_count_ = 0;
     // Members of an earlier release may still serve clients, and their timers and leases need a leader of that release.

@@ -11,19 +11,25 @@
 #include "core/api/cluster.pb.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/state/machine.h"
-#include "core/peer/bootstrap_check.h"
+#include "core/peer/member.h"
 
 namespace node::inline lockstep_internal {
 
 class PublishedMembers final : public peer::MemberHistory {
  public:
-  PublishedMembers(const Machine& machine, std::function<bool()> is_restored) : machine_(machine), is_restored_(std::move(is_restored)) {}
+  // All arguments outlive it.
+  PublishedMembers(const Machine& machine, peer::Member& member, std::function<bool()> is_restored)
+      : machine_(machine), member_(member), is_restored_(std::move(is_restored)) {}
 
   bool has_run(base::MemberId member) const override {
     return machine_.is_open() && machine_.members().is_published(member);  // a fenced store is not open
   }
 
-  bool is_freshly_restored() const override { return !machine_.is_open() || (!machine_.members().is_founded() && is_restored_()); }
+  // A restored cluster must first have served with a majority of restored members.
+  bool admits(base::MemberId member) const override {
+    if (!machine_.is_open() || member_.replica().configuration().find(member) == nullptr) return false;
+    return machine_.members().is_founded() || !is_restored_();
+  }
 
   std::string_view fallback_path() const override { return kPeerMembersPath; }
   bool has_run(base::MemberId member, const std::string& fallback_response) const override {
@@ -34,6 +40,7 @@ class PublishedMembers final : public peer::MemberHistory {
 
  private:
   const Machine& machine_;
+  peer::Member& member_;
   const std::function<bool()> is_restored_;
 };
 

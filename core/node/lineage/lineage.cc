@@ -102,7 +102,8 @@ void Lineage::start(peer::Member& member, Leadership& leadership) {
     if (result) world_.clock.arm(*this, world_.clock.now());
   });
   // The members that it leaves behind may still run. They must not take it for one of them, even before its new lineage is committed.
-  if (config_.force_new_cluster) forced_id_ = draw_descendant(world_.random, id());
+  const bool was_forced = writer_->wanted().is_forced && member.replica().configuration().members.size() == 1;
+  if (config_.force_new_cluster || was_forced) forced_id_ = draw_descendant(world_.random, id());
   poll_.emplace(member.world(), member.replica(), [this](const base::Error& why) { listener_.on_foreign_history(why); });
   if (writer_->wanted().stage == LineageStage::unknown) writer_->write(first_record());
   world_.clock.arm(*this, world_.clock.now() + config_.election_timeout);
@@ -172,6 +173,7 @@ void Lineage::advance() {
     record.is_superseded = false;
     world_.observer.log(io::Level::info, "adopted the cluster's lineage", {{"lineage", base::hex(record.id)}});
   }
+  if (forced_id_ == 0 || record.id == forced_id_) record.is_forced = false;
   if (record.stage == LineageStage::is_new && (is_publication_due_ || !is_new())) record.stage = LineageStage::published;
   // Until there is a lineage, only the records have the origin.
   if (record.stage == LineageStage::published && record.id != 0) record.origin = 0;

@@ -16,6 +16,7 @@ constexpr std::string_view kNewFile = "new-";
 constexpr std::string_view kPublishedFile = "published";
 constexpr std::string_view kIdFile = "id-";
 constexpr std::string_view kSupersededFile = "superseded";
+constexpr std::string_view kForcedFile = "forced";
 
 std::string lineage_path(const std::string& name) { return std::string(kLineageDirectory) + "/" + name; }
 
@@ -27,7 +28,8 @@ std::optional<std::uint64_t> number_after(std::string_view prefix, std::string_v
 }
 
 bool is_lineage_file(std::string_view name) {
-  return name == kPublishedFile || name == kSupersededFile || number_after(kNewFile, name) || number_after(kIdFile, name);
+  return name == kPublishedFile || name == kSupersededFile || name == kForcedFile || number_after(kNewFile, name) ||
+         number_after(kIdFile, name);
 }
 
 std::vector<std::string> lineage_files_of(const LineageRecord& record) {
@@ -36,6 +38,7 @@ std::vector<std::string> lineage_files_of(const LineageRecord& record) {
   if (record.stage == LineageRecord::Stage::is_new || record.origin != 0) names.push_back(std::string(kNewFile) + base::hex(record.origin));
   if (record.stage == LineageRecord::Stage::published) names.emplace_back(kPublishedFile);
   if (record.is_superseded) names.emplace_back(kSupersededFile);
+  if (record.is_forced) names.emplace_back(kForcedFile);
   return names;
 }
 
@@ -78,6 +81,7 @@ base::Result<LineageRecord> read_lineage(io::Disk& disk) {
     }
     record.id = number_after(kIdFile, name).value_or(record.id);
     record.is_superseded = record.is_superseded || name == kSupersededFile;
+    record.is_forced = record.is_forced || name == kForcedFile;
   }
   if (std::find(names->begin(), names->end(), kPublishedFile) != names->end()) record.stage = LineageRecord::Stage::published;
   return record;

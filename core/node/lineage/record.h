@@ -25,6 +25,7 @@ struct LineageRecord {
   std::uint64_t origin = 0;    // 0: unknown, or the member is published and has a lineage
   std::uint64_t id = 0;        // 0: it has applied none
   bool is_superseded = false;  // members of another history have called this one, which it founded alone
+  bool is_forced = false;      // it has started with --force-new-cluster, and the lineage of that start may not be committed
 
   friend bool operator==(const LineageRecord&, const LineageRecord&) = default;
 };

@@ -33,6 +33,7 @@ TEST_CASE_FIXTURE(RecordedMachine, "each lineage record has its documented names
       {{Stage::published, 0xab, 0, false}, {"new-ab", "published"}},
       {{Stage::published, 0, 0xcd, false}, {"id-cd", "published"}},
       {{Stage::published, 0, 0xcd, true}, {"id-cd", "published", "superseded"}},
+      {{Stage::published, 0, 0xcd, false, true}, {"forced", "id-cd", "published"}},
       {{Stage::published, 0, 0xef, false}, {"id-ef", "published"}},
       {{}, {}},
   };

@@ -18,10 +18,16 @@ bool is_literal_host(std::string_view host) {
   return host.find_first_not_of(is_ipv6 ? "[]:.0123456789abcdef" : ".0123456789") == std::string_view::npos;
 }
 
+// DNS ignores case and a final dot. An operator who lists a host with its port means that host.
+std::string canonical_host(std::string_view host) {
+  host = host_without_port(host);
+  return base::lower(host.ends_with('.') ? host.substr(0, host.size() - 1) : host);
+}
+
 bool has_url_with_host(const std::vector<std::string>& urls, std::string_view host) {
   return std::ranges::any_of(urls, [host](const std::string& text) {
     const base::Result<base::Url> url = base::parse_url(text);
-    return url && base::lower(url->host) == host;
+    return url && canonical_host(url->host) == host;
   });
 }
 
@@ -43,8 +49,8 @@ bool serves_host(const Context& context, std::string_view host) {
   if (std::ranges::contains(listed, std::string_view("*")) || std::ranges::contains(listed, host)) return true;
   if (!context.tuning.refuses_foreign_pages) return listed.empty();
 
-  const std::string name = base::lower(host);
-  if (is_literal_host(name) || name == "localhost" || std::ranges::contains(listed, name)) return true;
+  const std::string name = canonical_host(host);
+  if (is_literal_host(name) || name == "localhost" || std::ranges::contains(listed, name, canonical_host)) return true;
   return has_url_with_host(config.advertise_client_urls, name) || has_url_with_host(config.initial_advertise_peer_urls, name);
 }
 

@@ -20,7 +20,7 @@ bool is_loopback_url(const std::string& url) {
 }  // namespace
 
 bool must_await_founding(const Config& config, std::size_t member_count) {
-  if (!config.awaits_founding || config.is_joining || config.listen_peer.empty()) return false;
+  if (!config.awaits_founding || config.listen_peer.empty()) return false;
   return member_count != 1 || !std::ranges::all_of(config.initial_advertise_peer_urls, is_loopback_url);
 }
 

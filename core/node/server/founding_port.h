@@ -21,7 +21,7 @@ namespace node::inline lockstep_internal {
 // `failed_precondition`. A member that has a WAL lacks the method.
 inline constexpr std::string_view kFoundPath = "/lockstep.Founding/Found";
 
-// Whether a member without a WAL must await founding, if its initial cluster has this many members.
+// Whether a member that has no WAL and does not join must await founding, if its initial cluster has this many members.
 bool must_await_founding(const Config& config, std::size_t member_count);
 
 class FoundingPort final : private rpc::UnaryHandler {

@@ -151,7 +151,7 @@ class Server::Impl final : private io::EndOfTurn,
   // These members are declared in dependency order, and destroyed in reverse.
   Machine& machine_ = application_->machine();
   Lineage lineage_{world_, config_, machine_, *this};
-  PublishedMembers published_members_{machine_, [this] { return lineage_.is_restored(); }};
+  PublishedMembers published_members_{machine_, member_, [this] { return lineage_.is_restored(); }};
   PeerService peer_service_{config_, lineage_};
   Startup startup_;
   SelfRepair repair_;
@@ -285,11 +285,11 @@ void Server::Impl::on_startup_over(base::Result<Joined> beginning) {
   options.repair = repair_.listener();
   configured_ = options.identity.member;
   options.configuration = std::move(beginning->configuration);
-  // A member with a WAL has no initial members here, and only responds to those that await founding.
-  const bool is_strict = has_log ? config_.awaits_founding : must_await_founding(config_, options.configuration.members.size());
+  const bool is_founder = !has_log && !config_.is_joining;
+  const bool is_strict = is_founder ? must_await_founding(config_, options.configuration.members.size()) : config_.awaits_founding;
   peer::BootstrapOptions bootstrap{peers_of(options.configuration, options.identity.member), config_.is_joining, &published_members_,
                                    is_strict};
-  if (!has_log && is_strict) await_founding();
+  if (is_founder && is_strict) await_founding();
   else if (!has_log && !config_.listen_metrics.empty())
     probes_ = std::make_unique<StartingProbes>(world_, early_listener_, config_.listen_metrics);
   if (!has_log) repair_.on_empty(bootstrap.members);

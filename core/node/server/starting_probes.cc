@@ -7,6 +7,7 @@
 #include "core/node/maintenance/health_page.h"
 #include "core/node/metrics/families.h"
 #include "core/node/metrics/metrics_text.h"
+#include "core/peer/bootstrap_check.h"
 #include "io/with_network.h"
 
 namespace node::inline lockstep_internal {
@@ -42,6 +43,8 @@ void StartingProbes::handle(rpc::HttpCall& call) {
   if (request.path == "/metrics") {
     MetricsText text;
     text.gauge("etcd_server_has_leader", "1 if this member knows a leader, otherwise 0.", 0);
+    if (reason_ == peer::kAwaitsFoundingText)
+      text.gauge("lockstep_awaits_founding", "1 while this member is empty and waits for its peers or for `lockstep found`.", 1);
     if (repairs_ != nullptr) add_repair_families(text, *repairs_, true);
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     response.body = text.take();

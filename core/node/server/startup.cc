@@ -38,6 +38,10 @@ base::Result<bool> Startup::read_directory() {
   const base::Result<LineageRecord> record = read_lineage(disk);
   if (!record) return base::fail(record.error());
   lineage_ = *record;
+  // The replica is about to drop the other members for good, and the next start may lack the flag.
+  if (*has_log && config_.force_new_cluster && !std::exchange(lineage_.is_forced, true)) {
+    if (base::Status written = write_lineage(disk, lineage_); !written) return base::fail(written.error());
+  }
   return has_log;
 }
 

@@ -110,7 +110,7 @@ OpensslSession::Step OpensslSession::handshake(std::string_view arrived) {
   kept_.append(std::exchange(arrived_, {}));
   if (result == 1) {
     if (const X509* const certificate = SSL_get0_peer_certificate(ssl_.get())) peer_ = parse(*certificate);
-    if (closes_at_expiry_ && is_verified_) closes_after_ = validities().front().ends;
+    if (closes_at_expiry_ && is_verified_) lifetime_ = time_until_expiry();
     return Step::done;
   }
   if (const int why = SSL_get_error(ssl_.get(), result); why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return Step::more;
@@ -164,6 +164,18 @@ std::vector<Validity> OpensslSession::validities() const {
   return validities;
 }
 
+// A certificate that has already expired is no part of the verified chain, unless it is the client's own.
+base::Duration OpensslSession::time_until_expiry() const {
+  constexpr std::int64_t kSecondsMax = std::int64_t{50} * 365 * 86400;  // the year 9999 does not fit into a duration
+  const std::int64_t now = std::time(nullptr);
+  const std::vector<Validity> sent = validities();
+  std::int64_t seconds = std::min(sent.front().ends - now, kSecondsMax);
+  for (const Validity& validity : sent) {
+    if (validity.ends >= now) seconds = std::min(seconds, validity.ends - now);
+  }
+  return std::chrono::seconds(seconds);
+}
+
 std::string OpensslSession::server_name() const {
   const char* const name = SSL_get_servername(ssl_.get(), TLSEXT_NAMETYPE_host_name);
   return name == nullptr ? "" : name;
@@ -171,15 +183,8 @@ std::string OpensslSession::server_name() const {
 
 // --- after it ------------------------------------------------------------------------------------------
 
-bool OpensslSession::fail_if_expired() {
-  if (!closes_after_ || std::time(nullptr) <= *closes_after_) return false;
-  failure_ = "tls: the client's certificate has expired";
-  return true;
-}
-
 OpensslSession::Taken OpensslSession::read(std::span<std::byte> into) {
   using Then = Taken::Then;
-  if (fail_if_expired()) return {0, Then::failed};
   Taken taken;
   while (taken.count < into.size()) {
     ERR_clear_error();
@@ -206,7 +211,6 @@ OpensslSession::Taken OpensslSession::read(std::span<std::byte> into) {
 bool OpensslSession::has_input() const { return kept_taken_ < kept_.size() || SSL_has_pending(ssl_.get()) == 1; }
 
 bool OpensslSession::write(std::span<const std::byte> data) {
-  if (fail_if_expired()) return false;
   while (!data.empty()) {
     ERR_clear_error();
     std::size_t count = 0;

@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,12 +46,11 @@ class OpensslSession final : public io::tls::Session {
   void begin(const ContextPtr& context);
   int check(X509_STORE_CTX& store);
   void fail();
-  bool fail_if_expired();
+  base::Duration time_until_expiry() const;
 
   const Admission admission_;
   const std::string host_;  // empty: accepted
   const bool closes_at_expiry_ = false;
-  std::optional<std::int64_t> closes_after_;  // in seconds since 1970
   SslPtr ssl_;
   Stream* wire_ = nullptr;
   std::string_view arrived_;  // during a step

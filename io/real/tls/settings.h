@@ -23,7 +23,7 @@ struct Settings {
   std::string revocation_file = {};   // CRLs in DER or PEM
   Admission admission = {};
   bool checks_callers = false;    // a client's subject alternative names must match its address
-  bool closes_at_expiry = false;  // an accepted connection carries no more data once its client's certificate has expired
+  bool closes_at_expiry = false;  // an accepted connection ends when its client's certificate, or an intermediate one, expires
   bool verifies_dialled = true;   // false: accept any server certificate
   bool offers_http2 = true;       // when dialing; false: offer no protocol, for HTTP/1
   std::string dialled_name = {};  // the name that a server's certificate must have; empty: the dialled host

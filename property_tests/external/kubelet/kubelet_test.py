@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A real kubelet swaps etcd for Lockstep's image, and runs the pods of `lockstep new` through crashes, an upgrade and a restore (README.md).
+"""A real kubelet swaps etcd for Lockstep's image, and crashes, upgrades and restores the pods of `lockstep new` (README.md).
 
 usage: kubelet_test.py BUILD FAULTY PROFILESD ETCD_TOOLS [TEST...]
 
@@ -225,17 +225,35 @@ class LifeTest(PodsTest):
         self.guest.run(f'kill -KILL {processes[survivor]}')
         self.node.wait_for_container(survivor, started=True, restartCount=2)
 
-        self.run_step(survivor, '/data/old')
-        for pod in self.addresses:
-            self.wait_until_waiting(pod)
+        self.node.execute(survivor, 'lockstep snapshot save /data/survivor --allow-stale --command-timeout=2m')
+        self.guest.run(f'cp {self.node.volume(survivor, "data")}/survivor /tmp/survivor')
+
+        # The empty members exit while the survivor has the old history.
+        self.restore('/tmp/survivor', survivor)
         for pod in (first, second):
-            self.run_step(pod, 'snapshot restore', '/tmp/backup')
+            self.wait_until_waiting(pod)
+        self.restore('/tmp/survivor', first)
+        self.check_restored([True, True, True])
+
+        self.restore('/tmp/backup', *self.addresses)
+        self.check_restored([True, True, False])
+
+    def restore(self, backup: str, *pods: str) -> None:
+        restart_counts = {pod: self.node.containers()[pod]['restartCount'] for pod in pods}
+        for pod in pods:
+            self.run_step(pod, 'snapshot restore', backup)
+        for pod in pods:
+            self.run_step(pod, 'kill 1')
+        for pod in pods:
+            self.node.wait_for_container(pod, started=True, restartCount=restart_counts[pod] + 1)
+
+    def check_restored(self, has_rows: list[bool]) -> None:
         for pod in self.addresses:
             self.node.wait_for_container(pod, ready=True)
-            self.assertEqual([self.has_row(pod, number) for number in (1, 2, 3)], [True, True, False])
-        self.assertTrue(self.is_held(first))
-        self.run_step(first, 'snapshot release')
-        self.assertFalse(self.is_held(first))
+            self.assertEqual([self.has_row(pod, number) for number in (1, 2, 3)], has_rows)
+        self.assertTrue(self.is_held(pod))
+        self.run_step(pod, 'snapshot release')
+        self.assertFalse(self.is_held(pod))
 
 
 class ServiceTest(PodsTest):

@@ -261,7 +261,7 @@ class Advice(AdminTest):
 
 
 class Rights(AdminTest):
-    @only_if(IS_SERVICE, 'etcd checks a certificate only in the handshake')
+    @only_if(IS_SERVICE and not HAS_AUTHENTICATOR)  # etcd checks a certificate only in the handshake
     def test_a_connection_ends_when_its_certificate_expires(self) -> None:
         authority = Authority(str(self.folder / 'pki'))
         cert, key = authority.issue('server')
@@ -271,15 +271,10 @@ class Rights(AdminTest):
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         context.load_cert_chain(*authority.issue('ann', days=(-1, 5 / 86400)))
         connection = self.enterContext(closing(http.client.HTTPSConnection('127.0.0.1', cluster.client_ports['m0'], context=context)))
-
-        def is_closed() -> bool:
-            try:
-                connection.request('GET', '/livez')
-                return connection.getresponse().read() != b'ok\n'
-            except OSError:
-                return True
-        self.assertFalse(is_closed())
-        wait_until(is_closed, 'the connection to end', interval=0.2)
+        connection.request('GET', '/livez')
+        self.assertEqual(connection.getresponse().read(), b'ok\n')
+        connection.sock.settimeout(20)
+        self.assertEqual(connection.sock.recv(1), b'', 'the member closes the idle connection')
 
     def assert_denied(self, text: str) -> None:
         for words in ('member remove m0', f'member add m1 --learner --peer-urls={local_url()} --client-urls={local_url()}'):

@@ -60,6 +60,7 @@ class FoundingTest(unittest.TestCase):
     def check_holds_until_released(self, name: str) -> None:
         held = 'lockstep_service_unfinished_work{kind="held"'
         self.assertEqual(self.cluster.metric(name, held), 1)
+        self.assertIn('`lockstep snapshot release`', self.tool(name, 'status').stdout)
         self.assertEqual(self.tool(name, 'snapshot', 'release').returncode, 0)
         self.assertEqual(self.cluster.metric(name, held), 0)
 
@@ -67,6 +68,7 @@ class FoundingTest(unittest.TestCase):
         self.cluster.processes['m0'].wait_for_log(WAITING)
         self.assertIn(WAITING, run(*self.cluster.curl('m0', '/jobs.Queue/Put', {})).stdout)
         self.assertIn(WAITING, self.tool('m0', 'member', 'list').stderr)
+        self.assertIn('If the cluster is new, start all members', run(LOCKSTEP, 'doctor', '--endpoints', self.cluster.endpoints).stdout)
         self.assertEqual(run(LOCKSTEP, 'found', '--endpoints', self.cluster.endpoints).returncode, 2)
         self.found()
         self.put('m0')
@@ -87,6 +89,26 @@ class FoundingTest(unittest.TestCase):
         self.assertGreater(self.put('m2'), lost_id)
         self.check_holds_until_released('m2')
         wait_until(lambda: sorted(self.cluster.dead()) == ['m0', 'm1'], 'the empty members to be refused')
+
+        self.cluster.kill('m2')
+        self.cluster.start('m2')
+        self.cluster.processes['m2'].wait(60)
+        self.assertIn('the previous start already had --force-new-cluster', self.cluster.last_words('m2'))
+        self.cluster.flags.pop()
+        self.cluster.start_all('m2')
+
+    def test_a_forced_start_that_is_interrupted_still_resumes(self) -> None:
+        self.found()
+        used_id = self.put('m0')
+        self.stop_and_empty('m1', 'm2')
+        self.cluster.flags.append('--force-new-cluster')
+        self.cluster.start('m0')
+        self.cluster.processes['m0'].wait_for_log('restarting local member')
+        self.cluster.kill('m0')
+        self.cluster.flags.pop()
+        self.cluster.start_all('m0')
+        self.assertGreater(self.put('m0'), used_id + 10**15)
+        self.check_holds_until_released('m0')
 
     def test_empty_members_wait_for_a_restored_majority_and_two_restores_repeat_no_id(self) -> None:
         self.found()

@@ -76,6 +76,10 @@ class HeadersTest(ClusterTest):
         response = self.send('POST', INCREMENT, {'Host': 'any.example', 'Origin': 'https://pages.example'})
         self.assertEqual(response['access-control-allow-origin'], '*')
 
+    def test_case_a_final_dot_and_a_port_do_not_matter_in_a_listed_name(self) -> None:
+        self.start_cluster(1, '--cors=https://Pages.example:443', '--host-whitelist=Balancer.example:8080')
+        self.send('POST', INCREMENT, {'Host': 'balancer.EXAMPLE.:80', 'Origin': 'https://pages.example'})
+
     def test_a_listed_origin_sends_any_header_and_reads_the_position(self) -> None:
         self.start_cluster(1, '--cors=https://a.example:443,http://b.example:80,http://c.example:3000')
         for origin in ('https://a.example', 'https://a.example:443', 'http://b.example', 'http://c.example:3000'):

@@ -106,10 +106,14 @@ class DirectoryMember final : public io::sim::Program, io::Observer, io::Job, no
 
   bool is_over() override { return false; }
 
+  void on_identified(base::MemberId /*member*/) override {
+    if (config_.force_new_cluster && directory_->drops_flag_early) directory_->is_forced = false;
+  }
+
   void on_ready() override {
     if (directory_->has_stopped && directory_->listed_count == 1) report("serves again, although another history had called it");
     if (directory_->fate == DataDirectory::Fate::waits) report("serves with an empty data directory, although another member has data");
-    if (directory_->backup != 0 || config_.force_new_cluster) {
+    if (directory_->backup != 0 || directory_->was_forced) {
       if (const std::string fault = application_.fault_after_resumption(server_->metrics()); !fault.empty()) report(fault);
     }
     directory_->has_served = true;
@@ -118,6 +122,9 @@ class DirectoryMember final : public io::sim::Program, io::Observer, io::Job, no
 
   void on_failed(const base::Error& error) override {
     if (directory_->fate == DataDirectory::Fate::waits && peer::is_already_bootstrapped(error)) return;
+    // It has found no cluster to join, and its supervisor restarts it.
+    if (directory_->fate == DataDirectory::Fate::waits && directory_->is_joining)
+      return host_.on_failed({base::Code::unavailable, error.detail});
     if (!error.detail.starts_with("lineage mismatch")) return host_.on_failed(error);
     if (directory_->fate == DataDirectory::Fate::serves) report("stopped, although its history has a majority: " + error.detail);
     directory_->has_stopped = true;

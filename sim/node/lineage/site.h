@@ -30,7 +30,9 @@ struct DataDirectory {
   // The member's flags. They list this many members, counted from the first.
   std::uint32_t listed_count = 0;
   bool is_joining = false;
-  bool is_forced = false;  // until it has served
+  bool is_forced = false;  // until it has served, or until it has booted if `drops_flag_early`
+  bool drops_flag_early = false;
+  bool was_forced = false;
 
   std::string path = {};  // empty until the directory has been created and restored
   bool has_served = false;

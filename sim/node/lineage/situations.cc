@@ -103,17 +103,22 @@ class OperatorScript {
     const bool is_minority_empty = of_majority == kBackup && draw("lineage-minority-is-empty", 2) == 0;
     const std::uint32_t minority_from = draw("lineage-minority-from", count_);
     const bool majority_waits = of_majority == kNoBackup && site_.awaits_founding;
+    const bool majority_joins = majority_waits && draw("lineage-majority-joins", 2) == 0;
     stop_all();
     for (std::uint32_t place = 0; place < count_; ++place) {
       const bool is_of_majority = (place + minority_from) % count_ >= count_ / 2;
       if (is_of_majority) {
-        install(machine(place), directory(1, of_majority, majority_waits ? Fate::waits : Fate::serves));
+        const std::shared_ptr<DataDirectory> made = directory(1, of_majority, majority_waits ? Fate::waits : Fate::serves);
+        made->is_joining = majority_joins;
+        install(machine(place), made);
       } else if (is_minority_empty) {
         install(machine(place), directory(1, kNoBackup, Fate::serves));  // an empty member adopts the restored history
       } else {
         install(machine(place), directory(2, kOtherBackup, Fate::any));
       }
     }
+    // The operator forces a restored member that waits for its quorum.
+    if (majority_waits && count_ == 3 && draw("lineage-forces-restored", 2) == 0) force(machine((count_ - minority_from) % count_), 2);
   }
 
   void reuse_token() {
@@ -153,12 +158,14 @@ class OperatorScript {
     force(machine(0));
   }
 
-  void force(std::uint32_t survivor) {
-    add([&site = site_, survivor] {
+  void force(std::uint32_t survivor, std::uint32_t history = 1) {
+    const bool drops_flag_early = draw("lineage-drops-flag-early", 2) == 0;
+    add([&site = site_, survivor, history, drops_flag_early] {
       DataDirectory& forced = *site.current[survivor];
-      forced.history = 1;
+      forced.history = history;
       forced.fate = Fate::serves;
-      forced.is_forced = true;
+      forced.is_forced = forced.was_forced = true;
+      forced.drops_flag_early = drops_flag_early;
       site.machines->restart(survivor);
     });
   }
