@@ -16,7 +16,7 @@ void Routes::add(std::string_view path, Route route) {
 const Route* Routes::find(std::string_view path) const {
   if (recent_ != nullptr && recent_->first == path) return &recent_->second;
   const auto found = routes_.find(path);
-  if (found == routes_.end()) return nullptr;
+  if (found == routes_.end()) return path == kAnyMethodPath ? nullptr : find(kAnyMethodPath);
   recent_ = &*found;
   return &found->second;
 }

@@ -11,6 +11,9 @@
 
 namespace rpc::inline lockstep_internal {
 
+// A route with this path gets the calls that no other route has.
+inline constexpr std::string_view kAnyMethodPath = "/*/*";
+
 struct Route {  // exactly one of them
   UnaryHandler* unary = nullptr;
   StreamHandler* stream = nullptr;

@@ -300,7 +300,7 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
                      "lockstep_repair_last_timestamp_seconds " +
                          std::to_string(facts.now) + "\n");
        },
-       "repaired", "a handler is not deterministic"},
+       "repaired", "most likely a handler"},
       {"the quota is nearly reached", fill, "quota-nearly-full", "1.0 MB of 1.1 MB (91 %) used\n"},
       {"the quota is reached",
        [&fill](ClusterFacts& facts) {

@@ -240,7 +240,7 @@ void judge_repairs(const ClusterFacts& facts, const MemberFacts& member, Finding
   if (has_diverged && service_of(facts) != nullptr) {
     advice =
         "Its state differed from that of the others. If they went back to old copies of their disks, its quarantine/ has the only copy "
-        "of later writes. Otherwise a handler is probably not deterministic. Search the members' logs for "
+        "of later writes. Otherwise, most likely a handler is not deterministic. Search the members' logs for "
         "`applied a log entry differently`, and fix that handler, because a second divergence within 24 hours stops all writes. ";
   } else if (has_diverged) {
     advice =

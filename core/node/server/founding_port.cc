@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/rpc/routes.h"
 #include "io/with_network.h"
 
 namespace node::inline lockstep_internal {
@@ -43,9 +44,7 @@ FoundingPort::FoundingPort(const io::World& world, EarlyClientListener& early_li
       found_(std::move(found)),
       server_(std::make_unique<rpc::Server>(world_, rpc::ServerOptions())) {
   server_->add_unary(kFoundPath, *this);
-  // The tool's other commands begin with one of these.
-  for (const std::string_view path : {"/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Maintenance/Status"})
-    server_->add_unary(path, refusal_);
+  server_->add_unary(rpc::kAnyMethodPath, refusal_);  // UNIMPLEMENTED would make an archiver give up
   if (const base::Result<io::Address> bound = server_->listen(socket); !bound) {
     world_.observer.log(io::Level::error, "this member has no administration socket, so found the cluster at another one",
                         {{"error", std::string_view(bound.error().detail)}});

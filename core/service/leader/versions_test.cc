@@ -115,6 +115,7 @@ TEST_CASE_FIXTURE(RelayCluster, "a version waits for all tasks if an earlier fea
   REQUIRE_EQ(deploy(3), 3);
   members[0]->run_at(node::kNewestLevel);
   CHECK_EQ(deploy(4), 3);
+  sim.run_for(5s);  // the feature level rises first, at its own poll
   CHECK_EQ(settled_version(), 3);
   CHECK(ignore("seconds"));
   CHECK_EQ(settled_version(), 4);

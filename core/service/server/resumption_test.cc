@@ -41,7 +41,7 @@ TEST_CASE("a forced survivor holds its due timers, and repeats no at.index") {
     for (const auto& member : cluster.members) member->run_at(node::Level::release_0_6);
   }
   cluster.start();
-  cluster.write(0, "timer t 1");
+  cluster.write(0, "timer t 1000");
   cluster[0].crash();
   cluster.sim.run_for(5s);
   REQUIRE_EQ(cluster.read(1, "t"), "!");

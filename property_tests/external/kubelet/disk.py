@@ -80,7 +80,8 @@ def add_lockstep(build: Path, root: Path) -> None:
     """Adds the image of `ninja image`, and installs its two programs on the node too."""
     # A separate folder leaves the image in the build directory alone.
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, 'apps').symlink_to(build / 'apps')
+        for name in ('apps', 'meson-info'):
+            Path(folder, name).symlink_to(build / name)
         archive = run(sys.executable, ROOT / 'apps/packages/make_image.py', 'archive', folder, 'x86_64', '/', 'strip')
         copy(Path(archive), root / 'images/lockstep.tar')
         for path in ('usr/local/bin/lockstepd', 'usr/local/bin/lockstep'):

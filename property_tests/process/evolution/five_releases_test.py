@@ -107,6 +107,9 @@ class ReleasesTest(unittest.TestCase):
         self.assertIn('first run the release of version 4', cluster.refusal('m0', '5'))
         self.assertIn('the value "count" is missing', cluster.refusal('m0', '4-rename'))
         cluster.deploy('4')
+        cluster.finalize()
+        # The version drops an outbox that has a pending request.
+        self.assertEqual(run(LOCKSTEP, 'snapshot', 'release', '--endpoints', cluster.admin_endpoint('m0')).returncode, 0)
         cluster.wait_for_version(4)
         self.assertEqual(run(cluster.build('5'), 'upgrade', 'check', cluster.backup()).returncode, 0)
         cluster.deploy('5')

@@ -83,7 +83,7 @@ class MigrationsTest(unittest.TestCase):
         self.assertEqual(cluster.rows('mails'), 1)
         self.assertIn('holds all outboxes', cluster.tool('doctor').stdout)
         restored = run(LOCKSTEP, 'snapshot', 'restore', cluster.backup(), '--data-dir', cluster.folder / 'again')
-        self.assertIn('Its timers and tasks will run', restored.stderr)
+        self.assertIn('will hold its timers, tasks and outboxes', restored.stderr)
 
     def test_the_manual_quotes_this_service(self) -> None:
         source = (ROOT / 'apps/examples/profiles/profiles.h').read_text(encoding='utf-8')

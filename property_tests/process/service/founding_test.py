@@ -67,7 +67,8 @@ class FoundingTest(unittest.TestCase):
     def test_a_new_cluster_says_what_it_waits_for_and_is_founded_once(self) -> None:
         self.cluster.processes['m0'].wait_for_log(WAITING)
         self.assertIn(WAITING, run(*self.cluster.curl('m0', '/jobs.Queue/Put', {})).stdout)
-        self.assertIn(WAITING, self.tool('m0', 'member', 'list').stderr)
+        for words in (('member', 'list'), ('snapshot', 'release')):
+            self.assertIn(WAITING, self.tool('m0', *words, '--command-timeout=1s').stderr)
         self.assertIn('If the cluster is new, start all members', run(LOCKSTEP, 'doctor', '--endpoints', self.cluster.endpoints).stdout)
         self.assertEqual(run(LOCKSTEP, 'found', '--endpoints', self.cluster.endpoints).returncode, 2)
         self.found()

@@ -199,9 +199,11 @@ class OrdersTest(unittest.TestCase):
                        '--initial-advertise-peer-urls', cluster.peer_url(name), '--initial-cluster', f'{name}={cluster.peer_url(name)}')
         self.assertEqual(restored.returncode, 0, restored.stderr)
         cluster.start_all()
-        self.assertEqual(self.place(name, 300), lost)  # the same index as in the other history
+        self.assertGreater(self.place(name, 300), lost)
+        self.assertEqual(len(self.payments.calls), 2)
+        self.assertEqual(run(LOCKSTEP, 'snapshot', 'release', '--endpoints', directory).returncode, 0)
         wait_until(lambda: len(self.payments.calls) == 4, 'the deliveries')
-        self.assertEqual([form.split('=')[-1] for form in sorted(self.payments.charged)], ['100', '200', '300'])
+        self.assertEqual(sorted(form.split('=')[-1] for form in self.payments.charged), ['100', '200', '300'])
 
     def test_a_blank_secret_is_refused_and_a_short_one_is_reported(self) -> None:
         check = [ORDERSD, '--check', f'--data-dir={self.folder / "data"}', *self.flags]

@@ -134,6 +134,8 @@ class PythonClientTest(unittest.TestCase):
         cluster.kill('m2')
         for name in cluster.names:
             shutil.rmtree(self.folder / name)
+        cluster.processes.clear()
+        cluster.awaits_founding = True
         cluster.start_all()
         self.client().call('Put', Row(key='b'), Row)
         self.check_fails(StatusCode.FAILED_PRECONDITION, 'from another cluster', client.call_stale, 'Get', Row(key='a'), Row)

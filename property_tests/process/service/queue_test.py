@@ -218,6 +218,7 @@ class QueueTest(unittest.TestCase):
     def test_a_backup_of_the_first_release_has_its_rows_timers_and_sessions(self) -> None:
         """traces/formats/README.md describes the file."""
         self.restore(str(ROOT / 'traces/formats/service-backup-v1.bin'), 1)
+        self.assertEqual(run(LOCKSTEP, 'snapshot', 'release', '--endpoints', self.cluster.admin_endpoint('m0')).returncode, 0)
         self.assertEqual(self.call('m0', 'Put', ('517fd3018fecb794', 1), body='second').result().id, 4)
         takes = [self.call('m0', 'Take').result() for _ in range(2)]
         self.assertEqual(sorted((take.body, take.attempt) for take in takes), [('first', 2), ('second', 1)])
