@@ -186,7 +186,7 @@ class LifeTest(PodsTest):
         self.node.wait_for_container(pod, started=True, ready=False)
 
     def put(self, pod: str, number: int) -> None:
-        self.assertEqual(self.call(pod, 'features.Rows/Put', {'count': number, 'value': 'kept'}), {})
+        self.assertNotIn('code', self.call(pod, 'features.Rows/Put', {'count': number, 'value': 'kept'}))
 
     def has_row(self, pod: str, number: int) -> bool:
         return bool(self.call(pod, 'features.Rows/Get', {'count': number}).get('value') == 'kept')

@@ -88,7 +88,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
     if (!site_.awaits_founding) return;
     // Two operators may ask at the same time.
     for (const std::uint32_t machine : {0U, 1U})
-      founders_.emplace_back(node.world(), machine, [this] { return site_.is_founding && !is_done(); });
+      founders_.emplace_back(node.world(), machine, [this] { return !is_done(); });
   }
   LineageOperator(const LineageOperator&) = delete;
   LineageOperator& operator=(const LineageOperator&) = delete;
@@ -119,6 +119,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
 
   void on_timer() override {
     take_due_steps();
+    if (!site_.is_founding) founders_.clear();  // a command that still waits would reach the next process
     // Only writes count that follow the faults, and the publication of every member that must serve.
     const bool is_starting = std::any_of(site_.current.begin(), site_.current.end(), [](const std::shared_ptr<DataDirectory>& one) {
       return one == nullptr || (one->fate == DataDirectory::Fate::serves && !one->has_served);

@@ -122,6 +122,10 @@ class RestoredService final : public Restoration {
       for (const auto& [index, changes] : service.changes_) {
         if (index <= applied) apply_changes(changes, expected);
       }
+      // No client writes to the restored cluster, so its rows need not show an `at.index`.
+      const bool has_resumed = service.resumed_at_ && *service.resumed_at_ <= applied;
+      if (has_resumed && stored.header() && stored.header()->write_count <= service.used_index())
+        return "the next write gets an `at.index` that the original cluster has used";
       const std::string wrong = stored.difference(service.backup_.workload.definition(), expected);
       return wrong.empty() ? wrong : "the store " + wrong;
     }
@@ -294,7 +298,8 @@ class RestoredService final : public Restoration {
     if (workload.covers_all_versions() && replay.version() < workload.definition().version && !replay.needs_operator())
       in_turn = rows_after_upgrades_in_turn(workload, reference.tables(), reference.moment, replay.begun_tasks());
 
-    changes_[base::LogIndex()] = replay.begin_history(backup_.level, used_index());
+    const std::uint64_t used = used_index();
+    changes_[base::LogIndex()] = replay.begin_history(backup_.level, used);
     work.expect_newest_level();
     CrashOracle decisions(kRestoredMax, findings_, counts);
     for (const auto& applied : cluster_.log()) decisions.on_committed(applied.second.entry);
@@ -303,6 +308,7 @@ class RestoredService final : public Restoration {
       if (!effect.problem.empty()) return "an entry of the restored cluster " + effect.problem;
       work.on_applied({}, effect);
       changes_[next.entry.id.index] = effect.changes;
+      if (!resumed_at_ && effect.write_count > used) resumed_at_ = next.entry.id.index;
       if (effect.has_other_work) in_turn.clear();
       if (in_turn.empty() || replay.version() < workload.definition().version || replay.has_upgrade_work()) continue;
       if (std::string wrong = compare_with(std::exchange(in_turn, {}), reference.tables()); !wrong.empty()) return wrong;
@@ -336,6 +342,7 @@ class RestoredService final : public Restoration {
   std::int64_t quota_bytes_ = 0;  // of the processes that start from now on
   mutable RestoredHandlers handlers_;
   std::map<base::LogIndex, Changes> changes_;  // the changes of the restored cluster's entries
+  std::optional<base::LogIndex> resumed_at_;   // the first of them after which `at.index` is beyond that of the original cluster
   RestoredCluster cluster_{*this, backup_.applied.value()};
 };
 
