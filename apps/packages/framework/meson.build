@@ -2,7 +2,7 @@
 # The linker takes a template's instance from the first object that has it, so what a service's daemon needs comes first.
 framework_parts = {
   'service': [
-    base_lib, api_lib, io_lib, io_real_lib, wal_lib, sqlite_backend_lib, raft_lib, replica_lib, rpc_lib, peer_lib, peer_messages_lib, node_lib,
+    base_lib, api_lib, io_lib, io_real_lib, wal_lib, sqlite_backend_lib, raft_lib, replica_lib, rpc_lib, peer_lib, node_lib,
     public_lib, sessions_lib, service_lib, service_client_lib, service_messages_lib,
     cli_lib, flight_files_lib, settings_lib, release_lib, start_lib, hosting_lib, service_program_lib, serve_lib, embedded_lib,
     endpoint_lib, client_lib, archive_lib, commands_lib,

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import grpc
 
-from property_tests.process.evolution.profiles_cluster import ProfilesCluster, Row, run, wait_until
+from property_tests.process.evolution.profiles_cluster import LOCKSTEP, ProfilesCluster, Row, run, wait_until
 from property_tests.support.forms import slow
 
 HERE = Path(__file__).resolve().parent

@@ -24,7 +24,7 @@ planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 
   'apps/examples/orders/orders.h', 'apps/examples/orders/simulation.h',
   'property_tests/properties/planted/main.cc.in'])
 # A bug may leave a variable unused, so warnings are off.
-planted_sim_exe = executable('planted_sim', planted_source, service_ui_assets, peer_generated[1], cpp_args: '-w',
+planted_sim_exe = executable('planted_sim', planted_source, service_ui_assets, peer_generated, cpp_args: '-w',
   dependencies: [bank_dep, jobs_dep, ledger_dep, orders_dep, features_dep, simulation_dep, without_lines], override_options: light_optimization)
 
 # The others are in the suite `long`.

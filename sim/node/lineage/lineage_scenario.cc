@@ -87,8 +87,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
     on_timer();
     if (!site_.awaits_founding) return;
     // Two operators may ask at the same time.
-    for (const std::uint32_t machine : {0U, 1U})
-      founders_.emplace_back(node.world(), machine, [this] { return !is_done(); });
+    for (const std::uint32_t machine : {0U, 1U}) founders_.emplace_back(node.world(), machine, [this] { return !is_done(); });
   }
   LineageOperator(const LineageOperator&) = delete;
   LineageOperator& operator=(const LineageOperator&) = delete;
