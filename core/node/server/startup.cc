@@ -51,6 +51,11 @@ void Startup::finished() {
   if (stopped_ != nullptr) return stopped_->complete({});
   if (!*has_log_) return listener_.on_startup_over(base::fail(has_log_->error()));
   const bool has_log = **has_log_;
+  // The member might join a cluster, drop its members, and serve an empty state under that cluster's ID.
+  if (!has_log && config_.force_new_cluster && config_.awaits_founding) {
+    return listener_.on_startup_over(base::fail(
+        base::Code::invalid, "--force-new-cluster continues from a member's data, but this data directory has none; remove the flag"));
+  }
   if (!has_log && finder_ == nullptr) {
     if (base::Status bootstrap = validate_bootstrap(config_); !bootstrap) return listener_.on_startup_over(base::fail(bootstrap.error()));
   }

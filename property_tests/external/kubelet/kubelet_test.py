@@ -225,13 +225,15 @@ class LifeTest(PodsTest):
         self.guest.run(f'kill -KILL {processes[survivor]}')
         self.node.wait_for_container(survivor, started=True, restartCount=2)
 
-        self.node.execute(survivor, 'lockstep snapshot save /data/survivor --allow-stale --command-timeout=2m')
-        self.guest.run(f'cp {self.node.volume(survivor, "data")}/survivor /tmp/survivor')
-
-        # The empty members exit while the survivor has the old history.
-        self.restore('/tmp/survivor', survivor)
-        for pod in (first, second):
+        self.run_step(survivor, 'mv /data/member /data/survivor')
+        for pod in self.addresses:
             self.wait_until_waiting(pod)
+        self.run_step(survivor, '--force-new-cluster')
+        self.guest.run(f'cp {self.node.volume(survivor, "data")}/survivor.db /tmp/survivor')
+
+        # The empty pods wait until a majority is restored.
+        self.restore('/tmp/survivor', survivor)
+        self.wait_until_waiting(first)
         self.restore('/tmp/survivor', first)
         self.check_restored([True, True, True])
 
@@ -243,7 +245,7 @@ class LifeTest(PodsTest):
         for pod in pods:
             self.run_step(pod, 'snapshot restore', backup)
         for pod in pods:
-            self.run_step(pod, 'kill 1')
+            self.run_step(pod, "'kill 1'")
         for pod in pods:
             self.node.wait_for_container(pod, started=True, restartCount=restart_counts[pod] + 1)
 
