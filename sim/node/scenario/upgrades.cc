@@ -116,7 +116,7 @@ void Upgrades::on_committed(const base::Entry& entry, const Roster& roster, base
   if (raised) {
     forbids_old_build_ = forbids_old_build_ || (!levels_.are_feature_levels && std::max(*raised, target) > levels_.oldest);
     level_ = std::max(level_, *raised);
-    if (!is_founded_) on_founding_level(std::max(level_, target));
+    if (!is_founded_) on_founding_level(std::max(*raised, target));
   } else if (message_of(entry, node::kPublishCommand)) {
     is_founded_ = true;
   } else if (needed > level_) {
