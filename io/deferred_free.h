@@ -12,10 +12,9 @@
 
 namespace io::inline lockstep_internal {
 
-class DeferredFree final : private EndOfTurn {
+class DeferredFree final {
  public:
   explicit DeferredFree(Loop& loop) : loop_(loop) {}
-  ~DeferredFree() { loop_.forget(*this); }
   DeferredFree(const DeferredFree&) = delete;
   DeferredFree& operator=(const DeferredFree&) = delete;
 
@@ -23,7 +22,7 @@ class DeferredFree final : private EndOfTurn {
   template <typename Container>
   void take(Container container, void (*step)(Container&, Budget&)) {
     if (container.empty()) return;
-    if (pending_.empty()) loop_.on_next_turn(*this);
+    if (pending_.empty()) loop_.on_next_turn(hook_);
     pending_.push_back(std::make_unique<PendingContainer<Container>>(std::move(container), step));
   }
 
@@ -47,16 +46,17 @@ class DeferredFree final : private EndOfTurn {
     void (*step_)(Container&, Budget&);
   };
 
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     const Slice slice = Slice::beside_others(loop_.budget());
     do {
       if (!pending_.front()->free_some(loop_.budget())) pending_.pop_front();
     } while (!pending_.empty() && !slice.is_over());
-    if (!pending_.empty()) loop_.on_next_turn(*this);
+    if (!pending_.empty()) loop_.on_next_turn(hook_);
   }
 
   Loop& loop_;
   std::deque<std::unique_ptr<Pending>> pending_;
+  EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace io

@@ -16,13 +16,25 @@ namespace io::inline lockstep_internal {
 
 class Hooks {
  public:
+  explicit Hooks(Loop& loop) : loop_(loop) {}
+  Hooks(const Hooks&) = delete;
+  Hooks& operator=(const Hooks&) = delete;
+  ~Hooks() {
+    for (EndOfTurn* const hook : order_) {
+      if (hook != nullptr) Loop::drop_pending(*hook);
+    }
+  }
+
   // Asking twice before the call counts once.
   void ask(EndOfTurn& hook) {
-    if (asked_.insert(&hook).second) order_.push_back(&hook);
+    if (!asked_.insert(&hook).second) return;
+    order_.push_back(&hook);
+    loop_.add_pending(hook);
   }
 
   void forget(EndOfTurn& hook) {
     if (asked_.erase(&hook) == 0) return;
+    Loop::drop_pending(hook);
     // Overwritten, not erased: the list may be running.
     std::replace(order_.begin(), order_.end(), &hook, static_cast<EndOfTurn*>(nullptr));
   }
@@ -35,7 +47,7 @@ class Hooks {
       EndOfTurn* const hook = std::exchange(order_[i], nullptr);
       if (hook == nullptr) continue;
       asked_.erase(hook);  // from here on it may ask again
-      hook->on_end_of_turn();
+      Loop::call_pending(*hook);
     }
     order_.clear();
   }
@@ -46,6 +58,7 @@ class Hooks {
   }
 
  private:
+  Loop& loop_;
   std::vector<EndOfTurn*> order_;  // null: forgotten, or already called
   absl::flat_hash_set<const EndOfTurn*> asked_;  // those in order_ that are still to be called
 };

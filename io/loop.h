@@ -5,16 +5,33 @@
 // batch, is asked for here.
 #pragma once
 
+#include <cstdint>
+
+#include "core/base/assert.h"
 #include "io/budget.h"
+#include "io/callback.h"
 
 namespace io::inline lockstep_internal {
 
+class Loop;
+
+// A hook that a loop calls at the end of a turn, or on a later turn. It is a member of whatever waits, and cancels itself when it is
+// destroyed. The callback may request the hook again, or destroy it.
 class EndOfTurn {
  public:
-  virtual void on_end_of_turn() = 0;
+  explicit EndOfTurn(Callback callback) : callback_(callback) {}
+  EndOfTurn(const EndOfTurn&) = delete;
+  EndOfTurn& operator=(const EndOfTurn&) = delete;
+  ~EndOfTurn() { cancel(); }
 
- protected:
-  ~EndOfTurn() = default;
+  // Drops every call that is still pending.
+  void cancel();
+
+ private:
+  friend class Loop;
+  Callback callback_;
+  Loop* loop_ = nullptr;            // valid while a call is pending; a loop that is destroyed first drops its calls
+  std::uint8_t pending_count_ = 0;  // it can be due both in this turn and in the next
 };
 
 class Loop {
@@ -22,15 +39,11 @@ class Loop {
   virtual ~Loop() = default;
 
   // Calls `hook` once before this turn ends, after the inputs and after hooks asked for earlier. A hook
-  // may ask for further hooks, itself included: they run in the same turn. Its owner outlives the turn,
-  // or calls forget(). Asking twice before it ran counts once: the caller keeps track by a flag.
+  // may ask for further hooks, itself included: they run in the same turn. Asking twice before it ran counts once.
   virtual void at_end_of_turn(EndOfTurn& hook) = 0;
 
   // Calls `hook` on a later turn, as soon as there is one: how long work is cut into slices.
   virtual void on_next_turn(EndOfTurn& hook) = 0;
-
-  // Drops every call still owed to `hook`.
-  virtual void forget(EndOfTurn& hook) = 0;
 
   // Of the running turn.
   Budget& budget() { return *budget_; }
@@ -42,9 +55,33 @@ class Loop {
   // For a loop whose turns are those of `below`.
   void share_budget_of(Loop& below) { budget_ = below.budget_; }
 
+  // For the worlds: a hook counts its pending calls, so that it knows whether its loop still refers to it.
+  void add_pending(EndOfTurn& hook) {
+    ASSERT(hook.pending_count_ == 0 || hook.loop_ == this);
+    hook.loop_ = this;
+    ++hook.pending_count_;
+  }
+  static void drop_pending(EndOfTurn& hook) {
+    ASSERT(hook.pending_count_ > 0);
+    --hook.pending_count_;
+  }
+  static void call_pending(EndOfTurn& hook) {
+    drop_pending(hook);
+    hook.callback_();
+  }
+
  private:
+  friend class EndOfTurn;
+  friend class Hooks;
+  // Drops every pending call of `hook`.
+  virtual void forget(EndOfTurn& hook) = 0;
+
   Budget own_budget_;
   Budget* budget_ = &own_budget_;
 };
+
+inline void EndOfTurn::cancel() {
+  if (pending_count_ > 0) loop_->forget(*this);
+}
 
 }  // namespace io

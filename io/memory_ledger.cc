@@ -120,7 +120,7 @@ void MemoryLedger::schedule_waiters() {
   const bool is_stream_due = has_waiting_stream() && stream_bytes_max() > 0;
   if (is_asked_ || (!is_answer_due && !is_stream_due)) return;
   is_asked_ = true;
-  loop_.on_next_turn(*this);
+  loop_.on_next_turn(hook_);
 }
 
 void MemoryLedger::on_end_of_turn() {

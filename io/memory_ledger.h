@@ -52,10 +52,9 @@ class MemoryWaiter : public base::ListNode<MemoryWaiter> {
   bool is_called_ = false;  // its turn has come
 };
 
-class MemoryLedger final : private EndOfTurn {
+class MemoryLedger final {
  public:
   explicit MemoryLedger(Loop& loop) : loop_(loop) {}
-  ~MemoryLedger() { loop_.forget(*this); }
   MemoryLedger(const MemoryLedger&) = delete;
   MemoryLedger& operator=(const MemoryLedger&) = delete;
 
@@ -115,7 +114,7 @@ class MemoryLedger final : private EndOfTurn {
   void note_given_way() { ++given_way_count_; }
 
  private:
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   std::uint64_t& of(MemoryUse use) { return held_[static_cast<std::size_t>(use)]; }
   std::uint64_t others() const { return held(MemoryUse::streams) + held(MemoryUse::output) + held(MemoryUse::requests); }
   std::uint64_t large() const { return held(MemoryUse::building) + held(MemoryUse::answers); }
@@ -134,6 +133,7 @@ class MemoryLedger final : private EndOfTurn {
   base::IntrusiveList<MemoryWaiter> waiting_streams_;  // FIFO
   const MemoryWaiter* beyond_ = nullptr;               // the one response that may proceed above the limit
   bool is_asked_ = false;                              // an end-of-turn callback is scheduled
+  EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace io

@@ -48,19 +48,18 @@ class Administrator {
   ~Administrator() = default;
 };
 
-class Stepping final : public io::sim::Program, private io::Timer {
+class Stepping final : public io::sim::Program {
  public:
   Stepping(const io::World& world, std::vector<Step> steps, Administrator& administrator)
       : world_(world), steps_(std::move(steps)), administrator_(administrator) {
     wait();
   }
-  ~Stepping() override { world_.clock.disarm(*this); }
 
  private:
   void wait() {
-    if (next_ < steps_.size()) world_.clock.arm(*this, base::Instant(steps_[next_].at));
+    if (next_ < steps_.size()) world_.clock.arm(timer_, base::Instant(steps_[next_].at));
   }
-  void on_timer() override {
+  void on_timer() {
     administrator_.take(steps_[next_++]);
     wait();
   }
@@ -69,6 +68,7 @@ class Stepping final : public io::sim::Program, private io::Timer {
   const std::vector<Step> steps_;
   Administrator& administrator_;
   std::size_t next_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class FakeTenant final : public Tenant, private Administrator {

@@ -90,7 +90,7 @@ class Disks {
 };
 
 // One import, until it ends or a signal arrives.
-class ImportRun final : private node::RestoreTimeouts, private io::Timer, private io::real::SignalHandler, private io::Completion {
+class ImportRun final : private node::RestoreTimeouts, private io::real::SignalHandler, private io::Completion {
  public:
   ImportRun(const Options& options, const DataDirectory& directory, const LogOptions& log)
       : options_(options),
@@ -98,7 +98,6 @@ class ImportRun final : private node::RestoreTimeouts, private io::Timer, privat
                {.level = options.log_level, .caller = program().name(), .descriptor = 2, .format = log.format, .writer = log.writer}) {}
   ImportRun(const ImportRun&) = delete;
   ImportRun& operator=(const ImportRun&) = delete;
-  ~ImportRun() { world_.world().clock.disarm(*this); }
 
   base::Result<int> run() {
     const base::Result<std::vector<std::string>> warnings = check_etcd_disks(options_.data_directory, options_.log_directory);
@@ -127,9 +126,9 @@ class ImportRun final : private node::RestoreTimeouts, private io::Timer, privat
   bool is_over() override { return signal_ != 0; }
   void on_rows(std::uint64_t written, std::uint64_t all) override { percent_ = all == 0 ? 0 : static_cast<int>(100 * written / all); }
 
-  void on_timer() override {
+  void on_timer() {
     if (percent_ >= 0) world_.world().observer.log(io::Level::info, "importing etcd's database", {{"percent", std::int64_t{percent_}}});
-    world_.world().clock.arm(*this, world_.world().clock.now() + std::chrono::seconds(2));
+    world_.world().clock.arm(timer_, world_.world().clock.now() + std::chrono::seconds(2));
   }
   void on_stop_signal(int signal) override {
     world_.world().observer.log(io::Level::info, "received signal; stopping the import");
@@ -146,6 +145,7 @@ class ImportRun final : private node::RestoreTimeouts, private io::Timer, privat
   base::Status status_;
   std::atomic<int> signal_ = 0;
   std::atomic<int> percent_ = -1;  // the share of rows written; negative until the store is being written
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 base::Result<std::string> describe_files(const Options& options) {

@@ -32,21 +32,16 @@ Archiver::Archiver(const io::World& world, ArchiverOptions options, ArchiverList
   world_.clock.arm(ticker_, world_.clock.now() + kTickInterval);
 }
 
-Archiver::~Archiver() {
-  world_.clock.disarm(*this);
-  world_.clock.disarm(ticker_);
-}
-
 void Archiver::stop(io::Completion& done) {
   stopped_ = &done;
-  world_.clock.disarm(*this);
-  world_.clock.disarm(ticker_);
+  timer_.disarm();
+  ticker_.disarm();
   disconnect();
   writer_.submit([](Writer& writer) { return writer.is_open() ? writer.seal() : base::Status(); }, [this] { stopped_->complete({}); });
 }
 
 void Archiver::continue_after(base::Duration delay) {
-  if (stopped_ == nullptr) world_.clock.arm(*this, world_.clock.now() + delay);
+  if (stopped_ == nullptr) world_.clock.arm(timer_, world_.clock.now() + delay);
 }
 
 // The last entries must be sealed also when the cluster is gone.

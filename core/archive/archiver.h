@@ -48,13 +48,12 @@ class ArchiverListener {
   ~ArchiverListener() = default;
 };
 
-class Archiver final : private rpc::ClientCall, private io::Timer, private BaseDownloadListener {
+class Archiver final : private rpc::ClientCall, private BaseDownloadListener {
  public:
   // The world's disk is the archive. Requires when destroyed: stop() has completed, or the world is dead.
   Archiver(const io::World& world, ArchiverOptions options, ArchiverListener& listener);
   Archiver(const Archiver&) = delete;
   Archiver& operator=(const Archiver&) = delete;
-  ~Archiver() override;
 
   // Seals the open file, so that it can be uploaded.
   void stop(io::Completion& done);
@@ -74,14 +73,9 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   const Counts& counts() const { return counts_; }
 
  private:
-  struct Ticker final : io::Timer {
-    explicit Ticker(Archiver& its_archiver) : archiver(its_archiver) {}
-    void on_timer() override { archiver.tick(); }
-    Archiver& archiver;
-  };
   using Response = lockstep::records::FollowResponse;
 
-  void on_timer() override;
+  void on_timer();
   void on_message(std::string_view message) override { response_ = message; }
   void on_status(const rpc::Status& status) override;
   void on_base_begun(base::LogIndex index) override;
@@ -112,7 +106,7 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   const ArchiverOptions options_;
   ArchiverListener& listener_;
   WriterQueue writer_;
-  Ticker ticker_{*this};
+  io::Timer ticker_{[this] { tick(); }};
   io::Completion* stopped_ = nullptr;  // from stop() on
   Counts counts_;
   base::Duration clock_offset_{};
@@ -145,6 +139,7 @@ class Archiver final : private rpc::ClientCall, private io::Timer, private BaseD
   base::Instant next_base_at_;              // at the earliest
   base::Duration base_delay_{};
   std::string base_error_;  // it ends the connection before the next poll
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace archive

@@ -89,10 +89,8 @@ BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity,
       targets_.push_back({peer, address, std::make_unique<PeerQuestion>(world, std::vector{address}, listener), false, {}});
     }
   }
-  world_.clock.arm(*this, world_.clock.now());
+  world_.clock.arm(timer_, world_.clock.now());
 }
-
-BootstrapCheck::~BootstrapCheck() { world_.clock.disarm(*this); }
 
 bool BootstrapCheck::has_majority() const {
   const auto votes = [this](base::MemberId peer) { return !learners_.contains(peer); };
@@ -124,9 +122,9 @@ void BootstrapCheck::on_timer() {
   }
   if (objections_until_) {
     if (!is_asking() || now >= *objections_until_) return done_.complete({});
-    return world_.clock.arm(*this, *objections_until_);
+    return world_.clock.arm(timer_, *objections_until_);
   }
-  world_.clock.arm(*this, now + kBootstrapRetryInterval);
+  world_.clock.arm(timer_, now + kBootstrapRetryInterval);
   if (now < warn_at_) return;
   warn_at_ = now + kBootstrapWarningInterval;
   world_.observer.log(io::Level::warn, "the data directory is empty; waiting for other members to confirm that this member is new",
@@ -140,7 +138,7 @@ void BootstrapCheck::found(FoundingCallback done) {
     refuses_operators_at_ = world_.clock.now() + kFoundingResponseTimeout;
   }
   operators_.push_back(std::move(done));
-  world_.clock.arm(*this, world_.clock.now());
+  world_.clock.arm(timer_, world_.clock.now());
 }
 
 // The members without a report, each with its last error.
@@ -172,7 +170,7 @@ void BootstrapCheck::await_founding() {
   for (Target& target : targets_) {
     if (!target.question->is_asking()) send_request(target);
   }
-  world_.clock.arm(*this, now + kBootstrapRetryInterval);
+  world_.clock.arm(timer_, now + kBootstrapRetryInterval);
   if (now < warn_at_) return;
   warn_at_ = now + kBootstrapWarningInterval;
   world_.observer.log(io::Level::warn, kAwaitsFoundingText, {{"silent-members", std::string_view(unconfirmed)}});
@@ -190,7 +188,7 @@ void BootstrapCheck::finish(const base::Status& status) {
 
 // Every decision is made in on_timer(), so that `done_` has a turn of its own.
 void BootstrapCheck::schedule() {
-  if (seen_by_ != base::MemberId::none || (!awaits_founding_ && has_majority())) world_.clock.arm(*this, world_.clock.now());
+  if (seen_by_ != base::MemberId::none || (!awaits_founding_ && has_majority())) world_.clock.arm(timer_, world_.clock.now());
 }
 
 void BootstrapCheck::on_report(base::MemberId peer, BootstrapReport report) {
@@ -202,7 +200,7 @@ void BootstrapCheck::on_report(base::MemberId peer, BootstrapReport report) {
   if (awaits_founding_ && std::ranges::contains(targets_, peer, &Target::peer)) {
     const bool is_news = !reports_.contains(peer) || reports_.at(peer) != report;
     reports_[peer] = report;
-    if (is_news) world_.clock.arm(*this, world_.clock.now());
+    if (is_news) world_.clock.arm(timer_, world_.clock.now());
   }
   schedule();
 }

@@ -88,13 +88,12 @@ struct BootstrapOptions {
 // Gets the result of an operator's request to found the cluster. `unavailable`: a member does not respond. `invalid`: one has data.
 using FoundingCallback = std::function<void(const base::Status& result)>;
 
-class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
+class BootstrapCheck final : private PeerQuestionListener {
  public:
   // `done` completes once, on a turn of its own, and may destroy the check. The error is `invalid`.
   // Requires: there are other members, or this one awaits founding.
   BootstrapCheck(const io::World& world, const Identity& identity, const raft::Configuration& configuration,
                  const BootstrapOptions& options, io::Completion& done);
-  ~BootstrapCheck();
   BootstrapCheck(const BootstrapCheck&) = delete;
   BootstrapCheck& operator=(const BootstrapCheck&) = delete;
 
@@ -113,7 +112,7 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
     std::string logged_error;
   };
 
-  void on_timer() override;
+  void on_timer();
   void on_peer_answer(PeerQuestion& question, std::optional<std::string> response) override;
   void on_failure(Target& target);
   void send_request(Target& target) const;
@@ -144,6 +143,7 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
   std::map<base::MemberId, BootstrapReport> reports_;  // the newest of each listed member
   std::vector<FoundingCallback> operators_;
   base::Instant refuses_operators_at_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace peer

@@ -16,10 +16,7 @@ constexpr base::Duration kLookPatience = std::chrono::seconds(5);
 Member::Member(const io::World& world, replica::StateMachine& machine, replica::ReplicaListener& listener, Options options)
     : world_(world), network_(world_, options.lineage_guard), machine_(machine), listener_(listener), options_(std::move(options)) {}
 
-Member::~Member() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
+Member::~Member() = default;
 
 rpc::Server& Member::server() {
   ASSERT(stage_ == Stage::idle);
@@ -95,14 +92,14 @@ void Member::look_for_others() {
   if (replica_->status().leader != base::MemberId::none) return;
   if (transport_->active_peer_count() >= enough_others_) return replica_->hasten_election(election_ticks_ - 2);
   const base::Instant next = world_.clock.now() + kLookInterval;
-  if (next < looks_until_) world_.clock.arm(*this, next);
+  if (next < looks_until_) world_.clock.arm(timer_, next);
 }
 
 void Member::on_leader(base::MemberId leader) {
   // Not at once: the replica is at work, and those who have not heard of the new leader yet still send it proposals, which it passes on.
   if (stage_ == Stage::handing_over && leader != base::MemberId::none && leader != replica_->identity().member) {
     is_handed_over_ = true;
-    world_.clock.arm(*this, world_.clock.now() + tick_interval_);
+    world_.clock.arm(timer_, world_.clock.now() + tick_interval_);
   }
   listener_.on_leader(leader);
 }
@@ -132,12 +129,12 @@ void Member::on_stopped(const base::Error& why) {
       if (done_ != nullptr) return close();
       break;
     case Stage::running:
-      world_.clock.disarm(*this);
+      timer_.disarm();
       break;
     case Stage::handing_over:
       stage_ = Stage::handing_over;
       is_handed_over_ = true;
-      return world_.clock.arm(*this, world_.clock.now());
+      return world_.clock.arm(timer_, world_.clock.now());
     case Stage::stopped: break;  // the tenant gave up first
     case Stage::idle:
     case Stage::checking:
@@ -147,7 +144,7 @@ void Member::on_stopped(const base::Error& why) {
 }
 
 void Member::fall_silent() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   if (stage_ == Stage::running) stage_ = Stage::stopped;
   if (transport_ != nullptr) transport_->stop();
   server_.reset();
@@ -161,7 +158,7 @@ void Member::leave(io::Completion& done) {
     case Stage::checking:
       stage_ = Stage::closing;
       fall_silent();
-      if (bootstrap_.stop(*this)) world_.loop.on_next_turn(*this);
+      if (bootstrap_.stop(*this)) world_.loop.on_next_turn(hook_);
       return;
     case Stage::booting: return;  // it cannot be called back: on_started() or on_stopped() goes on
     case Stage::running: return hand_over();
@@ -191,7 +188,7 @@ void Member::hand_over() {
                         {{"transferee-member-id", std::string_view(base::to_text(successor))}});
     replica_->transfer_leadership(successor);
   }
-  world_.clock.arm(*this, now + tick_interval_);
+  world_.clock.arm(timer_, now + tick_interval_);
 }
 
 void Member::close() {

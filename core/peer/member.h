@@ -21,7 +21,7 @@
 
 namespace peer::inline lockstep_internal {
 
-class Member final : private replica::ReplicaListener, private io::Timer, private io::EndOfTurn, private io::Completion {
+class Member final : private replica::ReplicaListener, private io::Completion {
  public:
   // All references outlive the member.
   Member(const io::World& world, replica::StateMachine& machine, replica::ReplicaListener& listener, Options options = {});
@@ -74,8 +74,8 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
   void on_leader(base::MemberId leader) override;
   void on_configuration() override;
   void on_stopped(const base::Error& why) override;
-  void on_timer() override;                     // running: the first election; handing over: it is over
-  void on_end_of_turn() override;               // left without ever having started
+  void on_timer();                     // running: the first election; handing over: it is over
+  void on_end_of_turn();               // left without ever having started
   void complete(base::Status status) override;  // checked, or closed
 
   void on_checked(const base::Status& status);
@@ -107,6 +107,8 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
   base::Instant next_asked_at_;     // if the last one has not taken over by then
   base::Instant hands_over_until_;
   bool is_handed_over_ = false;     // another member leads, or this one cannot
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace peer

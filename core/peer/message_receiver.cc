@@ -12,8 +12,6 @@ MessageReceiver::MessageReceiver(Acceptor& acceptor, rpc::StreamCall& call, cons
   acknowledge();  // nothing: it is let in
 }
 
-MessageReceiver::~MessageReceiver() { acceptor_.world().clock.disarm(*this); }
-
 void MessageReceiver::on_message(std::string_view packet) {
   base::Result<Content> read = reader_.read(packet);
   io::PeerMeasures& measures = acceptor_.world().observer.measures().peer(from_);
@@ -24,8 +22,8 @@ void MessageReceiver::on_message(std::string_view packet) {
   const base::Instant due = receipt_at_ + acceptor_.options().receipt_interval;
   if (acceptor_.world().clock.now() >= due) {
     acknowledge();
-  } else if (!is_armed()) {
-    acceptor_.world().clock.arm(*this, due);
+  } else if (!timer_.is_armed()) {
+    acceptor_.world().clock.arm(timer_, due);
   }
   acceptor_.on_sense(*this);
   if (std::holds_alternative<std::monostate>(*read)) return;

@@ -11,22 +11,22 @@
 
 namespace peer::inline lockstep_internal {
 
-class MessageReceiver final : public Incoming, private io::Timer {
+class MessageReceiver final : public Incoming {
  public:
   MessageReceiver(Acceptor& acceptor, rpc::StreamCall& call, const Hello& hello, Lane lane);
-  ~MessageReceiver() override;
   void tell() override { acknowledge(); }
 
  private:
   void on_message(std::string_view packet) override;
   void on_half_close() override;
-  void on_timer() override;
+  void on_timer();
   void acknowledge();
 
   PacketReader reader_;
   std::uint64_t packets_ = 0;
   std::uint64_t receipt_packets_ = 0;  // what the last receipt said
   base::Instant receipt_at_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace peer

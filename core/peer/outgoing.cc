@@ -53,8 +53,6 @@ Outgoing::Outgoing(const io::World& world, const Options& options, const Hello& 
   dial();
 }
 
-Outgoing::~Outgoing() { world_.clock.disarm(*this); }
-
 void Outgoing::set_addresses(std::vector<io::Address> addresses) {
   if (addresses == addresses_) return;
   addresses_ = std::move(addresses);
@@ -215,12 +213,12 @@ void Outgoing::say(std::string_view what, const std::string& why) {
 
 // The timer is set to the earliest moment at which there may be something to do, and looks then: sending does not move it.
 void Outgoing::arm() {
-  if (stage_ == Stage::resting) return world_.clock.arm(*this, redial_at_);
+  if (stage_ == Stage::resting) return world_.clock.arm(timer_, redial_at_);
   const base::Instant keep_alive_at = last_sent_ + options_.keep_alive_interval;
-  if (!waiting_since_) return world_.clock.arm(*this, keep_alive_at);
+  if (!waiting_since_) return world_.clock.arm(timer_, keep_alive_at);
   const base::Instant given_up_at = *waiting_since_ + options_.silence_timeout;
-  if (stage_ == Stage::open) return world_.clock.arm(*this, std::min(keep_alive_at, given_up_at));
-  world_.clock.arm(*this, is_failing_ ? given_up_at : std::min(dialled_at_ + options_.dial_patience, given_up_at));
+  if (stage_ == Stage::open) return world_.clock.arm(timer_, std::min(keep_alive_at, given_up_at));
+  world_.clock.arm(timer_, is_failing_ ? given_up_at : std::min(dialled_at_ + options_.dial_patience, given_up_at));
 }
 
 void Outgoing::on_timer() {

@@ -41,12 +41,11 @@ class OutgoingOwner {
   ~OutgoingOwner() = default;
 };
 
-class Outgoing final : private rpc::ClientCall, private io::Timer {
+class Outgoing final : private rpc::ClientCall {
  public:
   // Dials at once, each of the addresses in turn.
   Outgoing(const io::World& world, const Options& options, const Hello& hello, Lane lane, std::vector<io::Address> addresses,
            OutgoingOwner& owner);
-  ~Outgoing();
 
   // Counts from the next time that it dials.
   void set_addresses(std::vector<io::Address> addresses);
@@ -70,7 +69,7 @@ class Outgoing final : private rpc::ClientCall, private io::Timer {
   void on_message(std::string_view receipt) override;
   void on_status(const rpc::Status& status) override;
   void on_room() override;
-  void on_timer() override;
+  void on_timer();
 
   void dial();
   void put(std::string_view packet);
@@ -112,6 +111,7 @@ class Outgoing final : private rpc::ClientCall, private io::Timer {
   bool is_loss_told_ = false;                    // since messages were taken again
 
   std::set<std::string> said_;  // in the log, since it last worked: the same complaint is made once
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace peer

@@ -26,7 +26,7 @@ void PeerQuestion::ask(std::string_view path, base::Duration timeout, std::strin
 
 void PeerQuestion::stop() {
   is_asking_ = false;
-  world_.loop.forget(*this);
+  hook_.cancel();
   channel_.reset();
 }
 
@@ -49,7 +49,7 @@ void PeerQuestion::on_message(std::string_view message) {
 void PeerQuestion::on_status(const rpc::Status& status) {
   last_status_ = status;
   if (status.code != rpc::StatusCode::ok) answer_.reset();
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void PeerQuestion::on_end_of_turn() {

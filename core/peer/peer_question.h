@@ -25,7 +25,7 @@ class PeerQuestionListener {
   ~PeerQuestionListener() = default;
 };
 
-class PeerQuestion final : private rpc::ClientCall, private io::EndOfTurn {
+class PeerQuestion final : private rpc::ClientCall {
  public:
   PeerQuestion(const io::World& world, std::vector<io::Address> addresses, PeerQuestionListener& listener);
   ~PeerQuestion();
@@ -39,7 +39,7 @@ class PeerQuestion final : private rpc::ClientCall, private io::EndOfTurn {
  private:
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void try_next();
 
   const io::World& world_;
@@ -53,6 +53,7 @@ class PeerQuestion final : private rpc::ClientCall, private io::EndOfTurn {
   std::optional<std::string> answer_;
   rpc::Status last_status_;
   std::unique_ptr<rpc::Channel> channel_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace peer

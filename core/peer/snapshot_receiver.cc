@@ -18,13 +18,12 @@ SnapshotReceiver::SnapshotReceiver(Acceptor& acceptor, rpc::StreamCall& call, co
       reader_(hello.salt(Lane::snapshots), acceptor.options().message_bytes_max, acceptor.world().random.replay_hook()),
       heard_at_(acceptor.world().clock.now()) {
   acknowledge();  // nothing: it is let in
-  acceptor_.world().clock.arm(*this, receipt_at_ + acceptor_.options().keep_alive_interval);
+  acceptor_.world().clock.arm(timer_, receipt_at_ + acceptor_.options().keep_alive_interval);
 }
 
 SnapshotReceiver::~SnapshotReceiver() {
   if (is_gone_ != nullptr) *is_gone_ = true;
   end_transfer(false);  // unless it was complete
-  acceptor_.world().clock.disarm(*this);
 }
 
 // --- what comes -----------------------------------------------------------------------------------------
@@ -174,7 +173,7 @@ void SnapshotReceiver::on_timer() {
     return acceptor_.end(*this, rpc::StatusCode::unavailable, "timed out waiting for the next snapshot chunk");
   }
   if (now - receipt_at_ >= options.keep_alive_interval) acknowledge();
-  acceptor_.world().clock.arm(*this, receipt_at_ + options.keep_alive_interval);
+  acceptor_.world().clock.arm(timer_, receipt_at_ + options.keep_alive_interval);
 }
 
 void SnapshotReceiver::acknowledge() {

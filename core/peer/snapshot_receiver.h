@@ -24,7 +24,7 @@
 
 namespace peer::inline lockstep_internal {
 
-class SnapshotReceiver final : public Incoming, private io::Timer, private io::Completion {
+class SnapshotReceiver final : public Incoming, private io::Completion {
  public:
   SnapshotReceiver(Acceptor& acceptor, rpc::StreamCall& call, const Hello& hello);
   ~SnapshotReceiver() override;
@@ -35,7 +35,7 @@ class SnapshotReceiver final : public Incoming, private io::Timer, private io::C
   void on_message(std::string_view packet) override;
   void on_half_close() override;
   bool awaits_snapshot_before(base::Term term) const override { return stage_ == Stage::taking && announced_in_ < term; }
-  void on_timer() override;
+  void on_timer();
   void complete(base::Status status) override;  // the sink's
 
   void on_announced(const raft::Message& message);
@@ -70,6 +70,7 @@ class SnapshotReceiver final : public Incoming, private io::Timer, private io::C
   bool is_held_back_ = false;
   bool is_working_ = false;  // the sink
   std::unique_ptr<replica::SnapshotSink> sink_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace peer

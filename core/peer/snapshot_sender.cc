@@ -34,18 +34,13 @@ SnapshotSender::SnapshotSender(const io::World& world, const Options& options, c
   dial();
 }
 
-SnapshotSender::~SnapshotSender() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
-
 void SnapshotSender::dial() {
   ASSERT(stage_ == Stage::opening);
   ASSERT(sent_packets_ == 0);
   channel_.reset();
   channel_ = peer::dial(world_, options_, hello_, Lane::snapshots, addresses_[next_address_++], *this);
   heard_at_ = world_.clock.now();
-  world_.clock.arm(*this, heard_at_ + options_.silence_timeout);
+  world_.clock.arm(timer_, heard_at_ + options_.silence_timeout);
 }
 
 // --- sending --------------------------------------------------------------------------------------
@@ -65,7 +60,7 @@ void SnapshotSender::ask_turn() {
   const std::uint64_t under_way = sent_.bytes - taken_bytes_;
   if (under_way > 0 && under_way + options_.snapshot_piece_bytes > options_.snapshot_window_bytes) return;
   is_turn_asked_ = true;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 // One piece in a turn, for whoever sends snapshots has other things to do.
@@ -121,7 +116,7 @@ void SnapshotSender::on_timer() {
     return give_up(base::Code::unavailable, "the transfer stalled: the peer stopped accepting snapshot data");
   }
   const base::Instant given_up_at = heard_at_ + options_.silence_timeout;
-  if (now < given_up_at) return world_.clock.arm(*this, given_up_at);
+  if (now < given_up_at) return world_.clock.arm(timer_, given_up_at);
   world_.observer.reached(base::Mark::snapshot_receiver_silent);
   give_up(base::Code::unavailable, "timed out waiting for the peer to respond");
 }

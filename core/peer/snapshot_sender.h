@@ -34,12 +34,11 @@ class SnapshotSenderOwner {
   ~SnapshotSenderOwner() = default;
 };
 
-class SnapshotSender final : private rpc::ClientCall, private io::Timer, private io::EndOfTurn {
+class SnapshotSender final : private rpc::ClientCall {
  public:
   // Requires: there are addresses.
   SnapshotSender(const io::World& world, const Options& options, const Hello& hello, std::vector<io::Address> addresses,
                  const raft::Snapshot& snapshot, std::unique_ptr<replica::SnapshotSource> source, SnapshotSenderOwner& owner);
-  ~SnapshotSender();
 
   std::size_t unsent_bytes() const { return channel_->unsent_bytes(); }
 
@@ -48,8 +47,8 @@ class SnapshotSender final : private rpc::ClientCall, private io::Timer, private
 
   void on_message(std::string_view receipt) override;
   void on_status(const rpc::Status& status) override;
-  void on_timer() override;
-  void on_end_of_turn() override;
+  void on_timer();
+  void on_end_of_turn();
 
   void dial();
   void give_up(base::Code code, const std::string& why);
@@ -79,6 +78,8 @@ class SnapshotSender final : private rpc::ClientCall, private io::Timer, private
   std::uint64_t taken_bytes_ = 0;       // by the other side; invariant: <= sent_.bytes
   base::Instant heard_at_;              // the last receipt, or when it dialled
   base::Instant moved_at_;              // the last one that said more than the one before
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace peer

@@ -74,7 +74,7 @@ struct SinkLog {
   bool is_alive = true;
 };
 
-class TestSink final : public replica::SnapshotSink, private io::Timer {
+class TestSink final : public replica::SnapshotSink {
  public:
   struct Plan {
     base::Duration take_time{};
@@ -84,10 +84,7 @@ class TestSink final : public replica::SnapshotSink, private io::Timer {
     base::Code failure = base::Code::io;
   };
   TestSink(const io::World& world, Plan plan, std::shared_ptr<SinkLog> log) : world_(world), plan_(plan), log_(std::move(log)) {}
-  ~TestSink() override {
-    world_.clock.disarm(*this);
-    log_->is_alive = false;
-  }
+  ~TestSink() override { log_->is_alive = false; }
 
   void take(std::string piece, io::Completion& done) override {
     ASSERT(done_ == nullptr);
@@ -106,9 +103,9 @@ class TestSink final : public replica::SnapshotSink, private io::Timer {
  private:
   void wait(io::Completion& done, base::Duration time) {
     done_ = &done;
-    world_.clock.arm(*this, world_.clock.now() + time);
+    world_.clock.arm(timer_, world_.clock.now() + time);
   }
-  void on_timer() override {
+  void on_timer() {
     io::Completion* const done = std::exchange(done_, nullptr);
     const bool fails = log_->is_end_asked ? plan_.fails_at_end : plan_.fails_at && log_->bytes >= *plan_.fails_at;
     if (fails) return done->complete(base::fail(plan_.failure, "the sink failed"));
@@ -120,6 +117,7 @@ class TestSink final : public replica::SnapshotSink, private io::Timer {
   const Plan plan_;
   const std::shared_ptr<SinkLog> log_;
   io::Completion* done_ = nullptr;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace peer::testing

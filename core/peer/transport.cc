@@ -80,7 +80,7 @@ void Transport::stop() {
   lost_.clear();
   called_.clear();
   changed_.clear();
-  world_.loop.forget(*this);
+  hook_.cancel();
   is_next_turn_asked_ = false;
 }
 
@@ -253,7 +253,7 @@ void Transport::on_lost(base::MemberId peer) {
 void Transport::ask_next_turn() {
   if (is_next_turn_asked_) return;
   is_next_turn_asked_ = true;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void Transport::on_end_of_turn() {

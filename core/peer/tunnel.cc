@@ -17,7 +17,6 @@ constexpr std::size_t kMessagesPerBuffer = 4;
 
 Tunnel::~Tunnel() {
   if (is_gone_ != nullptr) *is_gone_ = true;
-  loop_.forget(*this);
   if (carrier_ != nullptr) carrier_->on_tunnel_gone();
 }
 
@@ -103,7 +102,7 @@ void Tunnel::hold_back() {
 
 void Tunnel::wake() {
   if (std::exchange(is_turn_asked_, true)) return;
-  loop_.on_next_turn(*this);
+  loop_.on_next_turn(hook_);
 }
 
 void Tunnel::on_end_of_turn() {

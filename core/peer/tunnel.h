@@ -32,7 +32,7 @@ class TunnelCarrier {
   ~TunnelCarrier() = default;
 };
 
-class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private io::EndOfTurn {
+class Tunnel final : public io::Stream, public base::ListNode<Tunnel> {
  public:
   // Creates a tunnel that is not connected yet.
   Tunnel(io::Loop& loop, std::string peer_text, std::size_t buffer_bytes)
@@ -55,7 +55,7 @@ class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private i
   std::string_view verified_identity() const override { return {}; }
 
  private:
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void wake();
   void hold_back();
   std::size_t unread_bytes() const { return input_.size() - taken_; }
@@ -76,6 +76,7 @@ class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private i
   std::optional<base::Error> lost_;
   bool is_turn_asked_ = false;
   bool* is_gone_ = nullptr;  // during a handler call: set if the handler destroys this tunnel
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace peer

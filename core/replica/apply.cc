@@ -51,7 +51,7 @@ void Replica::apply_slice() {
   if (has_more_readers) world_.observer.reached(base::Mark::readers_put_off);
   if (((applied_.index < may_apply_to() && !is_blocked && !is_held_) || has_more_readers) && !hurry_ && !stopped_) {
     hurry_ = true;
-    world_.loop.on_next_turn(*this);
+    world_.loop.on_next_turn(hook_);
   }
 }
 

@@ -33,7 +33,7 @@ void RecordJobs::finished() {
   if (is_stopped_) return;  // by that function
   if (is_repeated) {
     if (!had_failed) world_.observer.log(io::Level::warn, options_.warning, {{"error", std::string_view(status.error().detail)}});
-    return world_.clock.arm(*this, world_.clock.now() + options_.retry_interval);
+    return world_.clock.arm(timer_, world_.clock.now() + options_.retry_interval);
   }
 
   const std::function<void()> on_done = std::move(tasks_.front().on_done);
@@ -44,7 +44,7 @@ void RecordJobs::finished() {
 
 void RecordJobs::stop() {
   is_stopped_ = true;
-  world_.clock.disarm(*this);
+  timer_.disarm();
 }
 
 bool RecordJobs::wait(io::Completion& done) {

@@ -17,7 +17,7 @@
 
 namespace replica::inline lockstep_internal {
 
-class RecordJobs final : private io::Job, private io::Timer {
+class RecordJobs final : private io::Job {
  public:
   struct Task {
     // Runs off the loop, perhaps several times.
@@ -52,7 +52,7 @@ class RecordJobs final : private io::Job, private io::Timer {
   bool wait(io::Completion& done);
 
  private:
-  void on_timer() override;
+  void on_timer();
   void run() override { status_ = running_->work(world_.disk); }
   void finished() override;
 
@@ -67,6 +67,7 @@ class RecordJobs final : private io::Job, private io::Timer {
   DiskWatch::Jobs progress_;
   io::Completion* waiting_ = nullptr;
   std::unique_ptr<io::WorkQueue> queue_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace replica

@@ -57,10 +57,6 @@ Replica::Replica(const io::World& world, Options options, StateMachine& machine,
 
 Replica::~Replica() {
   if (transport_ != nullptr) transport_->stop();  // it may hold a snapshot that is coming in
-  world_.clock.disarm(*this);
-  world_.clock.disarm(pace_timer_);
-  world_.clock.disarm(group_commit_timer_);
-  world_.loop.forget(*this);
 }
 
 // --- the end ----------------------------------------------------------------------------------------
@@ -74,10 +70,10 @@ void Replica::stop(const base::Error& why) {
 
 void Replica::halt(const std::string& why) {
   stopped_ = true;
-  world_.clock.disarm(*this);
-  world_.clock.disarm(pace_timer_);
-  world_.clock.disarm(group_commit_timer_);
-  world_.loop.forget(*this);
+  timer_.disarm();
+  pace_timer_.disarm();
+  group_commit_timer_.disarm();
+  hook_.cancel();
   if (transport_ != nullptr) transport_->stop();
   const std::string detail = "the member stopped: " + why;
   proposals_.refuse_all({base::Code::outcome_unknown, detail});
@@ -90,7 +86,7 @@ void Replica::close(io::Completion& done) {
   closing_ = &done;
   if (!stopped_) halt("shutdown was requested");
   if (writer_ != nullptr) return writer_->close(done);
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void Replica::on_log_failed(const base::Error& error) { stop(error); }
@@ -215,7 +211,7 @@ Status Replica::status() const {
 void Replica::wake() {
   if (awake_) return;
   awake_ = true;
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void Replica::on_end_of_turn() {
@@ -239,7 +235,7 @@ void Replica::on_end_of_turn() {
 
 void Replica::on_timer() {
   if (!is_running()) return;
-  world_.clock.arm(*this, world_.clock.now() + options_.tick_interval);
+  world_.clock.arm(timer_, world_.clock.now() + options_.tick_interval);
   is_refused_ = false;
   if (is_fenced_) return on_fenced_tick();
   watch_heartbeats();
@@ -490,7 +486,7 @@ bool Replica::holds_proposals() {
   load.queued_bytes += proposals_.size_bytes();
   const std::optional<base::Instant> deadline = group_commit_.hold_until(load, world_.clock.now());
   if (deadline) world_.clock.arm(group_commit_timer_, *deadline);
-  else world_.clock.disarm(group_commit_timer_);
+  else group_commit_timer_.disarm();
   return deadline.has_value();
 }
 

@@ -110,7 +110,7 @@ struct Status {
   base::LogIndex durable;  // and on this member's disk
 };
 
-class Replica final : private io::EndOfTurn, private io::Timer, private StateMachineListener,
+class Replica final : private StateMachineListener,
                       private BootListener, private LogWriterListener, private TransportListener,
                       private IncomingSnapshotListener, private WalReadListener {
  public:
@@ -205,8 +205,8 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   std::uint64_t waiting_count() const { return proposals_.waiting_count(); }
 
  private:
-  void on_end_of_turn() override;
-  void on_timer() override;
+  void on_end_of_turn();
+  void on_timer();
   void on_booted(base::Result<Booted> booted) override;
   void on_log_written(const raft::Persisted& persisted, std::vector<raft::Outbound> promises) override;
   void on_log_failed(const base::Error& error) override;
@@ -304,18 +304,11 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   base::LogIndex first_new_;         // ApplyGate::Request::first_new
   bool is_held_ = false;             // the next entry is committed, but the gate or an uncommitted amendment holds it back
 
-  // Proposals wait for their pace.
-  struct PaceTimer final : io::Timer {
-    explicit PaceTimer(Replica& replica_) : replica(replica_) {}
-    void on_timer() override { replica.wake(); }
-    Replica& replica;
-  };
-
   Proposals proposals_{options_.unapplied_entries_max, options_.abandoned_proposals};
   RateLimiter pace_;
-  PaceTimer pace_timer_{*this};
+  io::Timer pace_timer_{[this] { wake(); }};
   GroupCommit group_commit_{{options_.group_commit_interval, options_.group_commit_entries, options_.group_commit_bytes}};
-  PaceTimer group_commit_timer_{*this};
+  io::Timer group_commit_timer_{[this] { wake(); }};
   // Forwarded proposals wait for a group commit as if they were still in the network, so a change of leader needs no special case.
   std::vector<std::pair<base::MemberId, raft::ForwardedProposal>> held_forwards_;
   Reads reads_;
@@ -336,6 +329,8 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   bool is_store_replaced_ = false;
   bool drops_damaged_log_ = false;
   std::set<base::MemberId> asked_to_lead_;  // by this fenced leader
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 
   Boot boot_;
   std::unique_ptr<LogWriter> writer_;  // last: destroyed first

@@ -129,7 +129,7 @@ void Replica::begin(const wal::State& state, std::optional<Booted> log) {
                                          is_fenced_ ? base::Hash128() : machine_.state_hash(), identity_.member, state.start.configuration});
   LogWriterListener& written = *this;
   if (log) writer_ = std::make_unique<LogWriter>(world_, options_.wal, std::move(*log), options_.write_batch_bytes, written);
-  world_.clock.arm(*this, world_.clock.now());
+  world_.clock.arm(timer_, world_.clock.now());
   observe_commits();
   apply_slice();
   if (stopped_) return;

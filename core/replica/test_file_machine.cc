@@ -124,7 +124,7 @@ void FileMachine::want_durable() {
 
 void FileMachine::write() {
   if (is_writing_ || opened_ != nullptr) return;
-  world_.clock.disarm(retry_);
+  retry_.disarm();
   is_writing_ = true;
   written_ = {generation_, applied_};
   file_ = encode_file(written_, encode_state());
@@ -219,12 +219,11 @@ class FileMachine::Source final : public SnapshotSource {
 };
 
 // Keeps the pieces until all have come.
-class FileMachine::Sink final : public SnapshotSink, private io::EndOfTurn {
+class FileMachine::Sink final : public SnapshotSink {
  public:
   Sink(FileMachine& machine, const base::StoreMark& mark) : machine_(machine), mark_(mark) {}
   ~Sink() override {
     if (done_ == nullptr) return;
-    machine_.world_.loop.forget(*this);
     for (const std::unique_ptr<SinkJob>& job : machine_.sink_jobs_) {
       if (job->done == done_) job->done = nullptr;
     }
@@ -232,7 +231,7 @@ class FileMachine::Sink final : public SnapshotSink, private io::EndOfTurn {
   void take(std::string piece, io::Completion& done) override {
     state_ += piece;
     done_ = &done;
-    machine_.world_.loop.on_next_turn(*this);
+    machine_.world_.loop.on_next_turn(hook_);
   }
   void end(io::Completion& done) override {
     done_ = &done;
@@ -242,12 +241,13 @@ class FileMachine::Sink final : public SnapshotSink, private io::EndOfTurn {
   }
 
  private:
-  void on_end_of_turn() override { std::exchange(done_, nullptr)->complete({}); }
+  void on_end_of_turn() { std::exchange(done_, nullptr)->complete({}); }
 
   FileMachine& machine_;
   const base::StoreMark mark_;
   std::string state_;
   io::Completion* done_ = nullptr;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 std::unique_ptr<FileMachine::SinkJob> FileMachine::take_sink_job(const SinkJob& job) {
@@ -258,7 +258,7 @@ std::unique_ptr<FileMachine::SinkJob> FileMachine::take_sink_job(const SinkJob& 
   return taken;
 }
 
-FileMachine::~FileMachine() { world_.clock.disarm(retry_); }
+FileMachine::~FileMachine() = default;
 
 base::Result<std::unique_ptr<SnapshotSource>> FileMachine::take_snapshot() {
   return std::make_unique<Source>(applied_, encode_state());

@@ -60,15 +60,6 @@ class FileMachine : public StateMachine, private io::Job {
   void finished() override;
   base::Status read_file();
   void begin_reading();
-  // After a write that found no room. Not a base: machines that derive from this may have a timer of their own.
-  class Retry final : public io::Timer {
-   public:
-    explicit Retry(FileMachine& machine) : machine_(machine) {}
-    void on_timer() override { machine_.write(); }
-
-   private:
-    FileMachine& machine_;
-  };
   void wait_for_room();
   bool is_due() const { return write_after_bytes_ > 0 && unwritten_bytes_ >= write_after_bytes_; }
 
@@ -82,7 +73,7 @@ class FileMachine : public StateMachine, private io::Job {
   std::uint64_t unwritten_bytes_ = 0;
   std::uint64_t writing_bytes_ = 0;  // that the file under way brings in
   bool is_full_told_ = false;        // once per shortage
-  Retry retry_{*this};
+  io::Timer retry_{[this] { write(); }};
   bool is_writing_ = false;
   base::LogIndex wanted_durable_;  // the applied index at the last want_durable()
   bool is_reading_ = false;

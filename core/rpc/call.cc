@@ -71,7 +71,7 @@ void Call::begin(Connection& connection, std::int32_t stream_id) {
 
 void Call::end() {
   ASSERT(stage_ == Stage::gone);
-  ASSERT(!is_armed());
+  ASSERT(!timer_.is_armed());
   connection_ = nullptr;
   stream_id_ = 0;
   stage_ = Stage::idle;
@@ -390,7 +390,7 @@ void Call::on_gone() {
   if (stage_ == Stage::compression) count_end(StatusCode::ok);  // its handler has done its part
   cancel_compression();
   stage_ = Stage::gone;
-  connection_->core().world.clock.disarm(*this);
+  timer_.disarm();
   connection_->note_dequeued(use_, queue_.size());
   if (queue_.has_parts()) connection_->core().deferred_free.take(queue_.take_parts(), free_first_part);
   queue_.clear();
@@ -406,7 +406,7 @@ void Call::on_gone() {
 }
 
 void Call::arm_deadline() {
-  if (stage_ == Stage::open || stage_ == Stage::parked) connection_->core().world.clock.arm(*this, *deadline_);
+  if (stage_ == Stage::open || stage_ == Stage::parked) connection_->core().world.clock.arm(timer_, *deadline_);
 }
 
 void Call::on_timer() { abort({StatusCode::deadline_exceeded, "context deadline exceeded"}); }
@@ -469,7 +469,7 @@ void Call::pack_answer(std::vector<std::string> parts) {
   watched_.end(as_unary(), path_, {}, connection_->core().world.clock.now());  // what follows is no work of its handler's
   stage_ = Stage::compression;
   waiting_ = nullptr;
-  if (is_armed()) connection_->core().world.clock.disarm(*this);
+  timer_.disarm();
   compression_job_ = connection_->core().compression.pack_large(std::move(parts), *this);
   connection_->note_queued(use_, compression_job_->size());
   connection_->note_compression(compression_job_->size());
@@ -607,7 +607,7 @@ void Call::answer(const Status& status) {
   status_ = status;
   waiting_ = nullptr;
   receiver_ = nullptr;
-  if (is_armed()) connection_->core().world.clock.disarm(*this);
+  timer_.disarm();
   if (headers_sent_) {
     nghttp2_session_resume_data(&connection_->session(), stream_id_);
   } else if (queue_.empty()) {

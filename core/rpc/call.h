@@ -33,8 +33,12 @@ namespace rpc::inline lockstep_internal {
 
 class Connection;
 
-class Call final : public Exchange, public UnaryCall, public StreamCall, public UnfinishedRequest, private io::MemoryWaiter, private CompressionListener,
-                   private io::Timer {
+class Call final : public Exchange,
+                   public UnaryCall,
+                   public StreamCall,
+                   public UnfinishedRequest,
+                   private io::MemoryWaiter,
+                   private CompressionListener {
  public:
   Call();
 
@@ -112,7 +116,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   void pack_answer(std::vector<std::string> parts);
   void consume(std::size_t size);
   void release_window();
-  void on_timer() override;  // the deadline
+  void on_timer();  // the deadline
   void on_overdue(base::Duration patience) override;
   void on_memory() override;  // for a stream that wants room
   void stop_building();
@@ -161,6 +165,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   std::vector<std::pair<std::string_view, std::string>> response_metadata_;
   Status status_;  // once answered
   ObservedCall watched_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 // Idle calls, used again.

@@ -23,20 +23,13 @@ ClientConnection::ClientConnection(const io::World& world, const io::Address& ad
       options_(options),
       authority_(io::is_unix_socket(address) ? "localhost" : to_text(address)),
       listener_(listener),
-      flush_hook_(*this),
-      next_turn_hook_(*this),
       callbacks_(make_client_callbacks()) {
   start_session();
-  world_.clock.arm(*this, world_.clock.now() + options_.connect_timeout);
+  world_.clock.arm(timer_, world_.clock.now() + options_.connect_timeout);
   stream_ = world_.network.connect(address, *this);
 }
 
-ClientConnection::~ClientConnection() {
-  ASSERT(!is_entered_);
-  world_.loop.forget(flush_hook_);
-  world_.loop.forget(next_turn_hook_);
-  world_.clock.disarm(*this);
-}
+ClientConnection::~ClientConnection() { ASSERT(!is_entered_); }
 
 void ClientConnection::start_session() {
   nghttp2_session* session = nullptr;
@@ -290,7 +283,7 @@ void ClientConnection::ping() {
   const int rv = nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr);
   ASSERT(rv == 0);
   pinged_at_ = world_.clock.moment();
-  world_.clock.arm(*this, world_.clock.now() + kRoundTripInterval);
+  world_.clock.arm(timer_, world_.clock.now() + kRoundTripInterval);
   wake();
 }
 
@@ -304,7 +297,7 @@ void ClientConnection::disconnect(const base::Error& why) {
   ASSERT(is_entered_);
   if (stage_ == Stage::closed) return;
   stage_ = Stage::closed;
-  world_.clock.disarm(*this);
+  timer_.disarm();
   const Status status{StatusCode::unavailable, "connection error: " + why.detail};
   // Oldest first. Whoever hears of it may destroy the channel, and with it those that were replaced.
   while (ClientConnection* const before = open_predecessor()) {
@@ -368,7 +361,7 @@ void ClientConnection::on_next_turn() {
 void ClientConnection::on_frame(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_SETTINGS && stage_ == Stage::connecting) {
     stage_ = Stage::connected;
-    world_.clock.disarm(*this);
+    timer_.disarm();
     if (options_.round_trips != nullptr) ping();
     if (!std::exchange(is_connection_told_, true) && listener_ != nullptr) listener_->on_connected();
     return;

@@ -24,7 +24,7 @@ namespace rpc::inline lockstep_internal {
 // The client's callbacks, for one session.
 CallbacksPtr make_client_callbacks();
 
-class ClientConnection final : public io::StreamHandler, public CallOwner, private io::Timer {
+class ClientConnection final : public io::StreamHandler, public CallOwner {
  public:
   ClientConnection(const io::World& world, const io::Address& address, ChannelOptions options, ChannelListener* listener);
 
@@ -81,16 +81,6 @@ class ClientConnection final : public io::StreamHandler, public CallOwner, priva
    private:
     ClientConnection& channel_;
   };
-  struct FlushHook final : io::EndOfTurn {
-    explicit FlushHook(ClientConnection& channel_) : channel(channel_) {}
-    void on_end_of_turn() override { channel.flush(); }
-    ClientConnection& channel;
-  };
-  struct NextTurnHook final : io::EndOfTurn {
-    explicit NextTurnHook(ClientConnection& channel_) : channel(channel_) {}
-    void on_end_of_turn() override { channel.on_next_turn(); }
-    ClientConnection& channel;
-  };
 
   ~ClientConnection();
   void leave();
@@ -109,7 +99,7 @@ class ClientConnection final : public io::StreamHandler, public CallOwner, priva
   void ask_next_turn();
   void flush();
   void on_next_turn();
-  void on_timer() override;  // the connection took too long, or a round trip is to be measured
+  void on_timer();  // the connection took too long, or a round trip is to be measured
   void ping();
 
   const io::World world_;
@@ -117,8 +107,8 @@ class ClientConnection final : public io::StreamHandler, public CallOwner, priva
   const ChannelOptions options_;
   const std::string authority_;
   ChannelListener* listener_;
-  FlushHook flush_hook_;
-  NextTurnHook next_turn_hook_;
+  io::EndOfTurn flush_hook_{[this] { flush(); }};
+  io::EndOfTurn next_turn_hook_{[this] { on_next_turn(); }};
   CallbacksPtr callbacks_;
   SessionPtr session_;
   SessionOutput output_;
@@ -148,6 +138,7 @@ class ClientConnection final : public io::StreamHandler, public CallOwner, priva
   bool is_replaced_ = false;
   ClientConnection* predecessor_ = nullptr;
   ClientConnection* successor_ = nullptr;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace rpc

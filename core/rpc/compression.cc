@@ -125,7 +125,7 @@ void Compression::on_end_of_turn() {
 // The next turn renews the allowance, whether or not a job is waiting.
 void Compression::schedule_next_turn() {
   if (std::exchange(is_next_turn_asked_, true)) return;
-  loop_.on_next_turn(*this);
+  loop_.on_next_turn(hook_);
 }
 
 }  // namespace rpc

@@ -53,11 +53,10 @@ class CompressionJob final : public base::ListNode<CompressionJob> {
   std::vector<std::string> packed_;  // for compression
 };
 
-class Compression final : private io::EndOfTurn {
+class Compression final {
  public:
   explicit Compression(io::Loop& loop, io::ReplayHook& replay_hook = io::no_replay_hook(), CompressionLimits limits = {})
       : loop_(loop), replay_hook_(replay_hook), limits_(limits) {}
-  ~Compression() { loop_.forget(*this); }
   Compression(const Compression&) = delete;
   Compression& operator=(const Compression&) = delete;
 
@@ -75,7 +74,7 @@ class Compression final : private io::EndOfTurn {
  private:
   friend class CompressionJob;
 
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void schedule_next_turn();
   void unpack_some();
   void pack_some();
@@ -97,6 +96,7 @@ class Compression final : private io::EndOfTurn {
   std::size_t unpack_work_ = 2 * limits_.bytes_per_turn;  // left in this turn
   std::size_t pack_work_ = limits_.bytes_per_turn;
   bool is_next_turn_asked_ = false;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace rpc

@@ -51,7 +51,7 @@ Connection::Connection(ServerCore& core, std::uint64_t number_, std::unique_ptr<
   core_.memory.add_connection();
   stream_->set_handler(*this);
   last_read_ = core_.world.clock.now();
-  core_.world.clock.arm(*this, last_read_ + core_.options.handshake_timeout);
+  core_.world.clock.arm(timer_, last_read_ + core_.options.handshake_timeout);
 }
 
 Connection::~Connection() {
@@ -65,7 +65,7 @@ Connection::~Connection() {
 void Connection::die() {
   if (stage_ == Stage::dead) return;
   stage_ = Stage::dead;
-  core_.world.clock.disarm(*this);
+  timer_.disarm();
   for (Exchange* call = first_call_; call != nullptr; call = call->next) call->on_gone();
   for (Exchange* call = first_call_; call != nullptr; call = call->next) memory_->change(io::MemoryUse::requests, call->counted_bytes, 0);
   if (http1_ != nullptr) http1_->on_gone();
@@ -259,9 +259,9 @@ void Connection::flush_http1() {
     case Http1Session::Flushed::waiting: break;
   }
   if (const std::optional<base::Instant> deadline = http1_->deadline()) {
-    core_.world.clock.arm(*this, *deadline);
+    core_.world.clock.arm(timer_, *deadline);
   } else {
-    core_.world.clock.disarm(*this);
+    timer_.disarm();
   }
 }
 
@@ -274,7 +274,7 @@ void Connection::close_gently() {
   stage_ = Stage::lingering;
   stream_->pause_reading(false);
   stream_->finish();
-  core_.world.clock.arm(*this, core_.world.clock.now() + kLingerTime);
+  core_.world.clock.arm(timer_, core_.world.clock.now() + kLingerTime);
 }
 
 void Connection::on_next_turn() {
@@ -441,7 +441,7 @@ void Connection::send_away(std::string_view reason) {
 void Connection::begin_closing() {
   stage_ = Stage::closing;
   keep_unfed({});
-  core_.world.clock.arm(*this, core_.world.clock.now() + kLingerTime);
+  core_.world.clock.arm(timer_, core_.world.clock.now() + kLingerTime);
 }
 
 void Connection::on_timer() {
@@ -462,20 +462,20 @@ void Connection::on_timer() {
 // Whatever comes after a ping answers it.
 void Connection::note_alive() {
   last_read_ = core_.world.clock.now();
-  if (std::exchange(has_pinged_, false) && stage_ == Stage::http2) core_.world.clock.arm(*this, last_read_ + core_.options.keepalive_interval);
+  if (std::exchange(has_pinged_, false) && stage_ == Stage::http2) core_.world.clock.arm(timer_, last_read_ + core_.options.keepalive_interval);
 }
 
 // The timer runs when there may be something to check, not at each read.
 void Connection::check_keepalive() {
   const base::Instant now = core_.world.clock.now();
   const base::Instant due = last_read_ + core_.options.keepalive_interval;
-  if (now < due) return core_.world.clock.arm(*this, due);
+  if (now < due) return core_.world.clock.arm(timer_, due);
   if (has_pinged_) return die();
   has_pinged_ = true;
   const int rv = nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, h2_bytes(kKeepalivePing));
   ASSERT(rv == 0);
   wake();
-  core_.world.clock.arm(*this, now + core_.options.keepalive_timeout);
+  core_.world.clock.arm(timer_, now + core_.options.keepalive_timeout);
 }
 
 // --- the session's callbacks ---

@@ -36,7 +36,7 @@ struct ServerCore;
 // The server's callbacks, for every session of it.
 CallbacksPtr make_server_callbacks();
 
-class Connection final : public io::StreamHandler, private UnreadOutput, private io::Timer {
+class Connection final : public io::StreamHandler, private UnreadOutput {
  public:
   Connection(ServerCore& core, std::uint64_t number, std::unique_ptr<io::Stream> stream, Traffic traffic);
   Connection(const Connection&) = delete;
@@ -127,7 +127,7 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   void unpark_calls();
   void end_endless_streams();
   void add(Exchange& call);
-  void on_timer() override;
+  void on_timer();
   void note_alive();
   void check_keepalive();
   std::size_t queued_for(io::MemoryUse use) const { return queued_for_[static_cast<std::size_t>(use)]; }
@@ -182,6 +182,7 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   base::Instant last_read_;
   PingPolicy ping_policy_;
   ResetLimiter reset_limiter_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace rpc

@@ -59,7 +59,7 @@ void Http2Exchange::on_half_close() {
 
 void Http2Exchange::mind_request() {
   if (stage_ != Stage::body || !reserve_request_memory()) return;
-  connection_.core().world.clock.arm(*this, connection_.core().world.clock.now() + connection_.core().options.http.body_timeout);
+  connection_.core().world.clock.arm(timer_, connection_.core().world.clock.now() + connection_.core().options.http.body_timeout);
   if (!request_->take_continue()) return;
   const nghttp2_nv status = header(":status", "100");
   const int rv = nghttp2_submit_headers(&connection_.session(), NGHTTP2_FLAG_NONE, stream_id_, nullptr, &status, 1, nullptr);
@@ -79,7 +79,7 @@ bool Http2Exchange::reserve_request_memory() {
 }
 
 void Http2Exchange::serve() {
-  connection_.core().world.clock.disarm(*this);
+  timer_.disarm();
   if (!reserve_request_memory()) return;
   if (connection_.has_too_much_output()) {
     stage_ = Stage::parked;
@@ -108,7 +108,7 @@ void Http2Exchange::unpark() {
 
 void Http2Exchange::on_gone() {
   stage_ = Stage::gone;
-  connection_.core().world.clock.disarm(*this);
+  timer_.disarm();
   connection_.unfinished().remove(*this);
   connection_.note_dequeued(io::MemoryUse::output, body_.size() - taken_);
   set_backlog({});
@@ -128,7 +128,7 @@ void Http2Exchange::on_overdue(base::Duration) { refuse(http_error(408, "408 Req
 void Http2Exchange::on_timer() {
   const base::Duration timeout = connection_.core().options.http.body_timeout;
   if (!is_held_back()) return on_overdue(timeout);
-  connection_.core().world.clock.arm(*this, connection_.core().world.clock.now() + timeout);  // restart the timeout
+  connection_.core().world.clock.arm(timer_, connection_.core().world.clock.now() + timeout);  // restart the timeout
 }
 
 // --- the response -----------------------------------------------------------------------------------
@@ -162,7 +162,7 @@ void Http2Exchange::answer(HttpResponse response) {
 
 void Http2Exchange::submit(const HttpResponse& head, bool is_in_parts, bool has_body) {
   connection_.unfinished().remove(*this);
-  connection_.core().world.clock.disarm(*this);
+  timer_.disarm();
   std::vector<HttpHeader> headers = answer_headers_of(head, connection_.core().world.clock.wall_now(), is_in_parts);
   const std::string status = std::to_string(head.status);
   std::vector<nghttp2_nv> fields;

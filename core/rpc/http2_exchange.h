@@ -26,7 +26,7 @@ namespace rpc::inline lockstep_internal {
 
 class Connection;
 
-class Http2Exchange final : public Exchange, private HttpCall, private UnfinishedRequest, private io::Timer {
+class Http2Exchange final : public Exchange, private HttpCall, private UnfinishedRequest {
  public:
   // `request` has already received the headers.
   Http2Exchange(Connection& connection, std::int32_t stream_id, std::unique_ptr<Http2Request> request);
@@ -79,7 +79,7 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   void submit(const HttpResponse& head, bool is_in_parts, bool has_body);
   bool is_held_back() const override;
   void on_overdue(base::Duration timeout) override;
-  void on_timer() override;
+  void on_timer();
 
   Connection& connection_;
   Stage stage_ = Stage::begun;
@@ -91,6 +91,7 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   std::string body_;                        // the body of the response
   std::size_t taken_ = 0;                   // bytes of body_ that the session has read
   HttpBacklog backlog_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace rpc

@@ -18,23 +18,24 @@ constexpr std::size_t kPartBytes = 10'000;
 
 // Responds with the requested number of bytes, one part per turn.
 struct Builder final : UnaryHandler {
-  struct Answer final : io::MemoryWaiter, CallCancelled, io::EndOfTurn {
-    void on_memory() override { builder->world->loop.on_next_turn(*this); }
+  struct Answer final : io::MemoryWaiter, CallCancelled {
+    void on_memory() override { builder->world->loop.on_next_turn(hook); }
     void on_cancelled() override {
       call = nullptr;
       parts.clear();
-      builder->world->loop.forget(*this);
+      hook.cancel();
     }
-    void on_end_of_turn() override {
+    void on_end_of_turn() {
       if (!call->may_build(parts.size() * kPartBytes, *this)) return;
       parts.emplace_back(kPartBytes, 'x');
-      if (parts.size() * kPartBytes < size) return builder->world->loop.on_next_turn(*this);
+      if (parts.size() * kPartBytes < size) return builder->world->loop.on_next_turn(hook);
       std::exchange(call, nullptr)->respond(std::move(parts));
     }
     Builder* builder = nullptr;
     UnaryCall* call = nullptr;
     std::size_t size = 0;
     std::vector<std::string> parts;
+    io::EndOfTurn hook{[this] { on_end_of_turn(); }};
   };
   void handle(UnaryCall& call, std::string_view request) override {
     Answer& answer = answers.emplace_back();
@@ -42,7 +43,7 @@ struct Builder final : UnaryHandler {
     answer.call = &call;
     answer.size = std::stoul(std::string(request));
     call.on_cancel(answer);
-    world->loop.on_next_turn(answer);
+    world->loop.on_next_turn(answer.hook);
   }
   const io::World* world = nullptr;
   std::deque<Answer> answers;

@@ -17,10 +17,7 @@ OpenCall::OpenCall(CallOwner& owner, io::Clock& clock, ClientCall& user, Kind ki
   user.handle.open_ = this;
 }
 
-OpenCall::~OpenCall() {
-  release_user();
-  clock_.disarm(*this);
-}
+OpenCall::~OpenCall() { release_user(); }
 
 ClientCall* OpenCall::release_user() {
   ClientCall* const user = std::exchange(user_, nullptr);

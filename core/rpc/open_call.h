@@ -23,7 +23,7 @@ class CallOwner {
   ~CallOwner() = default;
 };
 
-class OpenCall final : private io::Timer {
+class OpenCall final {
  public:
   enum class Kind : std::uint8_t { unary, stream };
 
@@ -36,7 +36,7 @@ class OpenCall final : private io::Timer {
   ClientCall* user() const { return user_; }
   void drop() { owner_.drop(*this); }
   CallOwner& owner() const { return owner_; }
-  void arm(base::Instant deadline) { clock_.arm(*this, deadline); }
+  void arm(base::Instant deadline) { clock_.arm(timer_, deadline); }
 
   // Response headers and trailers alike.
   void on_header(std::string_view name, std::string_view value);
@@ -59,7 +59,7 @@ class OpenCall final : private io::Timer {
   std::optional<Status> refusal;  // why it never reached the connection
 
  private:
-  void on_timer() override { owner_.on_deadline(*this); }
+  void on_timer() { owner_.on_deadline(*this); }
 
   CallOwner& owner_;
   io::Clock& clock_;
@@ -67,6 +67,7 @@ class OpenCall final : private io::Timer {
   std::string http_status_;
   std::optional<StatusCode> code_;
   std::string message_;  // still encoded
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace rpc

@@ -41,17 +41,13 @@ Status too_large_to_send(std::size_t size) {
 class Server::Impl final : public Attention {
  public:
   Impl(const io::World& world, ServerOptions options)
-      : core_{world, completed(std::move(options)), *this, {}, {}, {}, make_server_callbacks(), make_server_option(), std::string(kServerReadBytes, '\0'), {}},
-        flush_hook_(*this),
-        next_turn_hook_(*this) {
+      : core_{world, completed(std::move(options)), *this, {}, {}, {}, make_server_callbacks(), make_server_option(), std::string(kServerReadBytes, '\0'), {}} {
     core_.own_http_memory.set_bound(kOwnHttpMemoryBytes);
   }
 
   ~Impl() {
     ASSERT(!is_busy_);
     is_ending_ = true;
-    core_.world.loop.forget(flush_hook_);
-    core_.world.loop.forget(next_turn_hook_);
     listeners_.clear();
     for (const auto& [number, connection] : connections_) connection->die();
     connections_.clear();
@@ -118,16 +114,6 @@ class Server::Impl final : public Attention {
     const Traffic traffic;
     std::unique_ptr<io::Listener> listener;
   };
-  struct FlushHook final : io::EndOfTurn {
-    explicit FlushHook(Impl& server_) : server(server_) {}
-    void on_end_of_turn() override { server.flush_dirty(); }
-    Impl& server;
-  };
-  struct NextTurnHook final : io::EndOfTurn {
-    explicit NextTurnHook(Impl& server_) : server(server_) {}
-    void on_end_of_turn() override { server.on_next_turn(); }
-    Impl& server;
-  };
 
   void accept(std::unique_ptr<io::Stream> stream, Traffic traffic) {
     const std::uint64_t number = next_number_++;
@@ -183,8 +169,8 @@ class Server::Impl final : public Attention {
 
   std::vector<std::shared_ptr<StreamHandler>> kept_handlers_;  // first, and so last to go
   ServerCore core_;
-  FlushHook flush_hook_;
-  NextTurnHook next_turn_hook_;
+  io::EndOfTurn flush_hook_{[this] { flush_dirty(); }};
+  io::EndOfTurn next_turn_hook_{[this] { on_next_turn(); }};
   std::vector<std::unique_ptr<Door>> listeners_;
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;  // by number of accepting
   std::uint64_t next_number_ = 1;

@@ -12,7 +12,7 @@ bool UnfinishedRequests::note(UnfinishedRequest& request, std::size_t bytes) {
   bytes_ += bytes;
   memory_->take(io::MemoryUse::requests, bytes);
   requests_.push_back(request);
-  if (!is_armed()) clock_.arm(*this, request.last_part_ + timeout_ / kShortageDivisor);
+  if (!timer_.is_armed()) clock_.arm(timer_, request.last_part_ + timeout_ / kShortageDivisor);
   return bytes_ <= bytes_max() || bytes_ == request.bytes_;
 }
 
@@ -31,7 +31,7 @@ void UnfinishedRequests::on_timer() {
     const base::Duration timeout = this->timeout();
     const base::Instant due = request.last_part_ + timeout;
     if (now >= due && count == overdue_per_turn_) observer_.reached(base::Mark::overdue_requests_put_off);
-    if (now < due || count == overdue_per_turn_) return clock_.arm(*this, std::min(due, now + timeout_ / kShortageDivisor));
+    if (now < due || count == overdue_per_turn_) return clock_.arm(timer_, std::min(due, now + timeout_ / kShortageDivisor));
     if (request.is_held_back()) {
       note(request, request.bytes_);  // restart its timeout
     } else {

@@ -35,7 +35,7 @@ class UnfinishedRequest : public base::ListNode<UnfinishedRequest> {
   base::Instant last_part_;
 };
 
-class UnfinishedRequests final : private io::Timer {
+class UnfinishedRequests final {
  public:
   UnfinishedRequests(const io::World& world, io::MemoryLedger& memory, const ServerOptions& options)
       : clock_(world.clock),
@@ -44,7 +44,6 @@ class UnfinishedRequests final : private io::Timer {
         bytes_max_(options.unfinished_bytes_max),
         overdue_per_turn_(options.overdue_per_turn),
         timeout_(options.request_timeout) {}
-  ~UnfinishedRequests() { clock_.disarm(*this); }
 
   // Records that more data has arrived and the request now holds `bytes`. Returns false if the total exceeds the limit; the caller must
   // then refuse the request. A single request always passes, because its size is limited elsewhere.
@@ -64,7 +63,7 @@ class UnfinishedRequests final : private io::Timer {
 
  private:
   void release_request(UnfinishedRequest& request);
-  void on_timer() override;
+  void on_timer();
 
   base::Duration timeout() const { return memory_->is_short_for_requests() ? timeout_ / kShortageDivisor : timeout_; }
 
@@ -78,6 +77,7 @@ class UnfinishedRequests final : private io::Timer {
   const base::Duration timeout_;
   base::IntrusiveList<UnfinishedRequest> requests_;  // longest idle first
   std::size_t bytes_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace rpc

@@ -10,7 +10,7 @@ constexpr std::uint64_t kTakenBytesMin = 16U << 10U;  // less than this does not
 void UnreadOutputs::note(UnreadOutput& output, std::uint64_t written_bytes) {
   if (output.is_linked() && written_bytes < output.written_bytes_ + kTakenBytesMin) return;
   put_last(output, written_bytes);
-  if (!is_armed()) clock_.arm(*this, output.since_ + timeout_);
+  if (!timer_.is_armed()) clock_.arm(timer_, output.since_ + timeout_);
 }
 
 void UnreadOutputs::put_last(UnreadOutput& output, std::uint64_t written_bytes) {
@@ -26,14 +26,14 @@ void UnreadOutputs::on_timer() {
   for (std::size_t count = 0; !outputs_.is_empty(); ++count) {
     UnreadOutput& output = outputs_.front();
     const base::Instant due = output.since_ + timeout_;
-    if (now < due || count == checks_per_turn_) return clock_.arm(*this, due);
+    if (now < due || count == checks_per_turn_) return clock_.arm(timer_, due);
     if (!output.is_in_the_way()) {
       put_last(output, output.written_bytes_);  // restart its timeout
       continue;
     }
     output.unlink();
     output.on_unread();
-    if (!outputs_.is_empty()) clock_.arm(*this, now);  // close one per turn, since that may free enough
+    if (!outputs_.is_empty()) clock_.arm(timer_, now);  // close one per turn, since that may free enough
     return;
   }
 }

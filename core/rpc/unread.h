@@ -29,11 +29,10 @@ class UnreadOutput : public base::ListNode<UnreadOutput> {
   base::Instant since_;
 };
 
-class UnreadOutputs final : private io::Timer {
+class UnreadOutputs final {
  public:
   UnreadOutputs(io::Clock& clock, base::Duration timeout, std::size_t checks_per_turn)
       : clock_(clock), timeout_(timeout), checks_per_turn_(checks_per_turn) {}
-  ~UnreadOutputs() { clock_.disarm(*this); }
 
   // Call it after each write that leaves output unsent. `written_bytes` is the total that the client has accepted.
   void note(UnreadOutput& output, std::uint64_t written_bytes);
@@ -42,12 +41,13 @@ class UnreadOutputs final : private io::Timer {
 
  private:
   void put_last(UnreadOutput& output, std::uint64_t written_bytes);
-  void on_timer() override;
+  void on_timer();
 
   io::Clock& clock_;
   const base::Duration timeout_;
   const std::size_t checks_per_turn_;
   base::IntrusiveList<UnreadOutput> outputs_;  // longest stalled first
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace rpc

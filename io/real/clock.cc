@@ -20,15 +20,18 @@ std::int64_t nanoseconds_of(clockid_t clock) {
 
 RealClock::RealClock() : started_at_(nanoseconds_of(CLOCK_MONOTONIC)) { begin_turn(); }
 
+RealClock::~RealClock() {
+  for (const auto& [key, timer] : armed_) mark_idle(*timer);
+}
+
 void RealClock::arm(Timer& timer, base::Instant at) {
-  disarm(timer);
+  timer.disarm();
   const Key key{at, next_order_++};
   mark_armed(timer, key.at, key.order);
   armed_.emplace(key, &timer);
 }
 
 void RealClock::disarm(Timer& timer) {
-  if (!timer.is_armed()) return;
   const std::size_t erased = armed_.erase(Key{at_of(timer), order_of(timer)});
   ASSERT(erased == 1);
   mark_idle(timer);
@@ -53,7 +56,7 @@ void RealClock::fire_due() {
     Timer& timer = *next->second;
     armed_.erase(next);
     mark_idle(timer);
-    timer.on_timer();
+    call(timer);
     next = armed_.upper_bound(fired);
   }
 }

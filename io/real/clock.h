@@ -14,12 +14,12 @@ namespace io::real::inline lockstep_internal {
 class RealClock final : public io::Clock {
  public:
   RealClock();
+  ~RealClock() override;
 
   base::Instant now() const override { return now_; }
   base::WallTime wall_now() const override { return wall_now_; }
   base::Instant moment() const override { return base::Instant(since_start()); }
   void arm(Timer& timer, base::Instant at) override;
-  void disarm(Timer& timer) override;
 
   // For the loop. Reads the clocks; timers armed from here on belong to a later turn.
   void begin_turn();
@@ -37,6 +37,7 @@ class RealClock final : public io::Clock {
     friend auto operator<=>(const Key&, const Key&) = default;
   };
 
+  void disarm(Timer& timer) override;
   base::Duration since_start() const;
 
   base::Duration started_at_{};  // on the kernel's monotonic clock

@@ -87,7 +87,6 @@ RealListener::RealListener(const Devices& devices, std::string name, Descriptor 
 }
 
 RealListener::~RealListener() {
-  devices_.clock.disarm(*this);
   devices_.limiter.forget(*this);
   if (devices_.kept != nullptr && devices_.kept->is_collecting) {
     loop_.watch_other(id_, socket_.get(), 0);
@@ -121,7 +120,7 @@ void RealListener::on_ready(std::uint32_t /*events*/) {
       const int error_number = errno;
       if (concerns_one_connection(error_number)) continue;
       if (error_number != EAGAIN) {
-        devices_.clock.arm(*this, devices_.clock.now() + kPauseAfterShortage);
+        devices_.clock.arm(timer_, devices_.clock.now() + kPauseAfterShortage);
         return pause(reason_text(error_number));
       }
       if (std::exchange(is_short_, false)) devices_.observer.log(Level::info, "accepting new connections again");

@@ -26,7 +26,7 @@ struct KeptSockets {
   std::multimap<std::string, Descriptor> by_address;
 };
 
-class RealListener final : public io::Listener, private Source, private Timer, private ConnectionSlotListener {
+class RealListener final : public io::Listener, private Source, private ConnectionSlotListener {
  public:
   // All of them outlive it.
   struct Devices {
@@ -49,7 +49,7 @@ class RealListener final : public io::Listener, private Source, private Timer, p
 
  private:
   void on_ready(std::uint32_t events) override;
-  void on_timer() override { listen_again(); }
+  void on_timer() { listen_again(); }
   void on_slot_free() override { listen_again(); }
   // Others are left to the kernel's backlog meanwhile.
   void pause(std::string_view why);
@@ -64,6 +64,7 @@ class RealListener final : public io::Listener, private Source, private Timer, p
   SourceId id_;
   SocketFile file_;  // goes after the socket
   Descriptor socket_;
+  Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace io::real

@@ -41,7 +41,6 @@ class RealLoop final : public io::Loop {
 
   void at_end_of_turn(EndOfTurn& hook) override { end_of_turn_.ask(hook); }
   void on_next_turn(EndOfTurn& hook) override { next_turn_.ask(hook); }
-  void forget(EndOfTurn& hook) override;
 
   // One turn: waits for the first input or timer, at most `wait_max` (negative: for ever), and handles what there is.
   // What was asked for outside any turn is treated as asked for in a turn that ends first.
@@ -77,6 +76,7 @@ class RealLoop final : public io::Loop {
     std::uint32_t events = 0;
   };
 
+  void forget(EndOfTurn& hook) override;
   void wait(base::Duration wait_max);
   int wait_milliseconds(base::Duration wait_max) const;
   void deliver(SourceId id, std::uint32_t events);
@@ -92,10 +92,10 @@ class RealLoop final : public io::Loop {
 
   std::vector<Input> inputs_;     // of the last wait
   std::size_t next_input_ = 0;    // of them; those before it were delivered
-  Hooks end_of_turn_;
-  Hooks hand_off_;
-  Hooks next_turn_;
-  Hooks this_turn_;  // next_turn_ of the turn before
+  Hooks end_of_turn_{*this};
+  Hooks hand_off_{*this};
+  Hooks next_turn_{*this};
+  Hooks this_turn_{*this};  // next_turn_ of the turn before
   std::vector<SourceId> again_;
   std::vector<SourceId> again_now_;  // again_ of the turn before
 };

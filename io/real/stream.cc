@@ -65,7 +65,7 @@ RealStream::RealStream(RealLoop& loop, io::Clock& clock, Resolver& resolver, con
 
 RealStream::~RealStream() {
   if (stage_ == Stage::resolving) resolver_->cancel(*this);
-  if (stage_ == Stage::connecting) clock_->disarm(*this);
+  if (stage_ == Stage::connecting) timer_.disarm();
   loop_.retire(id_);
 }
 
@@ -98,11 +98,11 @@ void RealStream::try_next_candidate(int last_error) {
       continue;
     }
     stage_ = Stage::connecting;  // being connected already is an edge too
-    next_candidate_ < candidates_.size() ? clock_->arm(*this, clock_->now() + kCandidatePatience) : clock_->disarm(*this);
+    next_candidate_ < candidates_.size() ? clock_->arm(timer_, clock_->now() + kCandidatePatience) : timer_.disarm();
     return;
   }
   socket_.reset();
-  clock_->disarm(*this);
+  timer_.disarm();
   become_failed(error_of(last_error, "connect " + to_text(peer_)));
 }
 
@@ -127,7 +127,7 @@ void RealStream::on_connecting(std::uint32_t events) {
 
 void RealStream::become_open() {
   ASSERT(stage_ == Stage::connecting);
-  clock_->disarm(*this);
+  timer_.disarm();
   stage_ = Stage::open;
   candidates_.clear();
   if (finished_) ::shutdown(socket_.get(), SHUT_WR);

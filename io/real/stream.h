@@ -19,7 +19,7 @@
 
 namespace io::real::inline lockstep_internal {
 
-class RealStream final : public io::Stream, private Source, private Lookup, private Timer {
+class RealStream final : public io::Stream, private Source, private Lookup {
  public:
   // An accepted connection, on its seat.
   RealStream(RealLoop& loop, Descriptor socket, const Address& peer, ConnectionSlot slot);
@@ -40,7 +40,7 @@ class RealStream final : public io::Stream, private Source, private Lookup, priv
 
   void on_resolved(base::Result<std::vector<SocketAddress>> addresses) override;
   void on_ready(std::uint32_t events) override;
-  void on_timer() override;  // an address is silent, and there are others
+  void on_timer();  // an address is silent, and there are others
   void on_connecting(std::uint32_t events);
   void try_next_candidate(int last_error);
   void become_open();
@@ -70,6 +70,7 @@ class RealStream final : public io::Stream, private Source, private Lookup, priv
   std::vector<SocketAddress> candidates_;  // of the name, in the order to be tried
   std::size_t next_candidate_ = 0;
   base::Error failure_{base::Code::io, {}};
+  Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace io::real

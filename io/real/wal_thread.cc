@@ -23,13 +23,13 @@ void WalThread::abandon() {
   requests_.close();
   thread_.join();
   loop_.retire(id_);
-  loop_.forget(*this);
+  hook_.cancel();
 }
 
 void WalThread::request(const Request& request) {
   if (abandoned_) return;
   ++request.file->in_flight_;
-  if (gathered_.empty()) loop_.at_hand_off(*this);
+  if (gathered_.empty()) loop_.at_hand_off(hook_);
   gathered_.push_back(request);
 }
 

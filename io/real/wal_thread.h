@@ -28,7 +28,7 @@ namespace io::real::inline lockstep_internal {
 
 class RealLogFile;
 
-class WalThread final : private Source, private EndOfTurn {
+class WalThread final : private Source {
  public:
   explicit WalThread(RealLoop& loop);
   ~WalThread();
@@ -58,7 +58,7 @@ class WalThread final : private Source, private EndOfTurn {
   };
 
   void request(const Request& request);
-  void on_end_of_turn() override;                 // the hand-off
+  void on_end_of_turn();                 // the hand-off
   void on_ready(std::uint32_t events) override;  // answers
   void run();                                     // the thread
 
@@ -70,6 +70,7 @@ class WalThread final : private Source, private EndOfTurn {
   ToThread<Request> requests_;
   ToLoop<Answer> answers_;
   Thread thread_;  // last: it uses what stands above
+  EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 class RealLogFile final : public io::LogFile {

@@ -41,7 +41,7 @@ class RealWorkers::Call final : public ExternalCall {
   const std::uint64_t number_;
 };
 
-class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
+class RealWorkQueue final : public io::WorkQueue {
  public:
   RealWorkQueue(RealWorkers& workers, std::string_view owner) : workers_(workers) {
     workers_.queues_.push_back(this);
@@ -56,7 +56,7 @@ class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
   void submit(Job& job) override {
     if (workers_.abandoned_) return;
     ++unfinished_;
-    if (gathered_.empty()) workers_.loop_.at_hand_off(*this);
+    if (gathered_.empty()) workers_.loop_.at_hand_off(hook_);
     gathered_.push_back(&job);
   }
 
@@ -64,7 +64,7 @@ class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
   void stop() {
     jobs_.close();
     if (thread_.joinable()) thread_.join();
-    workers_.loop_.forget(*this);
+    hook_.cancel();
   }
 
   void finish(Job& job) {
@@ -74,7 +74,7 @@ class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
   }
 
  private:
-  void on_end_of_turn() override { jobs_.hand_over(gathered_); }
+  void on_end_of_turn() { jobs_.hand_over(gathered_); }
 
   void run() {
     std::vector<Job*> batch;
@@ -93,6 +93,7 @@ class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
   std::vector<Job*> gathered_;  // during this turn
   ToThread<Job*> jobs_;
   Thread thread_;  // last: it uses what stands above
+  EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 RealWorkers::RealWorkers(RealLoop& loop, const Guest* guest) : loop_(loop), guest_(guest), id_(loop.enroll(*this)) {

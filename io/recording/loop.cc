@@ -23,7 +23,9 @@ Loop::Loop(Context& context) : context_(context) {
 }
 
 Loop::~Loop() {
-  if (context_.inner != nullptr) context_.inner->loop.forget(*this);
+  for (const std::unique_ptr<Later>& later : later_.all()) {
+    if (later->hook != nullptr) drop_pending(*later->hook);
+  }
 }
 
 std::uint64_t Loop::paid() { return budget().count(Work::kilobyte); }
@@ -35,7 +37,7 @@ void Loop::pay_up_to(std::uint64_t kilobytes) {
 void Loop::begin() {
   if (is_in_turn_) return;
   open_turn();
-  context_.inner->loop.at_end_of_turn(*this);
+  context_.inner->loop.at_end_of_turn(inner_end_);
 }
 
 // An input may arrive after our turn has ended but within the same turn of the inner world. It then continues with that turn's budget.
@@ -58,10 +60,10 @@ void Loop::input(Entry entry, std::uint64_t object, std::string_view bytes) {
 void Loop::at_end_of_turn(io::EndOfTurn& hook) {
   ending_.ask(hook);
   // A request between turns causes a turn.
-  if (!is_in_turn_ && context_.inner != nullptr) context_.inner->loop.at_end_of_turn(*this);
+  if (!is_in_turn_ && context_.inner != nullptr) context_.inner->loop.at_end_of_turn(inner_end_);
 }
 
-void Loop::on_end_of_turn() {
+void Loop::on_inner_turn_ended() {
   if (!is_in_turn_) open_turn();
   input(Entry::turn_end, 0);
   end_turn();
@@ -78,15 +80,16 @@ void Loop::on_next_turn(io::EndOfTurn& hook) {
   if (later != nullptr) return;
   later = &later_.take(*this);
   later->hook = &hook;
-  if (context_.inner != nullptr) context_.inner->loop.on_next_turn(*later);
+  add_pending(hook);
+  if (context_.inner != nullptr) context_.inner->loop.on_next_turn(later->inner);
 }
 
 void Loop::forget(io::EndOfTurn& hook) {
   ending_.forget(hook);
   const auto found = later_by_hook_.find(&hook);
   if (found == later_by_hook_.end()) return;
-  if (context_.inner != nullptr) context_.inner->loop.forget(*found->second);
-  release(*found->second);
+  found->second->inner.cancel();
+  drop_pending(release(*found->second));
 }
 
 io::EndOfTurn& Loop::release(Later& later) {
@@ -95,16 +98,22 @@ io::EndOfTurn& Loop::release(Later& later) {
   return *std::exchange(later.hook, nullptr);
 }
 
-void Loop::Later::on_end_of_turn() {
+void Loop::Later::on_inner_turn() {
   loop.input(Entry::later_hook, number);
-  loop.release(*this).on_end_of_turn();
+  call_pending(loop.release(*this));
 }
 
 bool Loop::run_later(std::uint64_t number) {
   Later* const later = later_.find(number);
   if (later == nullptr || later->hook == nullptr) return false;
-  release(*later).on_end_of_turn();
+  call_pending(release(*later));
   return true;
+}
+
+Clock::~Clock() {
+  for (const std::unique_ptr<Armed>& armed : armed_.all()) {
+    if (armed->timer != nullptr) mark_idle(*armed->timer);
+  }
 }
 
 base::WallTime Clock::wall_now() const {
@@ -124,13 +133,12 @@ void Clock::arm(io::Timer& timer, base::Instant at) {
   armed.timer = &timer;
   mark_armed(timer, at, armed.number);
   context_.log.record_call({Entry::arm, armed.number, distance(loop_.now(), at)});
-  if (context_.inner != nullptr) context_.inner->clock.arm(armed, at);
+  if (context_.inner != nullptr) context_.inner->clock.arm(armed.inner, at);
 }
 
 void Clock::disarm(io::Timer& timer) {
-  if (!timer.is_armed()) return;
   Armed& armed = *armed_.find(order_of(timer));
-  if (context_.inner != nullptr) context_.inner->clock.disarm(armed);
+  armed.inner.disarm();
   release(armed);
 }
 
@@ -140,15 +148,15 @@ io::Timer& Clock::release(Armed& armed) {
   return *std::exchange(armed.timer, nullptr);
 }
 
-void Clock::Armed::on_timer() {
+void Clock::Armed::on_inner_timer() {
   clock.loop_.input(Entry::timer, number);
-  clock.release(*this).on_timer();
+  call(clock.release(*this));
 }
 
 bool Clock::fire(std::uint64_t number) {
   Armed* const armed = armed_.find(number);
   if (armed == nullptr || armed->timer == nullptr) return false;
-  release(*armed).on_timer();
+  call(release(*armed));
   return true;
 }
 

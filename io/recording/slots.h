@@ -21,6 +21,8 @@ class Slots {
   void give_back(Slot& slot) { free_.push_back(&slot); }
   // Returns null if the number was never used. The slot may currently be free.
   Slot* find(std::uint64_t number) { return number < all_.size() ? all_[number].get() : nullptr; }
+  // Includes the free slots.
+  const std::vector<std::unique_ptr<Slot>>& all() const { return all_; }
 
  private:
   std::vector<std::unique_ptr<Slot>> all_;

@@ -25,26 +25,25 @@ int hidden = 0;  // state outside the world's interfaces
 enum class LooksAside : std::uint8_t { never, to_write_it, to_report_it, before_the_hook };
 
 // Uses a bit of everything: a repeating timer, a job with a file, a WAL file, and an echo of a client's bytes.
-class Busy final : public Timer, public Job, public Completion, public ListenHandler, public StreamHandler, public EndOfTurn {
+class Busy final : public Job, public Completion, public ListenHandler, public StreamHandler {
  public:
   explicit Busy(const World& world, LooksAside looks_aside = LooksAside::never) : world_(world), looks_aside_(looks_aside) {}
-  ~Busy() { world_.clock.disarm(*this); }
 
   void start() {
     listener_ = std::move(*world_.network.listen({"", 80}, *this));
     queue_ = world_.workers.open_queue("busy");
-    world_.clock.arm(*this, world_.clock.now() + 1ms);
+    world_.clock.arm(timer_, world_.clock.now() + 1ms);
   }
   void stop() { world_.observer.log(Level::info, "stop", {{"rounds", std::int64_t{rounds_}}}); }
   std::uint64_t kilobytes_paid = 0;  // as it has seen at the ends of turns
 
  private:
-  void on_timer() override {
-    world_.loop.at_end_of_turn(*this);
+  void on_timer() {
+    world_.loop.at_end_of_turn(hook_);
     if (!is_working_) queue_->submit(*this);
     is_working_ = true;
     if (++rounds_ < 50)
-      world_.clock.arm(*this,
+      world_.clock.arm(timer_,
                        world_.clock.now() + 1ms + base::Duration(below(world_.random.draw("pause", {std::uint64_t(rounds_)}), 1'000'000)));
   }
   void run() override {
@@ -69,9 +68,9 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
   void complete(base::Status status) override {
     REQUIRE(status);
     is_logging_ = false;
-    world_.loop.on_next_turn(*this);
+    world_.loop.on_next_turn(hook_);
   }
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     world_.loop.budget().pay(Work::slice);
     kilobytes_paid += world_.loop.budget().count(Work::kilobyte);
   }
@@ -83,7 +82,7 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
     std::string bytes(64, '\0');
     const ReadResult got = stream_->read(base::as_writable_bytes(bytes));
     static_cast<void>(stream_->write(base::as_bytes(bytes.substr(0, got.count))));
-    world_.loop.at_end_of_turn(*this);
+    world_.loop.at_end_of_turn(hook_);
   }
   void on_writable() override {}
   void on_closed(const base::Error& why) override {
@@ -102,6 +101,8 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
   std::unique_ptr<Stream> stream_;
   std::unique_ptr<LogFile> log_;
   std::unique_ptr<WorkQueue> queue_;
+  Timer timer_{[this] { on_timer(); }};
+  EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 class Client final : public sim::Program, private StreamHandler {
@@ -144,14 +145,14 @@ struct Life final : sim::ProgramFactory {
     digest = sim.digest();
     member.crash(sim::CrashKind::process_kill);
   }
-  struct Member final : sim::Program, private EndOfTurn {
+  struct Member final : sim::Program {
     Member(Life& of, const World& world) : life(of) {
       if (life.is_recorded) recording = std::make_unique<Recording>(world, life.recorded, RecordingOptions{.redaction = life.redaction});
       busy = std::make_unique<Busy>(recording ? recording->world() : world, of.looks_aside);
       busy->start();
-      world.loop.on_next_turn(*this);
+      world.loop.on_next_turn(hook);
     }
-    void on_end_of_turn() override {
+    void on_end_of_turn() {
       if (recording) recording->mark(5);
       busy->stop();
     }
@@ -163,6 +164,7 @@ struct Life final : sim::ProgramFactory {
     Life& life;
     std::unique_ptr<Recording> recording;
     std::unique_ptr<Busy> busy;
+    EndOfTurn hook{[this] { on_end_of_turn(); }};
   };
   std::unique_ptr<sim::Program> start(sim::Node& node) override {
     if (node.name() == "c1") return std::make_unique<Client>(node.world());

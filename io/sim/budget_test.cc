@@ -14,15 +14,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Worker final : EndOfTurn {
+struct Worker final {
   explicit Worker(Node& node) : world(node.world()) {}
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     began.push_back(world.clock.now());
     world.loop.budget().pay(Work::row_added, 2000);
-    if (began.size() < 3) world.loop.on_next_turn(*this);
+    if (began.size() < 3) world.loop.on_next_turn(hook);
   }
   const io::World& world;
   std::vector<base::Instant> began;
+  EndOfTurn hook{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace
@@ -80,7 +81,7 @@ TEST_CASE("a simulated turn lasts as long as the work that it did") {
   Simulation sim(1);
   Node& node = sim.add_node("n");
   Worker worker(node);
-  node.world().loop.on_next_turn(worker);
+  node.world().loop.on_next_turn(worker.hook);
   sim.run_for(1s);
   REQUIRE_EQ(worker.began.size(), 3);
   CHECK_GE(worker.began[1] - worker.began[0], 4ms);

@@ -22,7 +22,10 @@ Clock::Clock(Life& life, base::Duration wall_skew, std::int32_t drift_ppm)
   wall_at_start_.nanoseconds = kEpoch.nanoseconds + life.host.now().since_start().count();
 }
 
-Clock::~Clock() { life_.host.cancel(event_); }
+Clock::~Clock() {
+  life_.host.cancel(event_);
+  for (const Armed& armed : armed_) mark_idle(*armed.timer);
+}
 
 base::Instant Clock::local(VirtualTime at) const {
   if (at <= anchor_) return anchor_local_;
@@ -50,7 +53,7 @@ std::vector<Clock::Armed>::iterator Clock::position(base::Instant at, std::uint6
 
 void Clock::arm(io::Timer& timer, base::Instant at) {
   ASSERT(!life_.host.is_in_job());
-  if (timer.is_armed()) disarm(timer);
+  timer.disarm();
   const std::uint64_t order = next_order_++;
   armed_.insert(position(at, order), {at, order, &timer});
   mark_armed(timer, at, order);
@@ -58,7 +61,6 @@ void Clock::arm(io::Timer& timer, base::Instant at) {
 }
 
 void Clock::disarm(io::Timer& timer) {
-  if (!timer.is_armed()) return;
   const auto found = position(at_of(timer), order_of(timer));
   ASSERT(found != armed_.end());
   ASSERT(found->timer == &timer);
@@ -82,7 +84,7 @@ void Clock::fire_first() {
   mark_idle(*first.timer);
   schedule_first();
   life_.host.note(static_cast<std::uint64_t>(first.at.since_start().count()));
-  first.timer->on_timer();
+  call(*first.timer);
 }
 
 void Clock::set_drift(std::int32_t drift_ppm) {

@@ -22,7 +22,6 @@ class Clock final : public io::Clock {
   base::Instant now() const override;
   base::WallTime wall_now() const override;
   void arm(io::Timer& timer, base::Instant at) override;
-  void disarm(io::Timer& timer) override;
 
   // Faults. A drift of 100 runs 100 us fast per second. Requires: -1'000'000 < drift_ppm.
   void set_drift(std::int32_t drift_ppm);
@@ -52,6 +51,7 @@ class Clock final : public io::Clock {
     Clock& clock_;
   };
 
+  void disarm(io::Timer& timer) override;
   base::Instant local(VirtualTime at) const;
   VirtualTime true_time(base::Instant at) const;  // the first at which local() is not before `at`
   void fire_first();

@@ -14,7 +14,7 @@
 
 namespace io::sim::inline lockstep_internal {
 
-class DelayedCall final : public io::ExternalCall, private io::Timer {
+class DelayedCall final : public io::ExternalCall {
  public:
   struct Delays {
     base::Duration request{};
@@ -23,15 +23,14 @@ class DelayedCall final : public io::ExternalCall, private io::Timer {
 
   DelayedCall(io::Clock& clock, Delays delays, std::function<std::string()> function, io::ExternalCallListener& listener)
       : clock_(clock), response_delay_(delays.response), function_(std::move(function)), listener_(listener) {
-    clock_.arm(*this, clock_.now() + delays.request);
+    clock_.arm(timer_, clock_.now() + delays.request);
   }
-  ~DelayedCall() override { clock_.disarm(*this); }
 
  private:
-  void on_timer() override {
+  void on_timer() {
     if (result_) return listener_.on_returned(std::move(*result_));
     result_ = function_();
-    clock_.arm(*this, clock_.now() + response_delay_);
+    clock_.arm(timer_, clock_.now() + response_delay_);
   }
 
   io::Clock& clock_;
@@ -39,6 +38,7 @@ class DelayedCall final : public io::ExternalCall, private io::Timer {
   const std::function<std::string()> function_;
   io::ExternalCallListener& listener_;
   std::optional<std::string> result_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace io::sim

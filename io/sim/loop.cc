@@ -11,6 +11,14 @@ namespace {
 constexpr std::size_t kHooksPerTurnMax = 1'000'000;
 }  // namespace
 
+Loop::~Loop() {
+  life_.host.cancel(event_);
+  for (io::EndOfTurn* const hook : ending_) {
+    if (hook != nullptr) drop_pending(*hook);
+  }
+  for (io::EndOfTurn* const hook : later_) drop_pending(*hook);
+}
+
 void Loop::want_turn() {
   if (!event_.is_scheduled() && !life_.is_dead) life_.host.schedule(event_, life_.host.now());
 }
@@ -19,6 +27,7 @@ void Loop::at_end_of_turn(io::EndOfTurn& hook) {
   ASSERT(!life_.host.is_in_job());
   if (std::find(ending_.begin(), ending_.end(), &hook) != ending_.end()) return;
   ending_.push_back(&hook);
+  add_pending(hook);
   if (life_.host.is_in_turn()) return;
   if (late_.is_waiting()) life_.host.cancel(event_);  // this hook does not wait for the deferred ones
   want_turn();
@@ -28,12 +37,16 @@ void Loop::on_next_turn(io::EndOfTurn& hook) {
   ASSERT(!life_.host.is_in_job());
   if (std::find(later_.begin(), later_.end(), &hook) != later_.end()) return;
   later_.push_back(&hook);
+  add_pending(hook);
   want_turn();
 }
 
 void Loop::forget(io::EndOfTurn& hook) {
-  std::replace(ending_.begin(), ending_.end(), &hook, static_cast<io::EndOfTurn*>(nullptr));
-  later_.erase(std::remove(later_.begin(), later_.end(), &hook), later_.end());
+  if (const auto ending = std::find(ending_.begin(), ending_.end(), &hook); ending != ending_.end()) {
+    *ending = nullptr;
+    drop_pending(hook);
+  }
+  if (std::erase(later_, &hook) > 0) drop_pending(hook);
 }
 
 void Loop::run_one_later() {
@@ -42,7 +55,7 @@ void Loop::run_one_later() {
   io::EndOfTurn* const hook = later_.front();
   later_.erase(later_.begin());
   if (!later_.empty()) want_turn();
-  hook->on_end_of_turn();
+  call_pending(*hook);
 }
 
 Budget Loop::end_turn() {
@@ -50,7 +63,7 @@ Budget Loop::end_turn() {
     ASSERT(i < kHooksPerTurnMax);
     io::EndOfTurn* const hook = ending_[i];
     ending_[i] = nullptr;
-    if (hook != nullptr) hook->on_end_of_turn();
+    if (hook != nullptr) call_pending(*hook);
   }
   ending_.clear();
   const Budget done = budget();

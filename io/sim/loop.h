@@ -13,12 +13,11 @@ namespace io::sim::inline lockstep_internal {
 class Loop final : public io::Loop, public TurnEnd {
  public:
   explicit Loop(Life& life) : life_(life) {}
-  ~Loop() override { life_.host.cancel(event_); }
+  ~Loop() override;
 
   // Asked for between turns (by a test, say), a hook gets a turn soon.
   void at_end_of_turn(io::EndOfTurn& hook) override;
   void on_next_turn(io::EndOfTurn& hook) override;  // each hook gets a turn of its own
-  void forget(io::EndOfTurn& hook) override;
 
   Budget end_turn() override;
 
@@ -31,6 +30,7 @@ class Loop final : public io::Loop, public TurnEnd {
    private:
     Loop& loop_;
   };
+  void forget(io::EndOfTurn& hook) override;
   void run_one_later();
   void want_turn();
 

@@ -158,15 +158,16 @@ TEST_CASE("a request through a cut link is repeated, and times out at last") {
 }
 
 TEST_CASE("a port refuses connections if its process has died, and has closed it in the rest of that turn") {
-  struct Death final : io::Timer {
-    void on_timer() override {
+  struct Death final {
+    void on_timer() {
       static_cast<void>(pair.server_node.die());
       pair.server.listener.reset();
     }
     Pair pair;
+    io::Timer timer{[this] { on_timer(); }};
   } death;
   io::Clock& clock = death.pair.server_node.world().clock;
-  clock.arm(death, clock.now() + 1ms);
+  clock.arm(death.timer, clock.now() + 1ms);
   death.pair.sim.run_for(2ms);
 
   TestPeer dialer;

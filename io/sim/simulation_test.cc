@@ -27,7 +27,7 @@ TEST_CASE("timers fire in order of time, then of arming, each on a turn of its o
   clock.arm(b, start + 10ms);
   clock.arm(c, start + 20ms);
   clock.arm(never, start + 15ms);
-  clock.disarm(never);
+  never.disarm();
   CHECK(sim.run_until([&] { return fired.size() == 3; }, 1s));
   CHECK_EQ(fired, "bac");
   CHECK_EQ(sim.turns().count(), 3);
@@ -57,7 +57,7 @@ TEST_CASE("a member's marks are counted over its incarnations, and change nothin
     node.restart();
     node.world().clock.arm(timer, node.world().clock.now() + 10ms);
     CHECK(sim.run_until([&] { return fired == 2; }, 1s));
-    node.world().clock.disarm(timer);
+    timer.disarm();
     const base::MarkCounts& counts = node.observation().marks;
     CHECK_EQ(counts[base::Mark::log_tail_torn], 2 * times);
     CHECK_EQ(counts[base::Mark::election_lost], times);
@@ -164,7 +164,7 @@ TEST_CASE("hooks run at the end of their turn, later ones on turns of their own,
     loop.at_end_of_turn(outer);
     loop.on_next_turn(later);
     loop.on_next_turn(later2);
-    loop.forget(gone);
+    gone.cancel();
     order += 't';
   });
   node.world().clock.arm(timer, base::Instant(1ms));

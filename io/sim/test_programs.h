@@ -30,14 +30,12 @@ struct Waiter final : io::Completion {
 };
 
 struct TestTimer final : io::Timer {
-  explicit TestTimer(std::function<void()> run) : action(std::move(run)) {}
-  void on_timer() override { action(); }
+  explicit TestTimer(std::function<void()> run) : io::Timer([this] { action(); }), action(std::move(run)) {}
   std::function<void()> action;
 };
 
 struct TestHook final : io::EndOfTurn {
-  explicit TestHook(std::function<void()> run) : action(std::move(run)) {}
-  void on_end_of_turn() override { action(); }
+  explicit TestHook(std::function<void()> run) : io::EndOfTurn([this] { action(); }), action(std::move(run)) {}
   std::function<void()> action;
 };
 

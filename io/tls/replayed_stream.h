@@ -11,13 +11,12 @@
 
 namespace io::tls::inline lockstep_internal {
 
-class ReplayedStream final : public Stream, private EndOfTurn {
+class ReplayedStream final : public Stream {
  public:
   ReplayedStream(Loop& loop, std::unique_ptr<Stream> stream, std::string beginning)
       : loop_(loop), stream_(std::move(stream)), beginning_(std::move(beginning)) {
-    loop_.on_next_turn(*this);
+    loop_.on_next_turn(hook_);
   }
-  ~ReplayedStream() override { loop_.forget(*this); }
 
   void set_handler(StreamHandler& handler) override {
     handler_ = &handler;
@@ -41,7 +40,7 @@ class ReplayedStream final : public Stream, private EndOfTurn {
 
  private:
   // The underlying stream does not signal bytes that were already read from it.
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     is_asked_ = false;
     if (beginning_.empty() || is_paused_) return;
     schedule_next_turn();  // repeat until all is read; call it before the handler, which may destroy this stream
@@ -49,7 +48,7 @@ class ReplayedStream final : public Stream, private EndOfTurn {
   }
   void schedule_next_turn() {
     if (beginning_.empty() || is_paused_ || std::exchange(is_asked_, true)) return;
-    loop_.on_next_turn(*this);
+    loop_.on_next_turn(hook_);
   }
 
   Loop& loop_;
@@ -58,6 +57,7 @@ class ReplayedStream final : public Stream, private EndOfTurn {
   StreamHandler* handler_ = nullptr;
   bool is_paused_ = false;
   bool is_asked_ = true;
+  EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace io::tls

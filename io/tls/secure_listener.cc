@@ -27,11 +27,11 @@ bool is_http(std::string_view opening) { return opening.front() >= 'A' && openin
 //   opening -> handshake -> (admitted) | leaving
 //
 // `leaving` keeps reading briefly. Closing with unread input would reset the connection, and the client could lose the alert.
-class SecureListener::Arrival final : private StreamHandler, private HandshakeListener, private Timer {
+class SecureListener::Arrival final : private StreamHandler, private HandshakeListener {
  public:
   Arrival(SecureListener& owner, std::uint64_t number, std::unique_ptr<Stream> stream)
       : owner_(owner), number_(number), peer_(stream->peer_text()) {
-    owner_.world_.clock.arm(*this, owner_.world_.clock.now() + kHandshakeTimeout);
+    owner_.world_.clock.arm(timer_, owner_.world_.clock.now() + kHandshakeTimeout);
     if (owner_.security_ == Security::clients_or_none) {
       stream_ = std::move(stream);
       stream_->set_handler(*this);
@@ -39,7 +39,6 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
       begin(std::move(stream), "");
     }
   }
-  ~Arrival() override { owner_.world_.clock.disarm(*this); }
 
  private:
   void begin(std::unique_ptr<Stream> stream, std::string arrived) {
@@ -58,7 +57,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
   }
   void on_writable() override { write_alert(); }
   void on_closed(const base::Error& /*why*/) override { owner_.forget(number_); }
-  void on_timer() override {
+  void on_timer() {
     if (handshake_ != nullptr) log_rejection("the TLS handshake timed out after 10 seconds", Level::debug);
     owner_.forget(number_);
   }
@@ -78,7 +77,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
     is_leaving_ = true;
     stream_->set_handler(*this);
     stream_->pause_reading(false);
-    owner_.world_.clock.arm(*this, owner_.world_.clock.now() + kLingerTimeout);
+    owner_.world_.clock.arm(timer_, owner_.world_.clock.now() + kLingerTimeout);
     write_alert();
   }
   void on_complaint(std::string_view message, const std::string& error) override {
@@ -117,6 +116,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
   std::string last_words_;
   bool is_leaving_ = false;
   bool is_finished_ = false;
+  Timer timer_{[this] { on_timer(); }};
 };
 
 SecureListener::SecureListener(const World& world, Side& side, Security security, ListenHandler& handler)

@@ -25,7 +25,7 @@ SecureStream::SecureStream(Loop& loop, Clock& clock, std::unique_ptr<Stream> wir
     : loop_(loop), clock_(&clock), peer_(wire->peer_text()), wire_(std::move(wire)), session_(std::move(session)) {
   wire_->set_handler(*this);
   session_->attach(*wire_);
-  if (const std::optional<base::Duration> lifetime = session_->lifetime()) clock.arm(*this, clock.now() + *lifetime);
+  if (const std::optional<base::Duration> lifetime = session_->lifetime()) clock.arm(timer_, clock.now() + *lifetime);
   // Application data may have arrived with the end of the handshake.
   if ((may_read_ = session_->has_input())) schedule_next_turn();
 }
@@ -40,8 +40,6 @@ SecureStream::SecureStream(Loop& loop, Observer& observer, Side& side, Network& 
 
 SecureStream::~SecureStream() {
   if (is_gone_ != nullptr) *is_gone_ = true;
-  loop_.forget(*this);
-  if (is_armed()) clock_->disarm(*this);
   if (!is_open() || is_finished_) return;
   session_->finish();
   flush();
@@ -116,7 +114,7 @@ void SecureStream::on_timer() {
 
 void SecureStream::schedule_next_turn() {
   if (std::exchange(is_turn_asked_, true)) return;
-  loop_.on_next_turn(*this);
+  loop_.on_next_turn(hook_);
 }
 
 void SecureStream::on_end_of_turn() {

@@ -15,7 +15,7 @@
 
 namespace io::tls::inline lockstep_internal {
 
-class SecureStream final : public Stream, private StreamHandler, private HandshakeListener, private EndOfTurn, private Timer {
+class SecureStream final : public Stream, private StreamHandler, private HandshakeListener {
  public:
   // Wraps an accepted connection whose handshake is complete. It fails at the end of the session's lifetime.
   SecureStream(Loop& loop, Clock& clock, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session);
@@ -39,8 +39,8 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
   void on_secured() override;
   void on_refused(const base::Error& why) override;
   void on_complaint(std::string_view message, const std::string& error) override;
-  void on_end_of_turn() override;
-  void on_timer() override;
+  void on_end_of_turn();
+  void on_timer();
 
   bool is_open() const { return session_ != nullptr && !failure_; }
   void serve_reader();
@@ -66,6 +66,8 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
   bool wants_to_write_ = false;  // a write was partial, or the stream is not connected yet
   bool is_turn_asked_ = false;
   bool* is_gone_ = nullptr;  // set by the destructor, for the code that called a handler
+  Timer timer_{[this] { on_timer(); }};
+  EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace io::tls

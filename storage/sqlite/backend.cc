@@ -50,7 +50,7 @@ constexpr int kScrubFailuresMax = 3;  // a disk that cannot read a place may be 
 // Sealed batches become jobs one by one. Between jobs pump() decides what comes next, or after close() begin_closing_job():
 //
 //   opening -> idle -> writing -> idle -> checkpointing -> idle -> cleaning -> idle -> scrubbing -> idle …    any -> failed, closed
-class Backend::Impl final : public JobListener, public io::EndOfTurn, private Sources::Listener, private ScrubJobListener, private ColdRows::Listener {
+class Backend::Impl final : public JobListener, private Sources::Listener, private ScrubJobListener, private ColdRows::Listener {
  public:
   // Without a queue it opens its own.
   Impl(const io::World& world, BackendOptions options, io::WorkQueue* queue)
@@ -65,13 +65,6 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   }
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
-  ~Impl() {
-    disarm_timers();
-    world_.loop.forget(*this);
-    world_.loop.forget(close_hook_);
-    world_.loop.forget(forget_hook_);
-    world_.loop.forget(free_hook_);
-  }
 
   void open(const base::StoreMark& mark, base::LogIndex first_kept, RowVisitor& visitor, BackendListener& listener,
             io::Completion& done);
@@ -116,31 +109,10 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   void on_batch_written() override;
   void on_cleaned() override;
   void on_checkpointed() override;
-  void on_end_of_turn() override;
+  void on_end_of_turn();
 
  private:
   enum class Stage : std::uint8_t { unopened, opening, idle, writing, cleaning, checkpointing, scrubbing, failed, closed };
-
-  // A timer that calls a member function.
-  template <void (Impl::*kHandler)()>
-  class TimerTo final : public io::Timer {
-   public:
-    explicit TimerTo(Impl& impl) : impl_(impl) {}
-    void on_timer() override { (impl_.*kHandler)(); }
-
-   private:
-    Impl& impl_;
-  };
-  // Likewise, a turn of its own.
-  template <void (Impl::*kHandler)()>
-  class TurnOf final : public io::EndOfTurn {
-   public:
-    explicit TurnOf(Impl& impl) : impl_(impl) {}
-    void on_end_of_turn() override { (impl_.*kHandler)(); }
-
-   private:
-    Impl& impl_;
-  };
 
   void pump();
   bool is_hurried() const { return tail_->taken_batch() < hurried_batch_; }
@@ -252,14 +224,15 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   bool has_suspect_ = false;         // a page does not match its checksum, and may have a newer copy in `-wal`
   int scrub_failures_ = 0;           // in a row
 
-  TimerTo<&Impl::on_batch_timer> batch_timer_{*this};
-  TimerTo<&Impl::on_checkpoint_timer> checkpoint_timer_{*this};
-  TimerTo<&Impl::pump> clean_timer_{*this};  // no cleaning while it is armed
-  TimerTo<&Impl::on_retry_timer> retry_timer_{*this};
-  TimerTo<&Impl::on_scrub_timer> scrub_timer_{*this};
-  TurnOf<&Impl::finish_close> close_hook_{*this};  // of a close() with nothing to wait for
-  TurnOf<&Impl::forget_batch> forget_hook_{*this};
-  TurnOf<&Impl::free_some> free_hook_{*this};
+  io::Timer batch_timer_{[this] { on_batch_timer(); }};
+  io::Timer checkpoint_timer_{[this] { on_checkpoint_timer(); }};
+  io::Timer clean_timer_{[this] { pump(); }};  // no cleaning while it is armed
+  io::Timer retry_timer_{[this] { on_retry_timer(); }};
+  io::Timer scrub_timer_{[this] { on_scrub_timer(); }};
+  io::EndOfTurn close_hook_{[this] { finish_close(); }};  // of a close() with nothing to wait for
+  io::EndOfTurn forget_hook_{[this] { forget_batch(); }};
+  io::EndOfTurn free_hook_{[this] { free_some(); }};
+  io::EndOfTurn end_hook_{[this] { on_end_of_turn(); }};
   std::unique_ptr<io::WorkQueue> row_queue_;        // from the first RowSnapshot on, and of all of them
   const std::unique_ptr<io::WorkQueue> own_queue_;  // first to go: its jobs use all of the above
   io::WorkQueue& queue_;
@@ -351,11 +324,11 @@ void Backend::Impl::finish_close() {
 }
 
 void Backend::Impl::disarm_timers() {
-  world_.clock.disarm(batch_timer_);
-  world_.clock.disarm(checkpoint_timer_);
-  world_.clock.disarm(clean_timer_);
-  world_.clock.disarm(retry_timer_);
-  world_.clock.disarm(scrub_timer_);
+  batch_timer_.disarm();
+  checkpoint_timer_.disarm();
+  clean_timer_.disarm();
+  retry_timer_.disarm();
+  scrub_timer_.disarm();
 }
 
 // Writing.
@@ -365,7 +338,7 @@ void Backend::Impl::on_change() {
   if (tail_->entry_is_open() || tail_->open_is_empty()) return;
   if (is_batch_full()) {
     tail_->seal();
-    world_.clock.disarm(batch_timer_);
+    batch_timer_.disarm();
     pump();
   } else if (flush_is_due_) {
     pump();  // asked for while the entry was open
@@ -470,7 +443,7 @@ void Backend::Impl::pump() {
   if (stage_ != Stage::idle || closed_ != nullptr || retry_timer_.is_armed()) return;
   if (flush_is_due_ && !tail_->entry_is_open()) {
     flush_is_due_ = false;
-    world_.clock.disarm(batch_timer_);
+    batch_timer_.disarm();
     if (!tail_->open_is_empty()) tail_->seal();
   }
   if (sources_.cut_off(wal_bytes())) world_.observer.reached(base::Mark::store_snapshot_cut_off);
@@ -544,7 +517,7 @@ void Backend::Impl::forget_batch() {
     clean_bytes_ = writer_->last_bulk_bytes();
     bulk_bytes_ += clean_bytes_;
     written_bytes_ += retired_.back()->value_bytes() - clean_bytes_;
-    world_.clock.disarm(clean_timer_);
+    clean_timer_.disarm();
     sizes_ = writer_->sizes();
     told_no_space_ = false;
     if (!checkpoint_timer_.is_armed() && closed_ == nullptr) arm(checkpoint_timer_, options_.checkpoint_delay);
@@ -647,7 +620,7 @@ void Backend::Impl::on_checkpointed() {
   if (*covered) {
     checkpoint_is_due_ = false;
     if (!tail_->has_sealed()) told_no_space_ = false;
-    world_.clock.disarm(checkpoint_timer_);
+    checkpoint_timer_.disarm();
     if (sizes_.free_pages > options_.vacuum_pages) arm(checkpoint_timer_, vacuum_delay());
     else if (refuses_data_) arm(checkpoint_timer_, options_.room_delay);
   } else {
@@ -750,7 +723,7 @@ void Backend::Impl::measure(const std::optional<Space>& space) {
 // Reading.
 
 void Backend::Impl::ask_for_end_of_turn() {
-  if (!std::exchange(asked_for_end_of_turn_, true)) world_.loop.at_end_of_turn(*this);
+  if (!std::exchange(asked_for_end_of_turn_, true)) world_.loop.at_end_of_turn(end_hook_);
 }
 
 void Backend::Impl::on_end_of_turn() {

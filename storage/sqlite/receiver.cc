@@ -10,7 +10,7 @@ namespace sqlite::inline lockstep_internal {
 Receiver::Receiver(const io::World& world, BackendOptions options)
     : world_(world), options_(std::move(options)), queue_(world.workers.open_queue("receive")) {}
 
-Receiver::~Receiver() { world_.loop.forget(*this); }
+Receiver::~Receiver() = default;
 
 Receiver::Attempt& Receiver::begin(const base::StoreMark& mark) {
   ASSERT(!is_closed_);
@@ -22,7 +22,7 @@ void Receiver::close(io::Completion& done) {
   ASSERT(!is_closed_);
   is_closed_ = true;
   closed_ = &done;
-  if (job_count_ == 0) world_.loop.on_next_turn(*this);
+  if (job_count_ == 0) world_.loop.on_next_turn(hook_);
 }
 
 void Receiver::submit(io::Job& job) {

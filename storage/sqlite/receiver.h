@@ -18,7 +18,7 @@
 
 namespace sqlite::inline lockstep_internal {
 
-class Receiver final : private io::EndOfTurn {
+class Receiver final {
  public:
   class Attempt;
 
@@ -35,7 +35,7 @@ class Receiver final : private io::EndOfTurn {
   void submit(io::Job& job);
   void job_ended();
   void forget(const Attempt& attempt);
-  void on_end_of_turn() override { std::exchange(closed_, nullptr)->complete({}); }
+  void on_end_of_turn() { std::exchange(closed_, nullptr)->complete({}); }
 
   const io::World world_;
   const BackendOptions options_;
@@ -44,6 +44,7 @@ class Receiver final : private io::EndOfTurn {
   bool is_closed_ = false;
   io::Completion* closed_ = nullptr;
   const std::unique_ptr<io::WorkQueue> queue_;  // first to go: its jobs use all of the above
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 //   waiting -> taking -> waiting … -> ending -> waiting    let go, unless it is whole -> removing -> gone

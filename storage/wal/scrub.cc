@@ -7,12 +7,12 @@ namespace wal::inline lockstep_internal {
 
 void Scrub::start(io::WorkQueue& queue) {
   queue_ = &queue;
-  world_.clock.arm(*this, world_.clock.now() + options_.scrub_delay);
+  world_.clock.arm(timer_, world_.clock.now() + options_.scrub_delay);
 }
 
 void Scrub::stop() {
   queue_ = nullptr;
-  world_.clock.disarm(*this);
+  timer_.disarm();
 }
 
 void Scrub::on_timer() {

@@ -20,13 +20,12 @@ class ScrubListener {
   ~ScrubListener() = default;
 };
 
-class Scrub final : private io::Timer, private io::Job {
+class Scrub final : private io::Job {
  public:
   // All references outlive it.
   Scrub(const io::World& world, const Options& options, ScrubListener& listener) : world_(world), options_(options), listener_(listener) {}
   Scrub(const Scrub&) = delete;
   Scrub& operator=(const Scrub&) = delete;
-  ~Scrub() { stop(); }
 
   // `queue` is the one that retires segments, so none goes while it is read.
   void start(io::WorkQueue& queue);
@@ -34,7 +33,7 @@ class Scrub final : private io::Timer, private io::Job {
   bool is_busy() const { return is_busy_; }
 
  private:
-  void on_timer() override;
+  void on_timer();
   void run() override;
   void finished() override;
   base::Status verify(Reads reads) const;
@@ -47,6 +46,7 @@ class Scrub final : private io::Timer, private io::Job {
   // The job owns these while it runs.
   ClosedSegment segment_;
   base::Status status_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace wal

@@ -18,7 +18,7 @@ namespace wal::inline lockstep_internal {
 
 // An append is encoded at once. It then waits for the empty batch in flight, if there is one, and for the next segment, if
 // it does not fit the current one; is written; and completes when it is durable.
-class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, ScrubListener, io::Timer, io::EndOfTurn {
+class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, ScrubListener {
  public:
   Impl(const io::World& world, Options options, Recovered recovered, WalListener& listener);
   Impl(const Impl&) = delete;
@@ -62,8 +62,8 @@ class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, ScrubL
   void on_entries(std::vector<base::Entry> entries) override;
   void on_scrubbed(SegmentNumber segment, base::Status status) override;
   ClosedSegment to_scrub(SegmentNumber from) const override;
-  void on_timer() override;        // the log is idle: prove its last batch; or it waits for room: look again
-  void on_end_of_turn() override;  // of the turn after: what must not complete inside a call
+  void on_timer();        // the log is idle: prove its last batch; or it waits for room: look again
+  void on_end_of_turn();  // of the turn after: what must not complete inside a call
 
   const io::World world_;
   const Options options_;
@@ -102,6 +102,8 @@ class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, ScrubL
   Scrub scrub_{world_, options_, *this};
   Archive archive_;
   Housekeeping housekeeping_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 Wal::Impl::Impl(const io::World& world, Options options, Recovered recovered, WalListener& listener)
@@ -123,14 +125,11 @@ Wal::Impl::Impl(const io::World& world, Options options, Recovered recovered, Wa
     base::release(rewritten.bytes);
   }
   world_.observer.on_event(io::LogSynced{segments_->tail().last.index});
-  world_.clock.arm(*this, world_.clock.now() + options_.idle_proof_delay);
+  world_.clock.arm(timer_, world_.clock.now() + options_.idle_proof_delay);
   prepare_ahead();
 }
 
-Wal::Impl::~Impl() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
+Wal::Impl::~Impl() = default;
 
 // --- appending --------------------------------------------------------------------------------------
 
@@ -139,10 +138,10 @@ void Wal::Impl::append(const Batch& batch, io::Completion& done) {
   ASSERT(closing_ == nullptr);
   ASSERT(batch.hard_state || batch.store_mark || batch.start || !batch.entries.empty());
   done_ = &done;
-  world_.clock.disarm(*this);
+  timer_.disarm();
   if (failed_) {
     stage_ = Stage::failed;
-    return world_.loop.on_next_turn(*this);
+    return world_.loop.on_next_turn(hook_);
   }
   if (batch.is_reset) archive_.lose_through(batch.start->last_dropped.index);
   const bool replaces_entries = !batch.entries.empty() && batch.entries.front().id.index <= segments_->tail().last.index;
@@ -275,7 +274,7 @@ void Wal::Impl::on_batch_durable() {
   }
   archive_.take(obsolete);
   prepare_ahead();
-  world_.clock.arm(*this, world_.clock.now() + options_.idle_proof_delay);
+  world_.clock.arm(timer_, world_.clock.now() + options_.idle_proof_delay);
 }
 
 void Wal::Impl::finish_append(base::Status status) {
@@ -287,12 +286,12 @@ void Wal::Impl::finish_append(base::Status status) {
 
 void Wal::Impl::fail(const base::Error& error) {
   if (!failed_) failed_ = error;
-  world_.clock.disarm(*this);
+  timer_.disarm();
   tell_failure();
   // An append in flight completes with what comes of it; one behind the empty batch when that is done.
   if (stage_ != Stage::waiting || operation_.is_running()) return;
   stage_ = Stage::failed;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 // An idle member may append nothing for long, and would go on serving.
@@ -353,7 +352,7 @@ void Wal::Impl::wait_for_room(const base::Error& error) {
   if (!std::exchange(is_full_told_, true)) {
     world_.observer.log(io::Level::error, "the disk is full; WAL writes are blocked until space is freed", {{"error", error.detail}});
   }
-  world_.clock.arm(*this, world_.clock.now() + options_.room_retry_delay);
+  world_.clock.arm(timer_, world_.clock.now() + options_.room_retry_delay);
 }
 
 void Wal::Impl::give_up_waiting() {
@@ -411,7 +410,7 @@ void Wal::Impl::close(io::Completion& done) {
   ASSERT(stage_ == Stage::idle);
   ASSERT(closing_ == nullptr);
   closing_ = &done;
-  world_.clock.disarm(*this);
+  timer_.disarm();
   scrub_.stop();
   archive_.keep_behind(std::nullopt);
   close_when_idle();
@@ -419,7 +418,7 @@ void Wal::Impl::close(io::Completion& done) {
 
 void Wal::Impl::close_when_idle() {
   if (closing_ == nullptr || operation_.is_running() || housekeeping_.is_busy() || archive_.is_reading() || scrub_.is_busy()) return;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void Wal::Impl::on_end_of_turn() {

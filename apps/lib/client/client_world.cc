@@ -64,28 +64,28 @@ class DialingNetwork final : public io::Network {
 };
 
 // Runs one job in each turn.
-class LoopQueue final : public io::WorkQueue, private io::EndOfTurn {
+class LoopQueue final : public io::WorkQueue {
  public:
   explicit LoopQueue(io::Loop& loop) : loop_(loop) {}
   LoopQueue(const LoopQueue&) = delete;
   LoopQueue& operator=(const LoopQueue&) = delete;
-  ~LoopQueue() override { loop_.forget(*this); }
 
  private:
   void submit(io::Job& job) override {
-    if (jobs_.empty()) loop_.on_next_turn(*this);
+    if (jobs_.empty()) loop_.on_next_turn(hook_);
     jobs_.push_back(&job);
   }
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     io::Job& job = *jobs_.front();
     jobs_.pop_front();
-    if (!jobs_.empty()) loop_.on_next_turn(*this);
+    if (!jobs_.empty()) loop_.on_next_turn(hook_);
     job.run();
     job.finished();
   }
 
   io::Loop& loop_;
   std::deque<io::Job*> jobs_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 class RealClientWorld final : public ClientWorld, private io::Workers {

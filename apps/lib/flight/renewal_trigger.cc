@@ -19,14 +19,14 @@ RenewalTrigger::RenewalTrigger(const io::World& world, base::Duration interval, 
         "the flight recording is nearly full before --flight-recorder-renew-interval has passed; raise --flight-recorder-bytes",
         {{"renewal-in", base::duration_text(wait)}});
   }
-  world_.clock.arm(*this, now + wait);
+  world_.clock.arm(timer_, now + wait);
 }
 
 void RenewalTrigger::finished() {
   constexpr base::Duration kRecheckInterval = std::chrono::milliseconds(500);
   constexpr base::Duration kRetryInterval = std::chrono::seconds(5);
   can_restart_ = checked_.has_value();
-  world_.clock.arm(*this, world_.clock.now() + (can_restart_ ? kRecheckInterval : kRetryInterval));
+  world_.clock.arm(timer_, world_.clock.now() + (can_restart_ ? kRecheckInterval : kRetryInterval));
   if (!can_restart_) return world_.observer.log(io::Level::warn, "cannot renew the flight recording", {{"error", checked_.error().detail}});
   if (!std::exchange(was_due_, true)) on_due_();
 }

@@ -12,20 +12,19 @@
 
 namespace flight::inline lockstep_internal {
 
-class RenewalTrigger final : private io::Timer, private io::Job {
+class RenewalTrigger final : private io::Job {
  public:
   // `world` is not recorded, and outlives the trigger. `check` runs on a worker. `on_due` is called once.
   RenewalTrigger(const io::World& world, base::Duration interval, std::function<base::Status()> check, std::function<void()> on_due);
   RenewalTrigger(const RenewalTrigger&) = delete;
   RenewalTrigger& operator=(const RenewalTrigger&) = delete;
   // Requires: the world is abandoned.
-  ~RenewalTrigger() { world_.clock.disarm(*this); }
 
   // The last check has succeeded.
   bool can_restart() const { return can_restart_; }
 
  private:
-  void on_timer() override { queue_->submit(*this); }
+  void on_timer() { queue_->submit(*this); }
   void run() override { checked_ = check_(); }
   void finished() override;
 
@@ -36,6 +35,7 @@ class RenewalTrigger final : private io::Timer, private io::Job {
   bool can_restart_ = false;
   bool was_due_ = false;
   const std::unique_ptr<io::WorkQueue> queue_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace flight

@@ -51,7 +51,7 @@ struct StreamAnswers final : rpc::StreamHandler {
 };
 
 // A server in the same loop that knows leases of one second and their keys. All run out that long after the last renewal, or at once.
-struct LeaseFixture final : io::Timer {
+struct LeaseFixture final {
   explicit LeaseFixture(std::uint64_t leases) : server(std::make_unique<rpc::Server>(world.real().world(), rpc::ServerOptions{})) {
     server->add_unary("/etcdserverpb.Lease/LeaseGrant", grants);
     server->add_unary("/etcdserverpb.Lease/LeaseRevoke", revocations);
@@ -69,7 +69,6 @@ struct LeaseFixture final : io::Timer {
     plan.streams = 3;
     plan.renewals = 2 * leases;
   }
-  ~LeaseFixture() { world.real().world().clock.disarm(*this); }
 
   std::string on_grant(std::string_view request) {
     CHECK_EQ(parsed<etcdserverpb::LeaseGrantRequest>(request).ttl(), 1);
@@ -93,7 +92,7 @@ struct LeaseFixture final : io::Timer {
     answer.set_id(parsed<etcdserverpb::LeaseKeepAliveRequest>(request).id());
     answer.set_ttl(renewal_count++ == lost_at ? 0 : 1);
     const io::World& its_world = world.real().world();
-    if (plan.run_out && renewal_count == plan.renewals) its_world.clock.arm(*this, its_world.clock.now() + stands);
+    if (plan.run_out && renewal_count == plan.renewals) its_world.clock.arm(timer, its_world.clock.now() + stands);
     return answer.SerializeAsString();
   }
   static std::string on_watch(std::string_view request) {
@@ -102,7 +101,7 @@ struct LeaseFixture final : io::Timer {
     created.set_created(true);
     return created.SerializeAsString();
   }
-  void on_timer() override {
+  void on_timer() {
     for (const auto& lease : keys) {
       if (lease.first == kept) continue;
       etcdserverpb::WatchResponse gone;
@@ -130,6 +129,7 @@ struct LeaseFixture final : io::Timer {
   std::uint64_t lost_at = UINT64_MAX;  // which renewal is told that its lease is gone
   base::Duration stands = std::chrono::seconds(1);
   std::int64_t kept = 0;  // a lease that does not run out
+  io::Timer timer{[this] { on_timer(); }};
 };
 
 }  // namespace

@@ -63,7 +63,7 @@ class WatchersStream final : public rpc::ClientCall {
 };
 
 // connecting -> (writing the past) -> creating -> (quiet) -> (making slow ones slow) -> putting -> settling -> draining -> over
-class WatchRun final : private SessionListener, private io::Timer, private TimerHandler {
+class WatchRun final : private SessionListener, private TimerHandler {
  public:
   WatchRun(BenchWorld& world, const WatchPlan& plan, IdleProbe* probe)
       : world_(world.real()), plan_(plan), probe_(probe), slow_watchers_(plan.slow_streams * watchers_of_stream(0)),
@@ -88,7 +88,6 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
     const unsigned places = plan.behind > 0 ? std::max(plan.outstanding, kPastOutstanding) : plan.outstanding;
     for (unsigned i = 0; i < places; ++i) places_.push_back(std::make_unique<PutPlace>(*this));
   }
-  ~WatchRun() { world_.world().clock.disarm(*this); }
 
   base::Result<WatchResult> perform() {
     if (const base::Status done = session_.perform(); !done) return base::fail(done.error());
@@ -179,7 +178,7 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
     if (stage_ >= Stage::slowing && started_ == answered_) return finish();
     session_.fail(base::Code::unavailable, to_text(plan_.address) + " stopped responding");
   }
-  void on_timer() override {
+  void on_timer() {
     if (stage_ == Stage::quiet_before) {
       probe_->on_before();
       create_watchers();
@@ -192,7 +191,7 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
       begin();
     }
   }
-  void wait(base::Duration duration) { world_.world().clock.arm(*this, world_.world().clock.now() + duration); }
+  void wait(base::Duration duration) { world_.world().clock.arm(timer_, world_.world().clock.now() + duration); }
 
   void create_watchers() {
     stage_ = Stage::creating;
@@ -284,7 +283,7 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
         stage_ = Stage::quiet_after;
         return wait(kQuietTime);
       case Stage::slowing:
-        if (answered_ == last_of_stage_ && ledger_.is_complete(WatcherKind::live) && !is_armed()) wait(kStillTime);
+        if (answered_ == last_of_stage_ && ledger_.is_complete(WatcherKind::live) && !timer_.is_armed()) wait(kStillTime);
         return;
       case Stage::putting:
         if (answered_ != last_of_stage_) return;
@@ -339,6 +338,7 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
   std::uint64_t started_ = 0;
   std::uint64_t answered_ = 0;  // invariant: answered_ <= started_
   WatchResult result_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 void PutPlace::on_message(std::string_view message) { run_.on_put_answer(*this, message); }

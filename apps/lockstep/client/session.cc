@@ -17,8 +17,6 @@ BenchSession::BenchSession(BenchWorld& world, const io::Address& address, int pi
   watch_for_stalls();
 }
 
-BenchSession::~BenchSession() { bench_.world().clock.disarm(*this); }
-
 rpc::Channel& BenchSession::connect() {
   rpc::ChannelListener* const listener = this;
   channels_.push_back(std::make_unique<rpc::Channel>(bench_.world(), address_, rpc::ChannelOptions{}, listener));
@@ -68,7 +66,7 @@ void BenchSession::on_timer() {
 void BenchSession::watch_for_stalls() {
   progress_at_look_ = progress_;
   const io::World& world = bench_.world();
-  world.clock.arm(*this, world.clock.now() + stall_timeout_);
+  world.clock.arm(timer_, world.clock.now() + stall_timeout_);
 }
 
 void BenchSession::begin() {

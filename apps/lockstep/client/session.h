@@ -29,10 +29,9 @@ class SessionListener {
   ~SessionListener() = default;
 };
 
-class BenchSession final : private rpc::ChannelListener, private io::Timer, private io::Completion {
+class BenchSession final : private rpc::ChannelListener, private io::Completion {
  public:
   BenchSession(BenchWorld& world, const io::Address& address, int pid, base::Duration stall_timeout, SessionListener& listener);
-  ~BenchSession();
   BenchSession(const BenchSession&) = delete;
   BenchSession& operator=(const BenchSession&) = delete;
 
@@ -63,7 +62,7 @@ class BenchSession final : private rpc::ChannelListener, private io::Timer, priv
  private:
   void on_connected() override;
   void on_disconnected(const base::Error& why) override;
-  void on_timer() override;
+  void on_timer();
   void complete(base::Status logged_in) override;
   void watch_for_stalls();
 
@@ -83,6 +82,7 @@ class BenchSession final : private rpc::ChannelListener, private io::Timer, priv
   BenchClock::time_point begun_at_;
   double client_cpu_at_begin_ = 0;
   double server_cpu_at_begin_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace lockstep

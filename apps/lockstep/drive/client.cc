@@ -30,11 +30,6 @@ DriveClient::DriveClient(const io::World& world, const DriveOptions& options, co
     : world_(world), options_(options), load_(load), client_(client), recorder_(recorder), seen_(options.load), login_(login), login_call_(login),
       endpoint_(client % static_cast<std::uint32_t>(options.endpoints.size())) {}
 
-DriveClient::~DriveClient() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
-
 void DriveClient::start() {
   begin_ = world_.clock.now();
   go_on();
@@ -50,7 +45,7 @@ base::Instant DriveClient::due(std::uint32_t number) const {
 void DriveClient::go_on() {
   if (is_asking_ || is_stopping_ || login_call_.is_open()) return;
   const base::Instant when = std::max(not_before_, due(number_));
-  if (world_.clock.now() < when) return world_.clock.arm(*this, when);
+  if (world_.clock.now() < when) return world_.clock.arm(timer_, when);
   if (channel_ == nullptr) return dial();
   if (channel_->is_closed()) return leave_endpoint();
   if (!channel_->is_connected()) return;
@@ -111,14 +106,14 @@ void DriveClient::on_status(const rpc::Status& status) {
       return leave_endpoint();
   }
   if (std::exchange(will_go_on_, true)) return;
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 // The channel may be in the middle of a callback, and have more to say about this connection.
 void DriveClient::leave_endpoint() {
   if (std::exchange(is_leaving_, true)) return;
   if (std::exchange(will_go_on_, true)) return;
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void DriveClient::on_end_of_turn() {

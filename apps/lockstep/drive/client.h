@@ -19,12 +19,10 @@
 namespace lockstep {
 
 // idle -> (dialling ->) asking -> idle …, until stop()
-class DriveClient final : private rpc::ClientCall, private rpc::ChannelListener, private io::Timer, private io::EndOfTurn,
-                          private io::Completion {
+class DriveClient final : private rpc::ClientCall, private rpc::ChannelListener, private io::Completion {
  public:
   DriveClient(const io::World& world, const DriveOptions& options, const sim::etcd::HistoryLoad& load, std::uint32_t client,
               DriveRecorder& recorder, Login& login);
-  ~DriveClient();
 
   void start();
   // Nothing more is asked; what is under way may still be answered.
@@ -38,8 +36,8 @@ class DriveClient final : private rpc::ClientCall, private rpc::ChannelListener,
   void on_status(const rpc::Status& status) override;
   void on_connected() override;
   void on_disconnected(const base::Error& why) override;
-  void on_timer() override { go_on(); }
-  void on_end_of_turn() override;
+  void on_timer() { go_on(); }
+  void on_end_of_turn();
   void complete(base::Status logged_in) override;
 
   void go_on();
@@ -68,6 +66,8 @@ class DriveClient final : private rpc::ClientCall, private rpc::ChannelListener,
   bool will_go_on_ = false;
   sim::etcd::HistoryOperation operation_;
   std::string_view kind_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace lockstep

@@ -18,16 +18,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-class Wake final : public io::Timer {
- public:
-  explicit Wake(io::Clock& clock) : clock_(clock) {}
-  ~Wake() { clock_.disarm(*this); }
-  void on_timer() override {}
-
- private:
-  io::Clock& clock_;
-};
-
 // The clients ask until their time is over or the operator interrupts; then what is under way may still be answered.
 double run_clients(BenchWorld& world, const DriveOptions& options, DriveRecorder& recorder) {
   const sim::etcd::HistoryLoad load(options.load);
@@ -36,7 +26,7 @@ double run_clients(BenchWorld& world, const DriveOptions& options, DriveRecorder
   for (std::uint32_t i = 0; i < options.clients; ++i) {
     clients.push_back(std::make_unique<DriveClient>(io, options, load, i, recorder, world.login()));
   }
-  Wake wake(io.clock);
+  io::Timer wake([] {});
   const Clock::time_point begin = Clock::now();
   recorder.availability().begin(recorder.stamp());
   for (const auto& client : clients) client->start();

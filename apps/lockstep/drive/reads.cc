@@ -58,14 +58,13 @@ bool is_passing(const rpc::Status& status) {
   return false;
 }
 
-class ReadFigures final : private io::Timer, private io::Completion {
+class ReadFigures final : private io::Completion {
  public:
   ReadFigures(BenchWorld& world, const std::vector<io::Address>& endpoints, std::size_t count, base::Duration patience, RangeReads& reads)
       : bench_(world), world_(world.world()), endpoints_(endpoints), count_(count), patience_(patience), reads_(reads), login_call_(world.login()) {
     for (std::size_t i = 0; i < std::min(kCalls, count); ++i) idle_.push_back(calls_.emplace_back(std::make_unique<Call>(*this)).get());
     last_answer_ = world_.clock.now();
   }
-  ~ReadFigures() { world_.clock.disarm(*this); }
 
   base::Status perform() {
     while (taken_ < count_ && !failure_) {
@@ -103,7 +102,7 @@ class ReadFigures final : private io::Timer, private io::Completion {
   }
 
  private:
-  void on_timer() override {}  // the turn is all that is wanted
+  void on_timer() {}  // the turn is all that is wanted
   void complete(base::Status logged_in) override {
     if (logged_in) return;
     last_error_ = logged_in.error().detail;
@@ -113,7 +112,7 @@ class ReadFigures final : private io::Timer, private io::Completion {
 
   void go_on() {
     const base::Instant now = world_.clock.now();
-    world_.clock.arm(*this, now + kReadPause);
+    world_.clock.arm(timer_, now + kReadPause);
     if (is_leaving_ && idle_.size() == calls_.size()) {
       is_leaving_ = false;
       channels_.clear();
@@ -171,6 +170,7 @@ class ReadFigures final : private io::Timer, private io::Completion {
   std::optional<base::Error> failure_;
   etcdserverpb::RangeRequest request_;
   etcdserverpb::RangeResponse answer_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 void Call::on_message(std::string_view message) {

@@ -60,8 +60,8 @@ SnapshotFetch::SnapshotFetch(BenchWorld& world, const ClientOptions& client, Par
       channel_(session_.connect()) {}
 
 void SnapshotFetch::set_timeout(std::optional<base::Duration> timeout) {
-  clock_.disarm(*this);
-  if (timeout) clock_.arm(*this, clock_.now() + *timeout);
+  timer_.disarm();
+  if (timeout) clock_.arm(timer_, clock_.now() + *timeout);
 }
 
 void SnapshotFetch::on_timer() {

@@ -34,7 +34,7 @@ struct AllowedBackups {
   bool corrupt = false;
 };
 
-class SnapshotFetch final : private SessionListener, private rpc::ClientCall, private io::Timer {
+class SnapshotFetch final : private SessionListener, private rpc::ClientCall {
  public:
   // All arguments must outlive this object. Requires: `client` has one endpoint.
   SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file, AllowedBackups allowed = {});
@@ -50,7 +50,7 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall, pr
   void on_stall() override;
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
-  void on_timer() override;
+  void on_timer();
   void begin_attempt();
   void on_caught_up(const rpc::Status& status);
   void request_snapshot();
@@ -70,6 +70,7 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall, pr
   unsigned tries_ = 0;
   BenchSession session_;  // destroyed first, because it owns the call
   rpc::Channel& channel_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace lockstep

@@ -43,7 +43,7 @@ std::optional<std::string> DowngradeMonitor::next(const std::vector<std::optiona
 }
 
 void DowngradeWatch::on_timer() {
-  context_.world.clock.arm(*this, context_.world.clock.now() + kWatchInterval);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + kWatchInterval);
   const std::optional<node::Version>& target = context_.machine.downgrade().target();
   const bool is_ready = target && node::parse_version(context_.machine.members().cluster_version()) == target;
   if (!is_ready || logged_target_ == target) {

@@ -24,19 +24,19 @@ class DowngradeMonitor final : public node::Agreement {
 };
 
 // Runs on every member, and logs when its store is ready for the earlier version.
-class DowngradeWatch final : public node::BackgroundTask, private io::Timer {
+class DowngradeWatch final : public node::BackgroundTask {
  public:
   explicit DowngradeWatch(ServiceContext& context) : context_(context) {}
-  ~DowngradeWatch() override { context_.world.clock.disarm(*this); }
 
   void start() override { on_timer(); }
-  void stop() override { context_.world.clock.disarm(*this); }
+  void stop() override { timer_.disarm(); }
 
  private:
-  void on_timer() override;
+  void on_timer();
 
   ServiceContext& context_;
   std::optional<node::Version> logged_target_;  // the last target that was logged
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

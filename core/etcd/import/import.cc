@@ -53,7 +53,7 @@ base::Result<EtcdDirectory> read_for_import(const ImportDisks& disks, const Serv
 Import::Import(const io::World& world, ImportDisks disks, const ServerConfig& config, node::RestoreTimeouts& timeouts, io::Completion& done)
     : world_(world), disks_(std::move(disks)), config_(config), timeouts_(timeouts), done_(done) {}
 
-Import::~Import() { world_.clock.disarm(*this); }
+Import::~Import() = default;
 
 void Import::start() {
   ASSERT(queue_ == nullptr);
@@ -229,7 +229,7 @@ void Import::wait(const std::vector<base::MemberId>& missing) {
     if (heard_.contains(id)) members += "runs lockstepd without etcd's data";
     else members += runs_etcd ? "still runs etcd" : "does not respond";
   }
-  world_.clock.arm(*this, now + (has_etcd ? kEtcdPollInterval : kImportPollInterval));
+  world_.clock.arm(timer_, now + (has_etcd ? kEtcdPollInterval : kImportPollInterval));
   // Members that start together miss each other for a moment, which is not worth a warning.
   if (now < log_wait_at_ || (members == logged_wait_ && now < log_wait_at_ + kWaitLogInterval)) return;
   log_wait_at_ = now + kImportRoundTimeout;
@@ -260,7 +260,7 @@ void Import::handle(rpc::UnaryCall& call, std::string_view request) {
     heard_[peer] = {std::move(caller), world_.clock.now(), true};
   call.respond(peer::seal(report().SerializeAsString(), kPeerImportPath));
   const bool ran_etcd = etcd_heard_at_.erase(peer) > 0;
-  if (ran_etcd && !is_asking_ && state_ == State::comparing) world_.clock.arm(*this, world_.clock.now());
+  if (ran_etcd && !is_asking_ && state_ == State::comparing) world_.clock.arm(timer_, world_.clock.now());
 }
 
 void Import::handle(rpc::HttpCall& call) {

@@ -47,11 +47,7 @@ namespace etcd::inline lockstep_internal {
 // Reads etcd's directory and applies --force-new-cluster to its membership. Changes nothing. In jobs only.
 base::Result<EtcdDirectory> read_for_import(const ImportDisks& disks, const ServerConfig& config);
 
-class Import final : private io::Job,
-                     private io::Timer,
-                     private node::PeerRoundListener,
-                     private rpc::UnaryHandler,
-                     private rpc::HttpHandler {
+class Import final : private io::Job, private node::PeerRoundListener, private rpc::UnaryHandler, private rpc::HttpHandler {
  public:
   // All references outlive it. A job calls `timeouts`.
   Import(const io::World& world, ImportDisks disks, const ServerConfig& config, node::RestoreTimeouts& timeouts, io::Completion& done);
@@ -81,7 +77,7 @@ class Import final : private io::Job,
 
   void run() override;
   void finished() override;
-  void on_timer() override;
+  void on_timer();
   void on_round_over(std::vector<node::PeerResponse> responses) override;
   void handle(rpc::UnaryCall& call, std::string_view request) override;
   void handle(rpc::HttpCall& call) override;  // a request of etcd's peer protocol
@@ -123,6 +119,7 @@ class Import final : private io::Job,
   bool has_logged_rejected_ = false;
   std::string logged_wait_;
   base::Instant log_wait_at_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

@@ -20,21 +20,20 @@ namespace {
 
 constexpr base::Duration kAnnouncementInterval = std::chrono::seconds(1);
 
-class ImportAnnouncer final : public node::BackgroundTask, private io::Timer, private node::PeerRoundListener {
+class ImportAnnouncer final : public node::BackgroundTask, private node::PeerRoundListener {
  public:
   explicit ImportAnnouncer(ServiceContext& context) : world_(context.world), replica_(context.replica) {}
   ImportAnnouncer(const ImportAnnouncer&) = delete;
   ImportAnnouncer& operator=(const ImportAnnouncer&) = delete;
-  ~ImportAnnouncer() override { world_.clock.disarm(*this); }
 
   void start() override { on_timer(); }
   void stop() override {
-    world_.clock.disarm(*this);
+    timer_.disarm();
     round_.stop();
   }
 
  private:
-  void on_timer() override {
+  void on_timer() {
     const base::MemberId self = replica_.identity().member;
     node::PeerAddresses peers = node::peers_of(replica_.configuration(), self);
     if (peers.empty()) return;
@@ -55,11 +54,12 @@ class ImportAnnouncer final : public node::BackgroundTask, private io::Timer, pr
   }
 
   void on_round_over(std::vector<node::PeerResponse> /*responses*/) override { repeat_later(); }
-  void repeat_later() { world_.clock.arm(*this, world_.clock.now() + kAnnouncementInterval); }
+  void repeat_later() { world_.clock.arm(timer_, world_.clock.now() + kAnnouncementInterval); }
 
   const io::World& world_;
   replica::Replica& replica_;
   node::PeerRound round_{world_, *this};
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace

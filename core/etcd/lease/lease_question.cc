@@ -58,7 +58,7 @@ void LeaseQuestion::stop() {
   keys_.clear();
   if (LeaderAsk::is_linked()) lease_context_.leader.give_up(*this);
   catch_up_.stop_waiting();
-  world_.clock.disarm(*this);
+  timer_.disarm();
   is_catching_up_ = false;
 }
 
@@ -74,7 +74,7 @@ void LeaseQuestion::look() {
   if (!lease_context_.leader.ask(question, path, request_.SerializeAsString(), Expiring::expires_at)) look_again();
 }
 
-void LeaseQuestion::look_again() { world_.clock.arm(*this, world_.clock.now() + kLeaderLookInterval); }
+void LeaseQuestion::look_again() { world_.clock.arm(timer_, world_.clock.now() + kLeaderLookInterval); }
 
 void LeaseQuestion::on_timer() {
   if (!is_catching_up_) return look();
@@ -111,18 +111,18 @@ void LeaseQuestion::decide() {
 void LeaseQuestion::catch_up() {
   is_catching_up_ = true;
   catch_up_.begin_waiting();
-  world_.clock.arm(*this, world_.clock.now() + kCatchUpTimeout);
+  world_.clock.arm(timer_, world_.clock.now() + kCatchUpTimeout);
 }
 
 void LeaseQuestion::on_caught_up() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   is_catching_up_ = false;
   has_caught_up_ = true;
   look();
 }
 
 void LeaseQuestion::on_not_caught_up(ErrorId why) {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   is_catching_up_ = false;
   why == ErrorId::leader_changed ? look_elsewhere() : refuse(why);
 }

@@ -35,7 +35,7 @@ struct LeaseContext {
   node::SliceQueue slices{context.loop};
 };
 
-class LeaseQuestion : private RenewalWait, private node::LeaderAsk, private node::Expiring, private node::Sliced, private io::MemoryWaiter, private io::Timer {
+class LeaseQuestion : private RenewalWait, private node::LeaderAsk, private node::Expiring, private node::Sliced, private io::MemoryWaiter {
  public:
   enum class Kind : std::uint8_t { renew, time_to_live };
   enum class By : std::uint8_t { client, member };  // a member's question is not passed on
@@ -44,7 +44,6 @@ class LeaseQuestion : private RenewalWait, private node::LeaderAsk, private node
   void stop();  // without an answer; no effect when idle
 
  protected:
-  ~LeaseQuestion() { world_.clock.disarm(*this); }
 
   // Then exactly one of the two below, now or later, unless it is stopped. Requires: idle.
   void ask(Kind kind, By by, const etcdserverpb::LeaseTimeToLiveRequest& request);
@@ -78,7 +77,7 @@ class LeaseQuestion : private RenewalWait, private node::LeaderAsk, private node
   void on_leader_said(std::string_view answer) override;
   void on_leader_silent() override { look_again(); }
   void on_expired() override;
-  void on_timer() override;
+  void on_timer();
   void run_slice() override;
   void on_memory() override { lease_context_.slices.add(*this); }
 
@@ -107,6 +106,7 @@ class LeaseQuestion : private RenewalWait, private node::LeaderAsk, private node
   std::optional<std::string> next_key_;  // nullopt: it is to begin
   ResponseParts keys_{context_.config.tuning.limits.response_part_bytes};
   etcdserverpb::LeaseTimeToLiveRequest request_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

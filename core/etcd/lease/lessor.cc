@@ -46,12 +46,7 @@ Lessor::Lessor(const io::World& world, const ServerConfig& config, replica::Repl
   machine_.set_lease_listener(&listener);
 }
 
-Lessor::~Lessor() {
-  machine_.set_lease_listener(nullptr);
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-  world_.loop.forget(later_);
-}
+Lessor::~Lessor() { machine_.set_lease_listener(nullptr); }
 
 // --- who decides ----------------------------------------------------------------------------------------
 
@@ -125,7 +120,7 @@ void Lessor::demote() {
   if (!is_primary()) return;
   if (!asked_.is_empty() && !is_stopped_) world_.observer.reached(base::Mark::renewal_lost_leadership);
   term_.reset();
-  world_.clock.disarm(*this);
+  timer_.disarm();
   replica::ReadWait::unlink();
   deferred_free_.take(std::exchange(timings_, {}), erase_some_leases);
   deferred_free_.take(std::exchange(looks_, {}), erase_some_leases);
@@ -170,7 +165,7 @@ void Lessor::answer_some() {
 // One round at a time: what is asked while it is under way shares the next one.
 void Lessor::want_round() {
   if (replica::ReadWait::is_linked() || std::exchange(is_round_wanted_, true)) return;
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void Lessor::on_end_of_turn() {
@@ -296,7 +291,7 @@ void Lessor::set_expiry(LeaseId id, const Lease& lease, base::Instant at) {
   timing->second.look_at = at;
   looks_.emplace(at, id);
   set_checkpoint(id, lease, timing->second);
-  if (!is_armed()) world_.clock.arm(*this, world_.clock.now() + kScanInterval);
+  if (!timer_.is_armed()) world_.clock.arm(timer_, world_.clock.now() + kScanInterval);
 }
 
 void Lessor::set_checkpoint(LeaseId id, const Lease& lease, Timing& timing) {
@@ -310,7 +305,7 @@ void Lessor::set_checkpoint(LeaseId id, const Lease& lease, Timing& timing) {
 
 void Lessor::on_timer() {
   if (timings_.empty()) return;
-  world_.clock.arm(*this, world_.clock.now() + kScanInterval);
+  world_.clock.arm(timer_, world_.clock.now() + kScanInterval);
   find_expired();
   checkpoints_left_ = limits_.lease_checkpoints_per_scan;
   if (!expired_.empty() || is_checkpoint_due()) want_round();  // and on from there

@@ -79,7 +79,7 @@ class LeaseFollower : public base::ListNode<LeaseFollower> {
   ~LeaseFollower() = default;
 };
 
-class Lessor final : private AppliedLeaseListener, private io::Timer, private io::EndOfTurn, private replica::ReadWait {
+class Lessor final : private AppliedLeaseListener, private replica::ReadWait {
  public:
   // All references outlive it. It is the machine's lease listener from here on.
   Lessor(const io::World& world, const ServerConfig& config, replica::Replica& replica, StateMachine& machine, node::RequestTimeouts& timeouts);
@@ -138,20 +138,12 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
   void on_lease_granted(LeaseId id, const Lease& lease) override;
   void on_lease_checkpointed(LeaseId id, const Lease& lease) override;
   void on_lease_revoked(LeaseId id) override;
-  void on_timer() override;
-  void on_end_of_turn() override;                          // a round begins
+  void on_timer();
+  void on_end_of_turn();                          // a round begins
   void on_readable() override;                             // this member leads
   void on_refused(const base::Error& /*error*/) override;  // or does not
 
   // What may be too much for one turn: answers, and the queue of a promotion.
-  class Later final : public io::EndOfTurn {
-   public:
-    explicit Later(Lessor& lessor) : lessor_(lessor) {}
-    void on_end_of_turn() override { lessor_.go_on(); }
-
-   private:
-    Lessor& lessor_;
-  };
   void go_on();
   void answer_some();
   void queue_some();
@@ -213,7 +205,9 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
 
   base::IntrusiveList<LeaseFollower> followers_;
   io::DeferredFree deferred_free_;
-  Later later_{*this};
+  io::EndOfTurn later_{[this] { go_on(); }};
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace etcd

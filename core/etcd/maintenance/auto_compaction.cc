@@ -47,14 +47,14 @@ void AutoCompactor::start() {
 void AutoCompactor::on_leader(base::MemberId leader) { is_leading_ = leader == context_.replica.identity().member; }
 
 void AutoCompactor::stop() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   reconciler_.cancel();
 }
 
 void AutoCompactor::sample_revision() {
   samples_.push_back(to_signed(context_.machine.store().current()));
   if (samples_.size() > samples_max_) samples_.pop_front();
-  context_.world.clock.arm(*this, context_.world.clock.now() + interval_);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + interval_);
 }
 
 void AutoCompactor::on_timer() {

@@ -20,7 +20,7 @@
 
 namespace etcd::inline lockstep_internal {
 
-class AutoCompactor final : public node::BackgroundTask, private io::Timer {
+class AutoCompactor final : public node::BackgroundTask {
  public:
   explicit AutoCompactor(ServiceContext& context);
   AutoCompactor(const AutoCompactor&) = delete;
@@ -32,7 +32,7 @@ class AutoCompactor final : public node::BackgroundTask, private io::Timer {
   void stop() override;
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_ended(const node::Reconciler::Result& result);
 
   void sample_revision();
@@ -54,6 +54,7 @@ class AutoCompactor final : public node::BackgroundTask, private io::Timer {
   std::int64_t proposed_ = 0;         // the revision in flight, or 0
   base::Instant proposed_at_;
   node::Reconciler reconciler_{context_, [this](const node::Reconciler::Result& result) { on_ended(result); }};
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

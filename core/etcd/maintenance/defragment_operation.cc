@@ -25,7 +25,7 @@ void DefragmentOperation::start(rpc::UnaryCall& call) {
   began_at_ = context_.world.clock.now();
   bytes_before_ = context_.machine.backend().size_bytes();
   context_.world.observer.measures().come(measure::kDefragmentations);
-  context_.world.clock.arm(*this, context_.world.clock.now() + kDefragmentTimeout);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + kDefragmentTimeout);
   if (context_.machine.is_removing()) context_.machine.wait_for_removal(*this);
   else on_removed();
 }
@@ -65,7 +65,7 @@ void DefragmentOperation::answer(bool is_complete) {
 rpc::UnaryCall& DefragmentOperation::finish() {
   RemovalWait::unlink();
   ShrinkWait::unlink();
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   context_.world.observer.measures().go(measure::kDefragmentations);
   pool_.give_back(*this);
   return *std::exchange(call_, nullptr);

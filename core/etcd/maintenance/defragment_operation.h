@@ -15,10 +15,9 @@
 
 namespace etcd::inline lockstep_internal {
 
-class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWait, private io::Timer, private rpc::CallCancelled {
+class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWait, private rpc::CallCancelled {
  public:
   DefragmentOperation(ServiceContext& context, node::Pool<DefragmentOperation>& pool) : context_(context), pool_(pool) {}
-  ~DefragmentOperation() { context_.world.clock.disarm(*this); }
 
   // Answers the call on a later turn, and returns to the pool.
   void start(rpc::UnaryCall& call);
@@ -26,7 +25,7 @@ class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWai
  private:
   void on_removed() override;
   void on_shrunk() override;
-  void on_timer() override;
+  void on_timer();
   void on_cancelled() override;
   void log(std::string_view message) const;
   void answer(bool is_complete);
@@ -37,6 +36,7 @@ class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWai
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   base::Instant began_at_;
   std::uint64_t bytes_before_ = 0;  // the store's size before the defragmentation
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

@@ -31,7 +31,7 @@ void LocalCall::ask(const rpc::CallContext& caller, rpc::UnaryHandler& handler, 
 
 void LocalCall::stop() {
   const Stage before = std::exchange(stage_, Stage::idle);
-  world_.loop.forget(*this);
+  hook_.cancel();
   if (before == Stage::asking && waiting_ != nullptr) std::exchange(waiting_, nullptr)->on_cancelled();
 }
 
@@ -52,7 +52,7 @@ void LocalCall::end(rpc::Status status) {
   ASSERT(stage_ == Stage::asking);
   stage_ = Stage::answered;
   status_ = std::move(status);
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void LocalCall::on_end_of_turn() {
@@ -79,7 +79,7 @@ void LocalStream::open(const rpc::CallContext& caller, rpc::StreamHandler& handl
 
 void LocalStream::stop() {
   const Stage before = std::exchange(stage_, Stage::idle);
-  world_.loop.forget(*this);
+  hook_.cancel();
   is_turn_asked_ = false;
   if (before == Stage::open && receiver_ != nullptr) std::exchange(receiver_, nullptr)->on_cancelled();
 }
@@ -110,7 +110,7 @@ void LocalStream::finish(const rpc::Status& status) {
 }
 
 void LocalStream::ask_for_turn() {
-  if (!std::exchange(is_turn_asked_, true)) world_.loop.on_next_turn(*this);
+  if (!std::exchange(is_turn_asked_, true)) world_.loop.on_next_turn(hook_);
 }
 
 void LocalStream::on_end_of_turn() {

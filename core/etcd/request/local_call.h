@@ -70,7 +70,7 @@ class LocalCallListener {
 };
 
 // idle -> asking -> (answered ->) idle; stop() at any time.
-class LocalCall final : private OnBehalf<rpc::UnaryCall>, private io::EndOfTurn {
+class LocalCall final : private OnBehalf<rpc::UnaryCall> {
  public:
   LocalCall(const io::World& world, LocalCallListener& listener) : world_(world), listener_(listener) {}
   ~LocalCall() { stop(); }
@@ -86,7 +86,7 @@ class LocalCall final : private OnBehalf<rpc::UnaryCall>, private io::EndOfTurn 
   void fail(const rpc::Status& status) override;
   void on_cancel(rpc::CallCancelled& waiting) override { waiting_ = &waiting; }
 
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void end(rpc::Status status);
 
   enum class Stage : std::uint8_t { idle, asking, answered };
@@ -96,6 +96,7 @@ class LocalCall final : private OnBehalf<rpc::UnaryCall>, private io::EndOfTurn 
   rpc::CallCancelled* waiting_ = nullptr;
   rpc::Status status_;
   std::string message_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 class LocalStreamListener {
@@ -109,7 +110,7 @@ class LocalStreamListener {
 };
 
 // idle -> open -> (ended ->) idle; stop() at any time.
-class LocalStream final : private OnBehalf<rpc::StreamCall>, private io::EndOfTurn {
+class LocalStream final : private OnBehalf<rpc::StreamCall> {
  public:
   LocalStream(const io::World& world, LocalStreamListener& listener) : world_(world), listener_(listener) {}
   ~LocalStream() { stop(); }
@@ -128,7 +129,7 @@ class LocalStream final : private OnBehalf<rpc::StreamCall>, private io::EndOfTu
   void finish(const rpc::Status& status) override;
   void pause_receiving(bool /*paused*/) override {}
 
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void ask_for_turn();
 
   enum class Stage : std::uint8_t { idle, open, ended };
@@ -142,6 +143,7 @@ class LocalStream final : private OnBehalf<rpc::StreamCall>, private io::EndOfTu
   bool wants_room_ = false;       // the service does
   bool is_turn_asked_ = false;
   rpc::Status status_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace etcd

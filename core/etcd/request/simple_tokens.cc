@@ -19,7 +19,7 @@ void SimpleTokens::add(const std::string& user, const std::string& token) {
   const std::string name(public_part(token));
   tokens_.insert_or_assign(name, Token{token, user, expires, generation_, sign_outs == sign_outs_.end() ? 0 : sign_outs->second});
   looks_.emplace(expires, name);
-  if (!is_armed()) world_.clock.arm(*this, world_.clock.now() + kExpiryScanInterval);
+  if (!timer_.is_armed()) world_.clock.arm(timer_, world_.clock.now() + kExpiryScanInterval);
 }
 
 bool SimpleTokens::is_void(const Token& token) const {
@@ -51,7 +51,7 @@ void SimpleTokens::on_timer() {
     else looks_.emplace(token->second.expires, std::move(name));
   }
   if (tokens_.empty()) sign_outs_.clear();
-  else world_.clock.arm(*this, now + kExpiryScanInterval);
+  else world_.clock.arm(timer_, now + kExpiryScanInterval);
 }
 
 }  // namespace etcd

@@ -18,12 +18,11 @@
 
 namespace etcd::inline lockstep_internal {
 
-class SimpleTokens final : private io::Timer {
+class SimpleTokens final {
  public:
   // `per_scan` is the number of tokens checked for expiry in one turn.
   SimpleTokens(const io::World& world, base::Duration ttl, std::uint64_t per_scan = Limits().tokens_per_scan)
       : world_(world), ttl_(ttl), per_scan_(per_scan) {}
-  ~SimpleTokens() { world_.clock.disarm(*this); }
 
   // Requires: no other token has the same text after its dot.
   void add(const std::string& user, const std::string& token);
@@ -43,7 +42,7 @@ class SimpleTokens final : private io::Timer {
     std::uint64_t sign_outs = 0;
   };
   bool is_void(const Token& token) const;
-  void on_timer() override;
+  void on_timer();
 
   const io::World& world_;
   const base::Duration ttl_;
@@ -52,6 +51,7 @@ class SimpleTokens final : private io::Timer {
   std::set<std::pair<base::Instant, std::string>> looks_;  // when to check each token next; never after its expiry
   std::map<std::string, std::uint64_t> sign_outs_;         // how often each user's tokens were revoked
   std::uint64_t generation_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

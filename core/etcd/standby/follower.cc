@@ -20,27 +20,27 @@ bool Follower::Slot<Part>::is_free(base::Instant now) {
   return now >= next_at;
 }
 
-Follower::Follower(ServiceContext& context) : context_(context) { context_.machine.set_standby_listener(this); }
+Follower::Follower(ServiceContext& context) : context_(context) { context_.machine.set_standby_listener(&hook_); }
 
 void Follower::open_after_promotion(std::function<base::Status()> listen) {
   listen_ = std::move(listen);
   open_port();
-  context_.loop.on_next_turn(*this);
+  context_.loop.on_next_turn(hook_);
 }
 
 void Follower::on_leader(base::MemberId leader) {
   is_leading_ = leader == context_.replica.identity().member;
   cancel_sessions();
   memory_ = {context_.world.clock.now()};
-  if (context_.is_standby() && !is_stopped_) context_.loop.on_next_turn(*this);
+  if (context_.is_standby() && !is_stopped_) context_.loop.on_next_turn(hook_);
 }
 
 void Follower::stop() {
   is_stopped_ = true;
   cancel_sessions();
   context_.machine.set_standby_listener(nullptr);
-  context_.loop.forget(*this);
-  context_.world.clock.disarm(*this);
+  hook_.cancel();
+  timer_.disarm();
 }
 
 void Follower::cancel_sessions() {
@@ -58,7 +58,7 @@ void Follower::on_end_of_turn() {
   const bool has_work = is_leading_ && context_.is_standby();
   if (has_work) lead();
   else static_cast<void>(link_.is_free(now));  // releases a snapshot's file
-  if (!is_armed() && (has_work || !listen_error_.empty())) context_.world.clock.arm(*this, now + kFollowerTick);
+  if (!timer_.is_armed() && (has_work || !listen_error_.empty())) context_.world.clock.arm(timer_, now + kFollowerTick);
 }
 
 void Follower::check_invariants() {

@@ -41,7 +41,7 @@
 
 namespace etcd::inline lockstep_internal {
 
-class Follower final : public node::BackgroundTask, private io::EndOfTurn, private io::Timer {
+class Follower final : public node::BackgroundTask {
  public:
   explicit Follower(ServiceContext& context);
   ~Follower() override { stop(); }
@@ -63,8 +63,8 @@ class Follower final : public node::BackgroundTask, private io::EndOfTurn, priva
     base::Instant next_at;
   };
 
-  void on_timer() override { on_end_of_turn(); }
-  void on_end_of_turn() override;
+  void on_timer() { on_end_of_turn(); }
+  void on_end_of_turn();
   void check_invariants();
   void on_new_phase();
   void open_port();
@@ -88,6 +88,8 @@ class Follower final : public node::BackgroundTask, private io::EndOfTurn, priva
   std::string problem_;  // the error of the last session, for the next one to report
   Slot<SourceLink> link_;
   Slot<SilenceCheck> silence_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace etcd

@@ -35,10 +35,9 @@ class PromotionListener {
   ~PromotionListener() = default;
 };
 
-class Promotion final : private io::Timer {
+class Promotion final {
  public:
   Promotion(const io::World& world, PromotionOptions options, PromotionListener& listener);
-  ~Promotion() override { world_.clock.disarm(*this); }
 
   void on_switched() { switch_ = Switch::done; }
   // Aborts the promotion, unless it is too late for that.
@@ -47,14 +46,14 @@ class Promotion final : private io::Timer {
  private:
   enum class Switch : std::uint8_t { due, running, done };
 
-  void on_timer() override;
+  void on_timer();
   void request(standby::Phase phase);
   void on_error(const rpc::Status& status);
   void on_state(const standby::State& state);
   void note_phase();
   void advance();
   void on_timeout();
-  void poll_later(base::Duration time = std::chrono::milliseconds(10)) { world_.clock.arm(*this, world_.clock.now() + time); }
+  void poll_later(base::Duration time = std::chrono::milliseconds(10)) { world_.clock.arm(timer_, world_.clock.now() + time); }
   void end(const base::Result<standby::State>& result);
 
   const io::World& world_;
@@ -69,6 +68,7 @@ class Promotion final : private io::Timer {
   Switch switch_ = Switch::due;
   bool has_requested_fence_ = false;
   std::optional<std::string> abort_reason_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

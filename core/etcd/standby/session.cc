@@ -42,7 +42,7 @@ void Session::cancel() {
   *is_over_ = true;
   for (Connection& connection : connections_) connection.close();
   for (Wait& wait : waits_) {
-    context.world.clock.disarm(wait);
+    wait.timer.disarm();
     if (std::exchange(wait.is_proposed, false)) context.replica.abandon(wait);
   }
 }
@@ -79,7 +79,7 @@ standby::Step Session::transition(standby::Phase to, const std::string& abort_re
 }
 
 void Session::after(base::Duration time, Then then) {
-  if (!is_over()) context.world.clock.arm(waits_.emplace_back(*this, std::move(then)), now() + time);
+  if (!is_over()) context.world.clock.arm(waits_.emplace_back(*this, std::move(then)).timer, now() + time);
 }
 
 void Session::work(std::function<base::Status()> job, Then then) {
@@ -109,7 +109,7 @@ void Session::Wait::on_applied(std::string response) {
   if (response.front() != static_cast<char>(rpc::StatusCode::ok))
     return session.end("a change from the source did not fit the standby's state");
   session.last_step_ = session.context.machine.applied();
-  session.context.world.clock.arm(*this, session.now());
+  session.context.world.clock.arm(timer, session.now());
 }
 
 void Session::Wait::on_refused(const base::Error& error) {

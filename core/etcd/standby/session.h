@@ -50,14 +50,15 @@ class Session {
 
  private:
   // A timer, or a proposal with its timeout.
-  struct Wait final : io::Timer, replica::Proposal {
+  struct Wait final : replica::Proposal {
     Wait(Session& owner, Then next) : session(owner), then(std::move(next)) {}
-    void on_timer() override;
+    void on_timer();
     void on_applied(std::string response) override;
     void on_refused(const base::Error& error) override;
     Session& session;
     Then then;
     bool is_proposed = false;
+    io::Timer timer{[this] { on_timer(); }};
   };
 
   const std::function<void(const std::string&)> on_end_;

@@ -21,7 +21,7 @@ Compactor::Compactor(const io::World& world, mvcc::Store& store, sqlite::Backend
 }
 
 void Compactor::arm(base::Duration delay) {
-  if (!is_armed()) world_.clock.arm(*this, world_.clock.now() + delay);
+  if (!timer_.is_armed()) world_.clock.arm(timer_, world_.clock.now() + delay);
 }
 
 void Compactor::wake() {
@@ -42,7 +42,7 @@ void Compactor::on_compaction() {
 
 void Compactor::stop() {
   is_stopped_ = true;
-  world_.clock.disarm(*this);
+  timer_.disarm();
 }
 
 void Compactor::wait(RemovalWait& wait) {

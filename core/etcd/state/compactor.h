@@ -49,11 +49,10 @@ class RemovalWait : public base::ListNode<RemovalWait>, public RemovalTicket {
   ~RemovalWait() = default;
 };
 
-class Compactor final : private io::Timer {
+class Compactor final {
  public:
   // All references outlive it.
   Compactor(const io::World& world, mvcc::Store& store, sqlite::Backend& backend, CompactionPace pace);
-  ~Compactor() { world_.clock.disarm(*this); }
 
   // The store was opened: there may be something to forget, of a compaction whose hash nobody can find out any more.
   void wake();
@@ -79,7 +78,7 @@ class Compactor final : private io::Timer {
   const std::deque<mvcc::KvHash>& hashes() const { return hashes_; }
 
  private:
-  void on_timer() override;
+  void on_timer();
   // Returns whether it discarded rows.
   bool run_slice();
   void note_hash(const mvcc::CompactionMark& mark);
@@ -103,6 +102,7 @@ class Compactor final : private io::Timer {
   std::optional<mvcc::Revision> removed_;        // as the store said last; what it discarded for that is
   std::uint64_t removed_batch_ = 0;              // in this batch and in earlier ones
   std::optional<mvcc::Revision> cleared_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

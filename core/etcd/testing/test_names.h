@@ -11,14 +11,13 @@
 
 namespace etcd::testing {
 
-class TestNames final : public node::HostNames, private io::EndOfTurn {
+class TestNames final : public node::HostNames {
  public:
   explicit TestNames(const io::World& world) : world_(world) {}
-  ~TestNames() override { world_.loop.forget(*this); }
 
   void look_up(const std::string& host, node::ResolvedHost& answer) override {
     ++look_ups;
-    if (waiting_.empty()) world_.loop.on_next_turn(*this);
+    if (waiting_.empty()) world_.loop.on_next_turn(hook_);
     waiting_.emplace_back(&answer, host);
   }
   void cancel(node::ResolvedHost& answer) override {
@@ -29,16 +28,17 @@ class TestNames final : public node::HostNames, private io::EndOfTurn {
   int look_ups = 0;
 
  private:
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     if (waiting_.empty()) return;
     const auto [answer, host] = waiting_.front();
     waiting_.erase(waiting_.begin());
-    if (!waiting_.empty()) world_.loop.on_next_turn(*this);
+    if (!waiting_.empty()) world_.loop.on_next_turn(hook_);
     answer->on_addresses(addresses[host]);  // last, because it may start another lookup
   }
 
   const io::World& world_;
   std::vector<std::pair<node::ResolvedHost*, std::string>> waiting_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace etcd::testing

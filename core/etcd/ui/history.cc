@@ -57,11 +57,11 @@ std::optional<std::int64_t> Durations::percentile(std::uint64_t percent) const {
 
 History::History(ServiceContext& context, const rpc::Server& server)
     : context_(context), server_(server), last_(context.world.clock.now()), before_(totals()) {
-  context.world.clock.arm(*this, last_ + kFirst);
+  context.world.clock.arm(timer_, last_ + kFirst);
 }
 
 void History::stop() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   if (pending_ != nullptr) std::exchange(pending_, nullptr)->forget();
 }
 
@@ -103,7 +103,7 @@ void History::sample() {
   if (samples_.size() > kSamplesMax) samples_.pop_front();
   last_ = now;
   before_ = all;
-  context_.world.clock.arm(*this, now + kInterval);
+  context_.world.clock.arm(timer_, now + kInterval);
 }
 
 History::Totals History::totals() const {

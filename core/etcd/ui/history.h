@@ -51,7 +51,7 @@ struct HistorySample {
   std::int64_t slow_watchers = 0;
 };
 
-class History final : private io::Timer, private node::ProcessSampleListener {
+class History final : private node::ProcessSampleListener {
  public:
   static constexpr std::size_t kSamplesMax = 360;
   static constexpr base::Duration kInterval = std::chrono::seconds(10);
@@ -73,7 +73,7 @@ class History final : private io::Timer, private node::ProcessSampleListener {
     Durations requests;
     Durations syncs;
   };
-  void on_timer() override;
+  void on_timer();
   void on_sampled(const node::ProcessStats& stats) override;
   void sample();
   Totals totals() const;
@@ -85,6 +85,7 @@ class History final : private io::Timer, private node::ProcessSampleListener {
   base::Instant last_;  // the time of the last sample
   Totals before_;       // the totals at that time
   std::deque<HistorySample> samples_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

@@ -12,11 +12,7 @@ namespace etcd::inline lockstep_internal {
 
 WatchHub::WatchHub(ServiceContext& context) : context_(context), slices_(context.loop) { context_.machine.set_follower(this); }
 
-WatchHub::~WatchHub() {
-  context_.machine.set_follower(nullptr);
-  context_.loop.forget(*this);
-  context_.world.clock.disarm(*this);
-}
+WatchHub::~WatchHub() { context_.machine.set_follower(nullptr); }
 
 // --- watcher states ---------------------------------------------------------------------------------
 
@@ -39,7 +35,7 @@ void WatchHub::gather_waiting() {
   // Clients reconnect together after a failure, and the delay lets one scan serve them all. It also helps users of standard clients who
   // start listening only after the watcher is created. etcd does not send past events any sooner.
   const base::Duration delay = context_.config.tuning.watch_gather_delay;
-  if (!waiting_.is_empty() && !is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + delay);
+  if (!waiting_.is_empty() && !timer_.is_armed()) context_.world.clock.arm(timer_, context_.world.clock.now() + delay);
 }
 
 void WatchHub::remove(std::unique_ptr<Watcher> watcher) {
@@ -110,7 +106,7 @@ void WatchHub::on_changes(mvcc::Revision revision, const std::vector<mvcc::KeyCh
 
 void WatchHub::schedule_delivery() {
   if (std::exchange(is_asked_, true)) return;
-  context_.loop.at_end_of_turn(*this);
+  context_.loop.at_end_of_turn(hook_);
 }
 
 // Lets the connections send before more is queued: their end-of-turn callbacks run after this one, which then registers itself again.
@@ -138,7 +134,7 @@ void WatchHub::on_end_of_turn() {
   is_within_turn_ = !slice_->is_over();
   if (is_within_turn_) return schedule_delivery();
   is_asked_ = true;
-  context_.loop.on_next_turn(*this);
+  context_.loop.on_next_turn(hook_);
 }
 
 // The first queued entry is the one being delivered.

@@ -36,7 +36,7 @@
 
 namespace etcd::inline lockstep_internal {
 
-class WatchHub final : public StoreFollower, private CatchUpListener, private io::EndOfTurn, private io::Timer {
+class WatchHub final : public StoreFollower, private CatchUpListener {
  public:
   explicit WatchHub(ServiceContext& context);
   ~WatchHub();
@@ -103,8 +103,8 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   void on_too_large(Watcher& watcher, mvcc::Revision revision) override;
   void on_read_failed(const base::Error& error) override;
 
-  void on_end_of_turn() override;
-  void on_timer() override { catch_up_waiting(); }
+  void on_end_of_turn();
+  void on_timer() { catch_up_waiting(); }
   void schedule_delivery();
   void deliver_some(io::Slice& slice, std::size_t bytes_max);
   std::size_t deliver_events(Entry& entry, Watcher& watcher);  // returns the bytes of events sent
@@ -136,6 +136,8 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   bool is_asked_ = false;                                      // an end-of-turn callback is pending
   bool is_within_turn_ = false;                                // that callback continues the same slice
   bool is_broken_ = false;                                     // a delivery failed, so nothing later is sent until the member stops
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace etcd

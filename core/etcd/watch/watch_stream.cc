@@ -42,7 +42,6 @@ WatchStream::WatchStream(ServiceContext& context, WatchHub& hub, node::LedStream
 WatchStream::~WatchStream() {
   context_.world.observer.measures().go(measure::kWatchStreams);
   for (auto& watcher : watchers_) hub_.remove(std::move(watcher.second));
-  context_.world.clock.disarm(*this);
 }
 
 // --- requests ---------------------------------------------------------------------------------------
@@ -112,7 +111,7 @@ void WatchStream::create(const WatchCreateRequest& request) {
   if (watcher->start > to_signed(context_.machine.store().current())) starts_.insert(watcher->start);
   if (watcher->wants_progress) {
     is_progress_wanted_ = true;
-    if (!is_armed() && !notify_from_) arm();
+    if (!timer_.is_armed() && !notify_from_) arm();
   }
   watchers_.emplace(id, std::move(watcher));
 }
@@ -175,7 +174,7 @@ void WatchStream::arm() {
   const base::Duration interval = context_.config.watch_progress_notify_interval;
   const auto more = static_cast<std::uint64_t>(interval.count() / 10 + 1);  // jitter, so that streams do not notify together
   const std::uint64_t drawn = io::below(context_.world.random.draw("watch-progress", {number_}), more);
-  context_.world.clock.arm(*this, context_.world.clock.now() + interval + base::Duration(static_cast<base::Duration::rep>(drawn)));
+  context_.world.clock.arm(timer_, context_.world.clock.now() + interval + base::Duration(static_cast<base::Duration::rep>(drawn)));
 }
 
 void WatchStream::on_timer() {
@@ -311,7 +310,7 @@ void WatchStream::end() {
   node::LedStream::unlink();
   node::Sliced::unlink();
   token_wait_.stop();
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   // Thousands of streams may end in one turn.
   context_.loop.budget().is_spent() ? want_slice() : remove_some();
 }

@@ -42,7 +42,6 @@ class WatchStream final : public rpc::StreamReceiver,
                           private WatchSink,
                           private node::LedStream,
                           private node::Sliced,
-                          private io::Timer,
                           private TokenWaitListener {
  public:
   // `number` is unique among this member's streams.
@@ -66,7 +65,7 @@ class WatchStream final : public rpc::StreamReceiver,
   void send_compacted(const Watcher& watcher, mvcc::Revision compacted) override;
 
   void on_no_leader() override;
-  void on_timer() override;
+  void on_timer();
   void on_token_settled() override { want_slice(); }
   void on_token_undecided(ErrorId why) override { finish(why); }
   void run_slice() override;
@@ -106,6 +105,7 @@ class WatchStream final : public rpc::StreamReceiver,
   base::Instant served_at_;             // the last turn that served a request
   etcdserverpb::WatchRequest request_;  // reused
   std::string head_;                    // reused
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace etcd

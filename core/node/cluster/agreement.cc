@@ -28,7 +28,7 @@ void Agreement::on_leader(base::MemberId leader) {
   if (is_stopped_ || is_self == is_leading_) return;
   is_leading_ = is_self;
   pause();
-  if (is_leading_) world_.clock.arm(*this, world_.clock.now());
+  if (is_leading_) world_.clock.arm(timer_, world_.clock.now());
 }
 
 void Agreement::on_group() {
@@ -41,7 +41,7 @@ void Agreement::on_group() {
   for (const auto& other : others_) {
     if (!other.second.empty()) questions_.push_back(std::make_unique<peer::PeerQuestion>(world_, other.second, listener));
   }
-  if (is_leading_) world_.clock.arm(*this, world_.clock.now());
+  if (is_leading_) world_.clock.arm(timer_, world_.clock.now());
 }
 
 void Agreement::stop() {
@@ -51,7 +51,7 @@ void Agreement::stop() {
 }
 
 void Agreement::pause() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->stop();
   reconciler_.cancel();
 }
@@ -59,9 +59,9 @@ void Agreement::pause() {
 void Agreement::on_timer() {
   if (interval_ == base::Duration(0)) return;
   if (member_.application != nullptr && member_.application->may_refuse_build()) {
-    return world_.clock.arm(*this, world_.clock.now() + member_.config.heartbeat_interval / 10);
+    return world_.clock.arm(timer_, world_.clock.now() + member_.config.heartbeat_interval / 10);
   }
-  if (is_reached()) return world_.clock.arm(*this, world_.clock.now() + interval_);
+  if (is_reached()) return world_.clock.arm(timer_, world_.clock.now() + interval_);
   answers_.assign(others_.size() - questions_.size(), std::nullopt);
   open_count_ = questions_.size();
   for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->ask(path_, kAnswerTimeout);
@@ -76,7 +76,7 @@ void Agreement::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<s
 
 void Agreement::propose_from_poll() {
   world_.observer.log(io::Level::debug, "polled the other members", {{"path", std::string_view(path_)}});
-  world_.clock.arm(*this, world_.clock.now() + interval_);
+  world_.clock.arm(timer_, world_.clock.now() + interval_);
   const std::optional<std::string> command = next(answers_);
   if (command) static_cast<void>(reconciler_.propose_in_term(*command));  // the next poll repeats a lost one
 }

@@ -20,7 +20,7 @@
 
 namespace node::inline lockstep_internal {
 
-class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQuestionListener {
+class Agreement : public BackgroundTask, private peer::PeerQuestionListener {
  public:
   ~Agreement() override;
 
@@ -41,7 +41,7 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
   const io::World& world_;
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void pause();
   void propose_from_poll();
@@ -58,6 +58,7 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
   // State of the current round.
   std::size_t open_count_ = 0;
   std::vector<std::optional<std::string>> answers_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

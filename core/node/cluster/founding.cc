@@ -31,7 +31,7 @@ AgreedLevel feature_level(const Context& context) {
 
 void Founding::on_leader() {
   round_count_ = 0;  // each leader gives the silent members the whole wait
-  if (!is_over_) context_.world.clock.arm(*this, context_.world.clock.now());
+  if (!is_over_) context_.world.clock.arm(timer_, context_.world.clock.now());
 }
 
 void Founding::stop() {
@@ -40,12 +40,12 @@ void Founding::stop() {
 }
 
 void Founding::cancel() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   round_.stop();
   reconciler_.cancel();
 }
 
-void Founding::poll_later() { context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval / 10); }
+void Founding::poll_later() { context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.heartbeat_interval / 10); }
 
 void Founding::finish() {
   stop();
@@ -101,7 +101,7 @@ void Founding::on_round_over(std::vector<PeerResponse> responses) {
     const auto holds = [&](const PeerResponse& one) { return has_voted(one) && understood_level(one.answer) < level_.floor; };
     const auto holder = std::ranges::find_if(responses, holds);
     if (holder != responses.end() && context_.machine.members().is_founded()) context_.replica.transfer_leadership(holder->member);
-    return context_.world.clock.arm(*this, now + 2 * context_.config.election_timeout);
+    return context_.world.clock.arm(timer_, now + 2 * context_.config.election_timeout);
   }
   if (awaits_member && (!has_majority || now < first_round_at_ + kFounderWaitMax)) return poll_later();
 

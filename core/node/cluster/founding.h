@@ -55,7 +55,7 @@ class FoundingListener {
   ~FoundingListener() = default;
 };
 
-class Founding final : private io::Timer, private PeerRoundListener {
+class Founding final : private PeerRoundListener {
  public:
   Founding(Context& context, const peer::Member& member, AgreedLevel level, FoundingListener& listener)
       : context_(context), member_(member), level_(std::move(level)), listener_(listener), round_(context.world, *this) {}
@@ -69,7 +69,7 @@ class Founding final : private io::Timer, private PeerRoundListener {
   void stop();
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_round_over(std::vector<PeerResponse> responses) override;
   void on_raised();
   void advance();
@@ -91,6 +91,7 @@ class Founding final : private io::Timer, private PeerRoundListener {
   std::optional<base::Instant> old_since_;  // since when an old cluster has been unable to rise
   bool is_reported_ = false;
   bool is_over_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

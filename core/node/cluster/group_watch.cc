@@ -27,12 +27,12 @@ GroupWatch::GroupWatch(const io::World& world, base::Duration interval, const re
 
 void GroupWatch::start() {
   was_in_group_ = is_in_group();
-  world_.clock.arm(*this, world_.clock.now() + interval_);
+  world_.clock.arm(timer_, world_.clock.now() + interval_);
 }
 
 void GroupWatch::stop() {
   is_stopped_ = true;
-  world_.clock.disarm(*this);
+  timer_.disarm();
   question_.reset();
 }
 
@@ -40,7 +40,7 @@ void GroupWatch::follow() {
   const bool was_in_group = std::exchange(was_in_group_, is_in_group());
   if (is_stopped_ || !was_in_group || was_in_group_ || question_ != nullptr) return;
   was_led_ = false;
-  world_.clock.arm(*this, world_.clock.now() + kNews);
+  world_.clock.arm(timer_, world_.clock.now() + kNews);
 }
 
 bool GroupWatch::is_in_group() const { return replica_.configuration().find(replica_.identity().member) != nullptr; }
@@ -62,7 +62,7 @@ void GroupWatch::on_timer() {
 void GroupWatch::ask_next() {
   if (to_ask_.empty()) {
     question_.reset();
-    return world_.clock.arm(*this, world_.clock.now() + interval_);
+    return world_.clock.arm(timer_, world_.clock.now() + interval_);
   }
   asks_members_ = false;
   ask(kPeerRemovedPath);

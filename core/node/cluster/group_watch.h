@@ -29,7 +29,7 @@ class GroupWatchListener {
   ~GroupWatchListener() = default;
 };
 
-class GroupWatch final : private io::Timer, private peer::PeerQuestionListener {
+class GroupWatch final : private peer::PeerQuestionListener {
  public:
   GroupWatch(const io::World& world, base::Duration interval, const replica::Replica& replica, const Leadership& leadership,
                const PeerGroup& group, GroupWatchListener& listener);
@@ -41,7 +41,7 @@ class GroupWatch final : private io::Timer, private peer::PeerQuestionListener {
   void follow();
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void ask_next();
   void ask(std::string_view path);
@@ -59,6 +59,7 @@ class GroupWatch final : private io::Timer, private peer::PeerQuestionListener {
   std::vector<std::vector<io::Address>> to_ask_;  // from the last
   bool asks_members_ = false;                     // after who was removed
   std::unique_ptr<peer::PeerQuestion> question_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

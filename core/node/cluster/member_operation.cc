@@ -56,7 +56,7 @@ void MemberOperation::look_for_leader() {
 
 void MemberOperation::look_again() {
   is_looking_ = true;
-  world_.clock.arm(*this, world_.clock.now() + kLookForLeaderEvery);
+  world_.clock.arm(timer_, world_.clock.now() + kLookForLeaderEvery);
 }
 
 void MemberOperation::on_timer() {
@@ -143,7 +143,7 @@ rpc::UnaryCall& MemberOperation::finish() {
   replica::ReadWait::unlink();
   Expiring::unlink();
   question_.stop();
-  world_.clock.disarm(*this);
+  timer_.disarm();
   is_looking_ = false;
   pool_.give_back(*this);
   return *std::exchange(call_, nullptr);

@@ -33,12 +33,10 @@ class MemberOperation final : private MembershipWait,
                               private LeaderQuestionListener,
                               private replica::ReadWait,
                               private Expiring,
-                              private rpc::CallCancelled,
-                              private io::Timer {
+                              private rpc::CallCancelled {
  public:
   MemberOperation(ClusterContext& cluster, Pool<MemberOperation>& pool)
       : world_(cluster.context.world), context_(cluster.context), membership_(cluster.membership), pool_(pool), question_(world_, *this) {}
-  ~MemberOperation() { world_.clock.disarm(*this); }
 
   // Answers the call, now or later, and returns to the pool.
   void start(rpc::UnaryCall& call, MemberChange what, AskedBy asked_by);
@@ -52,7 +50,7 @@ class MemberOperation final : private MembershipWait,
   void on_refused(const base::Error& error) override;
   void on_expired() override;
   void on_cancelled() override;
-  void on_timer() override;
+  void on_timer();
 
   void look_for_leader();
   void look_again();
@@ -69,6 +67,7 @@ class MemberOperation final : private MembershipWait,
   AskedBy asked_by_ = AskedBy::client;
   bool is_current_ = false;  // this member has applied all that was committed when the request came
   bool is_looking_ = false;  // between two looks for a leader: nobody has been asked, or who was does not lead
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

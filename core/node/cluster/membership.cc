@@ -18,11 +18,6 @@ Membership::Membership(const io::World& world, const Config& config, replica::Re
                        const peer::Transport* links)
     : world_(world), config_(config), replica_(replica), machine_(machine), links_(links) {}
 
-Membership::~Membership() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
-
 void Membership::submit(MembershipWait& wait) {
   ASSERT(!is_stopped_);
   queued_.push_back(wait);
@@ -31,13 +26,13 @@ void Membership::submit(MembershipWait& wait) {
 
 void Membership::look() {
   if (is_stopped_ || std::exchange(is_look_due_, true)) return;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void Membership::stop() {
   if (std::exchange(is_stopped_, true)) return;
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
+  timer_.disarm();
+  hook_.cancel();
   base::IntrusiveList<MembershipWait> waiting;
   waiting.take_all(proposed_);
   waiting.take_all(queued_);
@@ -80,7 +75,7 @@ void Membership::propose_next() {
     const raft::Member* const named = settled.find(change.id);
     const bool is_leaving = named != nullptr && named->is_leaving;
     if (why && (is_leaving || objection(change, facts(settled)) != why)) {
-      return world_.clock.arm(*this, world_.clock.now() + kRetryInterval);
+      return world_.clock.arm(timer_, world_.clock.now() + kRetryInterval);
     }
     if (change.kind == ChangeKind::add && machine_.members().is_removed(change.id)) {
       world_.observer.reached(base::Mark::added_id_was_removed);
@@ -94,11 +89,11 @@ void Membership::propose_next() {
     }
     // Whose id was removed only the applied state tells: the same URL gives the same id within a second, and an id never comes back.
     if (change.kind == ChangeKind::add && !replica_.has_applied_configuration()) {
-      return world_.clock.arm(*this, world_.clock.now() + kRetryInterval);
+      return world_.clock.arm(timer_, world_.clock.now() + kRetryInterval);
     }
     if (const base::Status proposed = replica_.propose_configuration(target_of(change, now.configuration)); !proposed) {
       ASSERT(proposed.error().code == base::Code::overloaded);  // it leads
-      return world_.clock.arm(*this, world_.clock.now() + kRetryInterval);
+      return world_.clock.arm(timer_, world_.clock.now() + kRetryInterval);
     }
     const std::string id = to_text(change.id);
     world_.observer.log(io::Level::info, "the membership is changing", {{"member", std::string_view(id)}});

@@ -30,12 +30,11 @@ class MembershipWait : public base::ListNode<MembershipWait> {
   ~MembershipWait() = default;
 };
 
-class Membership final : private io::EndOfTurn, private io::Timer {
+class Membership final {
  public:
   // `links` is null where there can be no others.
   Membership(const io::World& world, const Config& config, replica::Replica& replica, const Machine& machine,
              const peer::Transport* links);
-  ~Membership();
 
   // Requires: MembershipWait::change is set and validate() had nothing against it; of add the id is this member's to give.
   void submit(MembershipWait& wait);
@@ -49,8 +48,8 @@ class Membership final : private io::EndOfTurn, private io::Timer {
 
  private:
   GroupFacts facts(const raft::Configuration& configuration) const;
-  void on_end_of_turn() override;
-  void on_timer() override { look(); }
+  void on_end_of_turn();
+  void on_timer() { look(); }
   void tell_done();
   void propose_next();
   bool has_come_true(const MemberChange& change) const;
@@ -64,6 +63,8 @@ class Membership final : private io::EndOfTurn, private io::Timer {
   base::IntrusiveList<MembershipWait> proposed_;
   bool is_look_due_ = false;
   bool is_stopped_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

@@ -34,8 +34,8 @@ void PeerGroup::begin(bool hastens_election) {
 
 void PeerGroup::stop() {
   member_.set_hello_listener(nullptr);
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
+  timer_.disarm();
+  hook_.cancel();
 }
 
 void PeerGroup::follow() {
@@ -83,7 +83,7 @@ void PeerGroup::on_addresses_said(base::MemberId from, const std::vector<io::Add
   if (said != said_.end() && said->second == addresses) return;
   if (said == said_.end() && known_.count(from) == 0) forget_strangers();
   said_[from] = addresses;
-  if (!std::exchange(is_news_due_, true)) world_.loop.at_end_of_turn(*this);
+  if (!std::exchange(is_news_due_, true)) world_.loop.at_end_of_turn(hook_);
 }
 
 void PeerGroup::on_end_of_turn() {
@@ -121,7 +121,7 @@ void PeerGroup::forget_removed() {
       next = next ? std::min(*next, at + patience_) : at + patience_;
     }
   }
-  if (next) world_.clock.arm(*this, *next);
+  if (next) world_.clock.arm(timer_, *next);
 }
 
 }  // namespace node

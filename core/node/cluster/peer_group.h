@@ -23,7 +23,7 @@
 
 namespace node::inline lockstep_internal {
 
-class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::HelloListener {
+class PeerGroup final : private peer::HelloListener {
  public:
   // `patience`: how long those who were removed are still known. A fenced member has no `machine`, and so knows of no removal.
   PeerGroup(const io::World& world, peer::Member& member, const Machine* machine, base::Duration patience)
@@ -44,8 +44,8 @@ class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::
   PeerAddresses strangers() const;
 
  private:
-  void on_timer() override { follow(); }
-  void on_end_of_turn() override;
+  void on_timer() { follow(); }
+  void on_end_of_turn();
   void on_addresses_said(base::MemberId from, const std::vector<io::Address>& addresses) override;
   const std::set<base::MemberId>& removed_members() const;
   void forget_removed();
@@ -64,6 +64,8 @@ class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::
   std::vector<io::Address> own_;
   bool is_news_due_ = false;  // somebody said something new in this turn
   std::map<base::MemberId, base::Instant> removed_at_;  // of those who are known and were removed: when this member learned of it
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

@@ -69,7 +69,7 @@ void AddressSearch::start(const PeerUrls& urls) {
   for (const std::string& host : hosts) questions_.push_back(std::make_unique<Question>(*this, host));
   const base::Instant now = world_.clock.now();
   deadline_ = questions_.empty() ? now : now + kSearchTimeout;
-  world_.clock.arm(*this, std::min(now + kLookUpInterval, deadline_));
+  world_.clock.arm(timer_, std::min(now + kLookUpInterval, deadline_));
   start_lookups();
 }
 
@@ -96,7 +96,7 @@ void AddressSearch::on_answer(Question& question, std::vector<std::string> addre
 void AddressSearch::on_timer() {
   const base::Instant now = world_.clock.now();
   if (now < deadline_) {
-    world_.clock.arm(*this, std::min(now + kLookUpInterval, deadline_));
+    world_.clock.arm(timer_, std::min(now + kLookUpInterval, deadline_));
     return start_lookups();
   }
   drop_all();
@@ -104,7 +104,7 @@ void AddressSearch::on_timer() {
 }
 
 void AddressSearch::drop_all() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   for (const std::unique_ptr<Question>& question : questions_) names_.cancel(*question);
   questions_.clear();
 }

@@ -45,7 +45,7 @@ class AddressSearchListener {
 // Resolves the hosts of URLs. It retries a failed lookup every second for 30 s, because the DNS names of new members often appear after the
 // members have started.
 //   idle -> searching -> over
-class AddressSearch final : private io::Timer {
+class AddressSearch final {
  public:
   // All references outlive it.
   AddressSearch(const io::World& world, HostNames& names, UrlAddresses& addresses, AddressSearchListener& listener);
@@ -66,7 +66,7 @@ class AddressSearch final : private io::Timer {
     bool is_asked = false;
   };
 
-  void on_timer() override;
+  void on_timer();
   void on_answer(Question& question, std::vector<std::string> addresses);
   void start_lookups();
   void drop_all();
@@ -77,6 +77,7 @@ class AddressSearch final : private io::Timer {
   AddressSearchListener& listener_;
   std::vector<std::unique_ptr<Question>> questions_;  // not resolved yet
   base::Instant deadline_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -100,7 +100,7 @@ void ProfileEndpoint::begin(rpc::HttpCall& call) {
   form_ = call.request().parameter("debug").value_or("0") == "0" ? ProcessTools::ProfileForm::pprof : ProcessTools::ProfileForm::folded;
   call_ = &call;
   call.on_cancel(*this);
-  context_.world.clock.arm(*this, context_.world.clock.now() + std::chrono::seconds(*seconds));
+  context_.world.clock.arm(timer_, context_.world.clock.now() + std::chrono::seconds(*seconds));
 }
 
 void ProfileEndpoint::on_timer() {
@@ -109,7 +109,7 @@ void ProfileEndpoint::on_timer() {
 
 void ProfileEndpoint::on_cancelled() {
   call_ = nullptr;
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   on_timer();
 }
 

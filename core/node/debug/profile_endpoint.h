@@ -16,22 +16,22 @@
 namespace node::inline lockstep_internal {
 
 // idle -> noting -> finding names -> idle. A caller who goes away ends it early.
-class ProfileEndpoint final : public rpc::HttpHandler, private io::Timer, private rpc::CallCancelled {
+class ProfileEndpoint final : public rpc::HttpHandler, private rpc::CallCancelled {
  public:
   // Requires: the configuration has tools.
   explicit ProfileEndpoint(Context& context) : context_(context) {}
-  ~ProfileEndpoint() { context_.world.clock.disarm(*this); }
   void handle(rpc::HttpCall& call) override;
 
  private:
   class Naming;
   void begin(rpc::HttpCall& call);
-  void on_timer() override;
+  void on_timer();
   void on_cancelled() override;
 
   Context& context_;
   rpc::HttpCall* call_ = nullptr;  // who waits for the profile
   ProcessTools::ProfileForm form_ = ProcessTools::ProfileForm::pprof;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -65,8 +65,8 @@ void RegisterClient::find(const Config& self, FoundClusterListener& listener) {
 
 void RegisterClient::stop() {
   stage_ = Stage::over;
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
+  timer_.disarm();
+  hook_.cancel();
   disconnect();
 }
 
@@ -99,7 +99,7 @@ void RegisterClient::fail_over(const std::string& why) {
   const base::Duration longer = std::chrono::seconds(1U << std::min(rounds, kRestDoublingsMax));
   const base::Duration rest = is_round_over ? std::min(longer, config_.longest_rest) : base::Duration(0);
   stage_ = Stage::resting;
-  world_.clock.arm(*this, world_.clock.now() + rest);
+  world_.clock.arm(timer_, world_.clock.now() + rest);
   world_.observer.log(io::Level::warn, "retry connecting to discovery service",
                       {{"endpoint", std::string_view(endpoint)},
                        {"reason", std::string_view(why)},
@@ -138,7 +138,7 @@ void RegisterClient::on_answer(const rpc::Status& status) {
       world_.observer.log(io::Level::info, "register member itself successfully",
                           {{"memberKey", std::string_view(own_key_)}, {"memberInfo", std::string_view(own_text_)}});
       return read_size();
-    case Stage::waiting: return world_.clock.arm(*this, world_.clock.now() + config_.keepalive_time);
+    case Stage::waiting: return world_.clock.arm(timer_, world_.clock.now() + config_.keepalive_time);
     case Stage::idle:
     case Stage::logging_in:
     case Stage::resting:
@@ -262,7 +262,7 @@ void RegisterClient::wait_for_others(std::int64_t revision) {
   if (!auth_token_.empty()) options.metadata.emplace_back("token", auth_token_);
   channel_->open_stream("/etcdserverpb.Watch/Watch", options, watch_);
   channel_->send(watch_, request.SerializeAsString());
-  world_.clock.arm(*this, world_.clock.now() + config_.keepalive_time);
+  world_.clock.arm(timer_, world_.clock.now() + config_.keepalive_time);
 }
 
 // Reads the registrations again after an event, and also after the watch was cancelled, for example by a compaction.
@@ -275,7 +275,7 @@ void RegisterClient::on_news(std::string_view message) {
 void RegisterClient::on_watch_over(const rpc::Status& status) { fail_over(rpc::to_text(status)); }
 
 void RegisterClient::read_again() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   channel_->cancel(watch_);
   channel_->cancel(question_);
   read_size();
@@ -285,10 +285,10 @@ void RegisterClient::read_again() {
 
 void RegisterClient::end(base::Result<FoundCluster> found) {
   disconnect();
-  world_.clock.disarm(*this);
+  timer_.disarm();
   stage_ = Stage::over;
   found_ = std::move(found);
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void RegisterClient::on_end_of_turn() {

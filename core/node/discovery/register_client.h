@@ -36,7 +36,7 @@ struct RegisterConfig {
   std::string password = {};
 };
 
-class RegisterClient final : public ClusterFinder, private io::Timer, private io::EndOfTurn {
+class RegisterClient final : public ClusterFinder {
  public:
   // `world` outlives it. Its network reaches the endpoints.
   RegisterClient(const io::World& world, RegisterConfig config);
@@ -65,8 +65,8 @@ class RegisterClient final : public ClusterFinder, private io::Timer, private io
     RegisterClient& client;
   };
 
-  void on_timer() override;
-  void on_end_of_turn() override;
+  void on_timer();
+  void on_end_of_turn();
   void on_answer(const rpc::Status& status);
   void on_news(std::string_view message);
   void on_watch_over(const rpc::Status& status);
@@ -106,6 +106,8 @@ class RegisterClient final : public ClusterFinder, private io::Timer, private io
   Question question_{*this};
   Watch watch_{*this};
   std::unique_ptr<rpc::Channel> channel_;  // destroyed before the calls
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

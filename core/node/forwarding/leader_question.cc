@@ -23,7 +23,7 @@ void LeaderQuestion::ask(std::string_view path, std::string request, std::vector
 
 void LeaderQuestion::stop() {
   stage_ = Stage::idle;
-  world_.loop.forget(*this);
+  hook_.cancel();
   channel_.reset();
 }
 
@@ -31,7 +31,7 @@ void LeaderQuestion::try_next() {
   channel_.reset();
   if (next_address_ == addresses_.size()) {
     stage_ = Stage::not_reached;
-    return world_.loop.on_next_turn(*this);
+    return world_.loop.on_next_turn(hook_);
   }
   stage_ = Stage::connecting;
   answer_.clear();
@@ -52,14 +52,14 @@ void LeaderQuestion::on_connected() {
 }
 
 void LeaderQuestion::on_disconnected(const base::Error& /*why*/) {
-  if (stage_ == Stage::connecting) world_.loop.at_end_of_turn(*this);
+  if (stage_ == Stage::connecting) world_.loop.at_end_of_turn(hook_);
 }
 
 void LeaderQuestion::on_status(const rpc::Status& status) {
   ASSERT(stage_ == Stage::asked);
   stage_ = Stage::answered;
   status_ = status;
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void LeaderQuestion::on_end_of_turn() {

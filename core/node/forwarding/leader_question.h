@@ -26,7 +26,7 @@ class LeaderQuestionListener {
   ~LeaderQuestionListener() = default;
 };
 
-class LeaderQuestion final : private rpc::ChannelListener, private rpc::ClientCall, private io::EndOfTurn {
+class LeaderQuestion final : private rpc::ChannelListener, private rpc::ClientCall {
  public:
   LeaderQuestion(const io::World& world, LeaderQuestionListener& listener) : world_(world), listener_(listener) {}
   ~LeaderQuestion() { stop(); }
@@ -42,7 +42,7 @@ class LeaderQuestion final : private rpc::ChannelListener, private rpc::ClientCa
   void on_disconnected(const base::Error& why) override;
   void on_message(std::string_view message) override { answer_ = message; }
   void on_status(const rpc::Status& status) override;
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void try_next();
 
   const io::World& world_;
@@ -56,6 +56,7 @@ class LeaderQuestion final : private rpc::ChannelListener, private rpc::ClientCa
   std::string answer_;
   rpc::Status status_;
   std::unique_ptr<rpc::Channel> channel_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

@@ -26,12 +26,12 @@ void PeerRound::ask(std::string_view path, std::string_view request, base::Durat
     ++open_count_;
     one.question->ask(path, timeout, request);
   }
-  if (open_count_ == 0) world_.loop.on_next_turn(*this);
+  if (open_count_ == 0) world_.loop.on_next_turn(hook_);
 }
 
 void PeerRound::stop() {
   open_count_ = 0;
-  world_.loop.forget(*this);
+  hook_.cancel();
   for (const Asked& one : asked_) {
     if (one.question != nullptr) one.question->stop();
   }

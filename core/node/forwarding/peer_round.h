@@ -29,7 +29,7 @@ class PeerRoundListener {
   ~PeerRoundListener() = default;
 };
 
-class PeerRound final : private peer::PeerQuestionListener, private io::EndOfTurn {
+class PeerRound final : private peer::PeerQuestionListener {
  public:
   PeerRound(const io::World& world, PeerRoundListener& listener) : world_(world), listener_(listener) {}
   ~PeerRound() { stop(); }
@@ -49,13 +49,14 @@ class PeerRound final : private peer::PeerQuestionListener, private io::EndOfTur
     std::optional<std::string> answer;
   };
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
-  void on_end_of_turn() override;
+  void on_end_of_turn();
 
   const io::World& world_;
   PeerRoundListener& listener_;
   PeerAddresses others_;
   std::vector<Asked> asked_;
   std::size_t open_count_ = 0;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

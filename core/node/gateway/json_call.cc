@@ -25,7 +25,7 @@ void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::Unar
     const std::optional<base::Duration> timeout = rpc::parse_timeout(*text);
     if (!timeout) return refuse(context_.style.own_error(rpc::StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*text)));
     deadline = context_.service.world.clock.now() + *timeout;
-    context_.service.world.clock.arm(*this, *deadline);
+    context_.service.world.clock.arm(timer_, *deadline);
   }
   begin(call, deadline, context_.style);
   std::string body = call.take_body();
@@ -75,7 +75,7 @@ void JsonCall::end_serving(const rpc::Status& status) {
   service_ = nullptr;
   counted_.end(status.code);
   observed_.end(*this, rpc_path_, status, context_.service.world.clock.now());
-  context_.service.world.clock.disarm(*this);
+  timer_.disarm();
   if (builder_ != nullptr) memory_->end_building(*std::exchange(builder_, nullptr));
 }
 

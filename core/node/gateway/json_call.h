@@ -25,8 +25,7 @@ namespace node::inline lockstep_internal {
 class JsonCall final : private HttpCaller<rpc::UnaryCall>,
                        private JsonInput::Listener,
                        private JsonOutput::Listener,
-                       private rpc::CallCancelled,
-                       private io::Timer {
+                       private rpc::CallCancelled {
  public:
   JsonCall(GatewayContext& context, Pool<JsonCall>& pool)
       : context_(context), pool_(pool), input_(context, *this), output_(context, *this), counted_(context.service) {}
@@ -48,7 +47,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   void on_input_end() override { on_request(std::string()); }  // an empty body is the empty request
   rpc::HttpCall& release_call() override;                      // and returns to the pool
   void on_cancelled() override { release_call(); }
-  void on_timer() override;  // the deadline
+  void on_timer();  // the deadline
   void end_serving(const rpc::Status& status);
   void refuse(const rpc::Status& status);
 
@@ -65,6 +64,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   std::string_view rpc_path_;
   rpc::CallCancelled* service_ = nullptr;  // that keeps the call
   io::MemoryWaiter* builder_ = nullptr;    // builds a large response
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

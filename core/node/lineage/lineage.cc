@@ -99,14 +99,14 @@ void Lineage::start(peer::Member& member, Leadership& leadership) {
   is_running_ = true;
   writer_->jobs().report_to(member.replica().disk_watch());
   reconciler_.emplace(world_.clock, config_, member.replica(), leadership, [this](const Reconciler::Result& result) {
-    if (result) world_.clock.arm(*this, world_.clock.now());
+    if (result) world_.clock.arm(timer_, world_.clock.now());
   });
   // The members that it leaves behind may still run. They must not take it for one of them, even before its new lineage is committed.
   const bool was_forced = writer_->wanted().is_forced && member.replica().configuration().members.size() == 1;
   if (config_.force_new_cluster || was_forced) forced_id_ = draw_descendant(world_.random, id());
   poll_.emplace(member.world(), member.replica(), [this](const base::Error& why) { listener_.on_foreign_history(why); });
   if (writer_->wanted().stage == LineageStage::unknown) writer_->write(first_record());
-  world_.clock.arm(*this, world_.clock.now() + config_.election_timeout);
+  world_.clock.arm(timer_, world_.clock.now() + config_.election_timeout);
 }
 
 // Whatever has created the data directory, its member has never run if its log has no entry and it has never received a snapshot.
@@ -139,7 +139,7 @@ void Lineage::stop() {
   if (writer_) writer_->jobs().stop();
   if (!std::exchange(is_running_, false)) return;
   poll_->stop();
-  world_.clock.disarm(*this);
+  timer_.disarm();
   reconciler_->cancel();
 }
 
@@ -148,7 +148,7 @@ void Lineage::stop() {
 void Lineage::on_timer() {
   // A member that waits to publish itself has a leader, and notices the lineage without a long delay.
   const base::Duration interval = is_publication_due_ ? config_.heartbeat_interval / 10 : config_.election_timeout;
-  world_.clock.arm(*this, world_.clock.now() + interval);
+  world_.clock.arm(timer_, world_.clock.now() + interval);
   if (!is_publication_due_) poll_if_leaderless();
   advance();
 }

@@ -49,7 +49,7 @@ class LineageListener {
   ~LineageListener() = default;
 };
 
-class Lineage final : public peer::LineageGuard, private io::Timer {
+class Lineage final : public peer::LineageGuard {
  public:
   // All references outlive it.
   Lineage(const io::World& world, const Config& config, const Machine& machine, LineageListener& listener)
@@ -88,7 +88,7 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
   std::optional<std::string> report() const;
 
  private:
-  void on_timer() override;
+  void on_timer();
 
   // Returns null while the member has no state to read: before it has started, and while its store is fenced.
   const Members* members() const;
@@ -120,6 +120,7 @@ class Lineage final : public peer::LineageGuard, private io::Timer {
   bool was_leaderless_ = false;
   std::set<base::MemberId> strangers_;  // callers that know this member, although its cluster never had them
   std::string stranger_;                // the one that superseded this member, for the operator
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

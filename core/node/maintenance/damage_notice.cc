@@ -37,18 +37,18 @@ void DamageNotice::begin(std::vector<io::Address> addresses, std::string_view pa
 }
 
 void DamageNotice::stop() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   question_.reset();
 }
 
 void DamageNotice::send_notice() {
-  world_.clock.arm(*this, until_);
+  world_.clock.arm(timer_, until_);
   if (question_ != nullptr) question_->ask(path_, kDamageHeardWithin, message_);
 }
 
 void DamageNotice::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
   if (answer) return end(true);
-  world_.clock.arm(*this, std::min(until_, world_.clock.now() + kAskAgainAfter));
+  world_.clock.arm(timer_, std::min(until_, world_.clock.now() + kAskAgainAfter));
 }
 
 void DamageNotice::on_timer() {

@@ -27,10 +27,9 @@ class DamageNoticeListener {
   ~DamageNoticeListener() = default;
 };
 
-class DamageNotice final : private peer::PeerQuestionListener, private io::Timer {
+class DamageNotice final : private peer::PeerQuestionListener {
  public:
   DamageNotice(const io::World& world, DamageNoticeListener& listener) : world_(world), listener_(listener) {}
-  ~DamageNotice() { stop(); }
 
   // Call it only once. `within` is the timeout for all attempts together.
   void begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within);
@@ -40,7 +39,7 @@ class DamageNotice final : private peer::PeerQuestionListener, private io::Timer
 
  private:
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
-  void on_timer() override;
+  void on_timer();
   void send_notice();
   void end(bool is_reported);
 
@@ -50,6 +49,7 @@ class DamageNotice final : private peer::PeerQuestionListener, private io::Timer
   std::string message_;
   base::Instant until_;
   std::unique_ptr<peer::PeerQuestion> question_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -7,8 +7,6 @@ namespace node::inline lockstep_internal {
 LeaderCheck::LeaderCheck(Context& context, base::Duration interval)
     : context_(context), interval_(interval), round_(context.world, *this) {}
 
-LeaderCheck::~LeaderCheck() { context_.world.clock.disarm(*this); }
-
 void LeaderCheck::start() { on_group(); }
 
 void LeaderCheck::on_leader(base::MemberId leader) {
@@ -33,7 +31,7 @@ void LeaderCheck::stop() {
 
 // Abandons the current check, and schedules the next one if this member is the leader.
 void LeaderCheck::pause() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   round_.stop();
   alarm_.stop();
   break_off();
@@ -41,7 +39,7 @@ void LeaderCheck::pause() {
 }
 
 void LeaderCheck::over() {
-  if (interval_ > base::Duration(0)) context_.world.clock.arm(*this, context_.world.clock.now() + interval_);
+  if (interval_ > base::Duration(0)) context_.world.clock.arm(timer_, context_.world.clock.now() + interval_);
 }
 
 void LeaderCheck::on_timer() { begin_check(); }

@@ -12,11 +12,10 @@
 
 namespace node::inline lockstep_internal {
 
-class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io::Timer {
+class LeaderCheck : public BackgroundTask, private PeerRoundListener {
  public:
   LeaderCheck(const LeaderCheck&) = delete;
   LeaderCheck& operator=(const LeaderCheck&) = delete;
-  ~LeaderCheck() override;
 
   void start() final;
   void on_leader(base::MemberId leader) final;
@@ -43,13 +42,14 @@ class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io
 
  private:
   void on_round_over(std::vector<PeerResponse> answers) final { on_answers(answers); }
-  void on_timer() final;
+  void on_timer();
   void pause();
 
   const base::Duration interval_;
   PeerRound round_;
   bool is_stopped_ = false;
   bool is_leading_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -142,7 +142,7 @@ void SnapshotOperation::run_slice() {
   if (!call_->has_room(context_.tuning.stream_queued_bytes_max)) {
     unread_ = call_->queued_bytes();
     waits_since_ = context_.world.clock.now();
-    context_.world.clock.arm(*this, waits_since_ + kLookInterval);
+    context_.world.clock.arm(timer_, waits_since_ + kLookInterval);
     return call_->want_room();
   }
   if (!send_some()) return slices_.add(*this);
@@ -186,7 +186,7 @@ void SnapshotOperation::send(std::string_view blob) {
 }
 
 void SnapshotOperation::on_room() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   slices_.begin(*this);
 }
 
@@ -197,7 +197,7 @@ void SnapshotOperation::on_timer() {
   if (unread < unread_ || unread == 0) waits_since_ = now;  // 0: the wait is for the member's memory, not for the client
   unread_ = unread;
   const std::chrono::seconds timeout(context_.tuning.backup_untaken_seconds);
-  if (now - waits_since_ < timeout) return context_.world.clock.arm(*this, now + kLookInterval);
+  if (now - waits_since_ < timeout) return context_.world.clock.arm(timer_, now + kLookInterval);
   context_.world.observer.reached(base::Mark::backup_untaken);
   on_unreadable({rpc::StatusCode::deadline_exceeded, "etcdserver: snapshot aborted: the client has not read any data for a minute"});
 }
@@ -226,7 +226,7 @@ void SnapshotOperation::on_idle() {
 
 void SnapshotOperation::leave() {
   call_ = nullptr;
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   stop_waiting();
   Sliced::unlink();
   end_reading();

@@ -43,11 +43,10 @@ enum class SnapshotContent : std::uint8_t {
   whole_store,  // with the members and the state hash, as the base of an archive
 };
 
-class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading, private ReadIndexWait, private Sliced, private io::Timer {
+class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading, private ReadIndexWait, private Sliced {
  public:
   SnapshotOperation(Context& context, StoreReaderPool& reader_pool, SliceQueue& slices, Pool<SnapshotOperation>& pool)
       : StoreReading(context, reader_pool), ReadIndexWait(context), slices_(slices), pool_(pool) {}
-  ~SnapshotOperation() { context_.world.clock.disarm(*this); }
 
   // Receives the call's messages until the call ends.
   void start(rpc::StreamCall& call, SnapshotContent content);
@@ -72,7 +71,7 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
 
   void run_slice() override;
   std::uint64_t connection() const override { return call_->connection(); }
-  void on_timer() override;
+  void on_timer();
 
   // Whether the client does without the check that this metadata turns off.
   bool waives(std::string_view metadata) const;
@@ -98,6 +97,7 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   std::uint64_t sent_ = 0;     // bytes sent so far
   std::size_t unread_ = 0;     // unread bytes at the last check, while the stream is full
   base::Instant waits_since_;  // when that number last decreased
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class SnapshotHandler final : public rpc::StreamHandler {

@@ -138,7 +138,7 @@ bool StateCheck::repair(const StateDifference& difference, const Reports& report
   fence_.set_store_generation(named->second.store_generation());
   fence_.set_reason("the store differs from that of a majority of the voters at log index " + to_text(difference.index));
   alarm_.announce_repair(fencing_, base::StoreGeneration(fence_.store_generation()), agreed_, [this] {
-    if (fencing_ != base::MemberId::none && !std::exchange(is_fence_due_, true)) context_.loop.at_end_of_turn(*this);
+    if (fencing_ != base::MemberId::none && !std::exchange(is_fence_due_, true)) context_.loop.at_end_of_turn(hook_);
   });
   return true;
 }
@@ -164,7 +164,7 @@ void StateCheck::break_off() {
   undecided_count_ = 0;
   applied_before_ = {};
   notice_.stop();
-  context_.loop.forget(*this);
+  hook_.cancel();
   is_fence_due_ = false;
   if (std::exchange(fencing_, base::MemberId::none) != base::MemberId::none) repaired_ = {};
 }

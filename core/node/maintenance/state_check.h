@@ -24,17 +24,16 @@ namespace node::inline lockstep_internal {
 lockstep::records::StateMarks state_hashes(const Context& context);
 std::map<base::LogIndex, base::Hash128> hashes_of(const lockstep::records::StateMarks& message);
 
-class StateCheck final : public LeaderCheck, private DamageNoticeListener, private io::EndOfTurn {
+class StateCheck final : public LeaderCheck, private DamageNoticeListener {
  public:
   explicit StateCheck(Context& context);
-  ~StateCheck() override { context_.loop.forget(*this); }
 
  private:
   void begin_check() override;
   void on_answers(const std::vector<PeerResponse>& answers) override;
   void break_off() override;
   void on_damage_reported(bool is_confirmed) override;
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   using Reports = std::map<base::MemberId, lockstep::records::StateMarks>;
   void hand_over(const MemberStates& states);
   bool repair(const StateDifference& difference, const Reports& reports, base::LogIndex agreed);
@@ -48,6 +47,7 @@ class StateCheck final : public LeaderCheck, private DamageNoticeListener, priva
   base::LogIndex agreed_;                  // the last entry after which that member agreed with the others
   bool is_fence_due_ = false;              // at the end of this turn
   DamageNotice notice_{context_.world, *this};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

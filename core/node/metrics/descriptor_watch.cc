@@ -16,7 +16,7 @@ namespace {
 constexpr base::Duration kDescriptorLookInterval = std::chrono::minutes(1);
 constexpr base::Duration kDescriptorWarningInterval = std::chrono::minutes(10);  // as in etcd, while the shortage lasts
 
-class DescriptorWatch final : public BackgroundTask, private ProcessSampleListener, private io::Timer {
+class DescriptorWatch final : public BackgroundTask, private ProcessSampleListener {
  public:
   explicit DescriptorWatch(Context& context) : context_(context) {}
   ~DescriptorWatch() override { stop(); }
@@ -25,12 +25,12 @@ class DescriptorWatch final : public BackgroundTask, private ProcessSampleListen
     if (context_.config.process != nullptr) on_timer();
   }
   void stop() override {
-    context_.world.clock.disarm(*this);
+    timer_.disarm();
     if (look_ != nullptr) std::exchange(look_, nullptr)->forget();
   }
 
  private:
-  void on_timer() override {
+  void on_timer() {
     ProcessSampleListener& listener = *this;
     auto look = std::make_unique<ProcessSample>(context_.config.process, listener);
     look_ = look.get();
@@ -40,7 +40,7 @@ class DescriptorWatch final : public BackgroundTask, private ProcessSampleListen
   void on_sampled(const ProcessStats& stats) override {
     look_ = nullptr;
     const base::Instant now = context_.world.clock.now();
-    context_.world.clock.arm(*this, now + kDescriptorLookInterval);
+    context_.world.clock.arm(timer_, now + kDescriptorLookInterval);
     const bool is_short = stats.descriptors_max > 0 && stats.descriptors >= stats.descriptors_max / 5 * 4;
     if (!is_short) return warned_at_.reset();
     if (warned_at_ && now - *warned_at_ < kDescriptorWarningInterval) return;
@@ -53,6 +53,7 @@ class DescriptorWatch final : public BackgroundTask, private ProcessSampleListen
   Context& context_;
   ProcessSample* look_ = nullptr;           // the sample in progress
   std::optional<base::Instant> warned_at_;  // the last warning during this shortage
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace

@@ -28,7 +28,6 @@ MetricsEndpoint::MetricsEndpoint(Context& context, const rpc::Server& server) : 
 }
 
 MetricsEndpoint::~MetricsEndpoint() {
-  context_.loop.forget(*this);
   if (look_ != nullptr) look_->forget();
 }
 
@@ -73,7 +72,7 @@ void MetricsEndpoint::answer_some() {
     budget.pay(io::Work::kilobyte, page_.size() / 1024);
     answering_.pop_front().respond(page_);
   } while (!budget.is_spent());
-  if (!answering_.is_empty()) return context_.loop.on_next_turn(*this);
+  if (!answering_.is_empty()) return context_.loop.on_next_turn(hook_);
   base::release(page_);
   if (!asking_.is_empty() && look_ == nullptr) sample_process();
 }

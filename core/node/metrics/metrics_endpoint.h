@@ -18,7 +18,7 @@
 
 namespace node::inline lockstep_internal {
 
-class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleListener, private io::EndOfTurn {
+class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleListener {
  public:
   // `server` is the client-facing server. It must stay alive while this endpoint serves requests.
   MetricsEndpoint(Context& context, const rpc::Server& server);
@@ -44,7 +44,7 @@ class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleList
   void on_sampled(const ProcessStats& stats) override;
   void make(const ProcessStats* stats);
   void answer_some();
-  void on_end_of_turn() override { answer_some(); }
+  void on_end_of_turn() { answer_some(); }
 
   Context& context_;
   const rpc::Server& server_;
@@ -54,6 +54,7 @@ class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleList
   std::string page_;
   ProcessSample* look_ = nullptr;  // the sample in progress
   std::uint64_t answered_ = 0;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

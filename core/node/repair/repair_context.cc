@@ -42,7 +42,7 @@ void RepairContext::log_deletion(bool& has_deleted) const {
 
 void RepairContext::watch_quarantine() {
   if (jobs_.is_stopped() || std::exchange(is_watching_, true)) return;
-  world.clock.arm(*this, world.clock.now() + kQuarantineCheckInterval);
+  world.clock.arm(timer_, world.clock.now() + kQuarantineCheckInterval);
 }
 
 void RepairContext::on_timer() {
@@ -66,7 +66,7 @@ void RepairContext::on_timer() {
 
 void RepairContext::stop() {
   jobs_.stop();
-  world.clock.disarm(*this);
+  timer_.disarm();
 }
 
 RepairRecord RepairContext::begin(RepairCause cause, base::MemberId member, std::uint64_t subject, const std::string& reason) {

@@ -28,7 +28,7 @@ class RepairHost {
   ~RepairHost() = default;
 };
 
-class RepairContext final : private io::Timer {
+class RepairContext final {
  public:
   using Work = std::function<base::Status(io::Disk& disk)>;
 
@@ -65,11 +65,12 @@ class RepairContext final : private io::Timer {
   std::vector<RepairRecord> records;
 
  private:
-  void on_timer() override;  // checks the quarantine
+  void on_timer();  // checks the quarantine
   void log_deletion(bool& has_deleted) const;
 
   bool is_watching_ = false;  // the timer is armed, or its task is queued
   replica::RecordJobs jobs_{world, {"repair", "self-repair waits for disk space"}};
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -183,7 +183,7 @@ void SelfRepair::on_running(Context& context) {
 
 void SelfRepair::on_timer() {
   if (has_level()) return member_.replica().allow_log_repair();
-  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.heartbeat_interval);
 }
 
 void SelfRepair::on_cluster_changed() {
@@ -328,7 +328,7 @@ std::optional<std::string> SelfRepair::on_fence_request(std::string_view request
 // --- stop -------------------------------------------------------------------------------------------
 
 void SelfRepair::stop_running() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   if (successors_ != nullptr) successors_->stop();
 }
 

@@ -39,14 +39,13 @@
 
 namespace node::inline lockstep_internal {
 
-class SelfRepair final : public Repairs, private replica::RepairListener, private io::Timer, private io::Completion {
+class SelfRepair final : public Repairs, private replica::RepairListener, private io::Completion {
  public:
   // All references outlive it; `member` and `machine` need not be constructed yet.
   SelfRepair(const io::World& world, const Config& config, const Tuning& tuning, wal::Options log, sqlite::BackendOptions store,
              peer::Member& member, const Machine& machine, RepairHost& host);
   SelfRepair(const SelfRepair&) = delete;
   SelfRepair& operator=(const SelfRepair&) = delete;
-  ~SelfRepair() { context_.world.clock.disarm(*this); }
 
   // --- the member's start, in this order ---
   // Reads the records. `done` follows on a later turn, or at once if self-repair is off.
@@ -96,7 +95,7 @@ class SelfRepair final : public Repairs, private replica::RepairListener, privat
   std::unique_ptr<replica::SnapshotSink> receive_store(base::MemberId from, const base::StoreMark& mark) override;
   void on_store_replaced() override;
   void on_log_damaged(const wal::DamagedSegment& segment) override;
-  void on_timer() override;
+  void on_timer();
   void complete(base::Status status) override;  // the repair's receiver is closed
 
   bool is_on() const;
@@ -119,6 +118,7 @@ class SelfRepair final : public Repairs, private replica::RepairListener, privat
   std::unique_ptr<StoreRepair> store_repair_;
   std::unique_ptr<Replacement> replacement_;
   std::unique_ptr<Successors> successors_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -85,7 +85,7 @@ PeerAddresses Successors::to_promote() const {
 void Successors::schedule_promotion() {
   if (is_looking_ || to_promote().empty()) return;
   is_looking_ = true;
-  context_.world.clock.arm(*this, context_.world.clock.now() + kPromotionInterval);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + kPromotionInterval);
 }
 
 void Successors::on_timer() {
@@ -119,7 +119,7 @@ void Successors::on_round_over(std::vector<PeerResponse> responses) {
 }
 
 void Successors::stop() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   round_.stop();
   confirmation_.reset();
 }

@@ -12,7 +12,7 @@
 
 namespace node::inline lockstep_internal {
 
-class Successors final : private peer::PeerQuestionListener, private PeerRoundListener, private io::Timer {
+class Successors final : private peer::PeerQuestionListener, private PeerRoundListener {
  public:
   explicit Successors(Context& context) : context_(context) {}
   Successors(const Successors&) = delete;
@@ -35,7 +35,7 @@ class Successors final : private peer::PeerQuestionListener, private PeerRoundLi
   bool is_silent(base::MemberId member);
   bool may_change() const;
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> response) override;
-  void on_timer() override;
+  void on_timer();
   void on_round_over(std::vector<PeerResponse> responses) override;
   PeerAddresses to_promote() const;
 
@@ -47,6 +47,7 @@ class Successors final : private peer::PeerQuestionListener, private PeerRoundLi
   base::LogIndex goal_;  // the commit index when the round began
   bool is_looking_ = false;
   PeerRound round_{context_.world, *this};
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -50,11 +50,11 @@ void add_unknown_peer(PeerAddresses& peers, const std::vector<io::Address>& addr
 Survey::Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, SurveyListener& listener)
     : world_(world), self_(std::move(self)), listener_(listener), logged_at_(world.clock.now()) {
   for (const auto& [member, addresses] : peers) add_unknown_peer(peers_, addresses);
-  world_.clock.arm(*this, world_.clock.now());
+  world_.clock.arm(timer_, world_.clock.now());
 }
 
 void Survey::stop() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   round_.stop();
   request_.reset();
 }
@@ -65,7 +65,7 @@ void Survey::on_timer() {
 }
 
 void Survey::on_round_over(std::vector<PeerResponse> responses) {
-  world_.clock.arm(*this, world_.clock.now() + kSurveyInterval);
+  world_.clock.arm(timer_, world_.clock.now() + kSurveyInterval);
   std::vector<RepairReport> reports;
   std::set<std::uint64_t> senders = {self_.member.value()};
   for (const PeerResponse& response : responses) {

@@ -33,7 +33,7 @@ class SurveyListener {
   ~SurveyListener() = default;
 };
 
-class Survey final : private PeerRoundListener, private peer::PeerQuestionListener, private io::Timer {
+class Survey final : private PeerRoundListener, private peer::PeerQuestionListener {
  public:
   // Starts with `peers`, and follows the member lists in their reports.
   Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, SurveyListener& listener);
@@ -53,7 +53,7 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
   void stop();
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_round_over(std::vector<PeerResponse> responses) override;
   void on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> /*response*/) override {}
 
@@ -69,6 +69,7 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
   std::string logged_reason_;
   PeerRound round_{world_, *this};
   std::unique_ptr<peer::PeerQuestion> request_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -24,7 +24,7 @@ void LargeResponse::begin(rpc::UnaryCall& call, std::string answer) {
   }
   context_.world.observer.reached(base::Mark::answer_given_in_parts);
   call.on_cancel(*this);
-  context_.loop.on_next_turn(*this);
+  context_.loop.on_next_turn(hook_);
 }
 
 void LargeResponse::on_end_of_turn() {
@@ -35,13 +35,13 @@ void LargeResponse::on_end_of_turn() {
     next_ += parts_.back().size();
     io::pay_for_fresh_copy(context_.loop.budget(), parts_.back().size());
   } while (next_ < answer_.size() && !slice.is_over());
-  if (next_ < answer_.size()) return context_.loop.on_next_turn(*this);
+  if (next_ < answer_.size()) return context_.loop.on_next_turn(hook_);
   call_->respond(std::exchange(parts_, {}));
   finish();
 }
 
 void LargeResponse::finish() {
-  context_.loop.forget(*this);
+  hook_.cancel();
   call_ = nullptr;
   if (!answer_.empty()) context_.machine.off_loop().free(std::make_shared<std::string>(std::move(answer_)));
   base::release(answer_);

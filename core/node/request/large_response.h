@@ -19,10 +19,9 @@ class LargeResponseListener {
   ~LargeResponseListener() = default;
 };
 
-class LargeResponse final : private io::EndOfTurn, private io::MemoryWaiter, private rpc::CallCancelled {
+class LargeResponse final : private io::MemoryWaiter, private rpc::CallCancelled {
  public:
   LargeResponse(Context& context, LargeResponseListener& listener) : context_(context), listener_(listener) {}
-  ~LargeResponse() { context_.loop.forget(*this); }
 
   // An error response is never large.
   bool is_large(const std::string& answer) const {
@@ -33,7 +32,7 @@ class LargeResponse final : private io::EndOfTurn, private io::MemoryWaiter, pri
   void begin(rpc::UnaryCall& call, std::string answer);
 
  private:
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void on_memory() override {}  // it never waits
   void on_cancelled() override { finish(); }
   void finish();
@@ -44,6 +43,7 @@ class LargeResponse final : private io::EndOfTurn, private io::MemoryWaiter, pri
   std::string answer_;
   std::size_t next_ = 0;  // the bytes before this offset have been copied into parts
   std::vector<std::string> parts_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

@@ -8,9 +8,9 @@ constexpr int kLooksWithoutLeaderMax = 3;
 
 void LedStreams::add(LedStream& stream) {
   streams_.push_back(stream);
-  if (is_armed()) return;
+  if (timer_.is_armed()) return;
   looks_without_leader_ = 0;
-  clock_.arm(*this, clock_.now() + interval_);
+  clock_.arm(timer_, clock_.now() + interval_);
 }
 
 void LedStreams::on_timer() {
@@ -21,7 +21,7 @@ void LedStreams::on_timer() {
     ended.take_all(streams_);
     while (!ended.is_empty()) ended.pop_front().on_no_leader();
   }
-  if (!streams_.is_empty()) clock_.arm(*this, clock_.now() + interval_);
+  if (!streams_.is_empty()) clock_.arm(timer_, clock_.now() + interval_);
 }
 
 }  // namespace node

@@ -18,23 +18,23 @@ class LedStream : public base::ListNode<LedStream> {
   ~LedStream() = default;
 };
 
-class LedStreams final : private io::Timer {
+class LedStreams final {
  public:
   // Looks once per `interval`, as long as there are streams.
   LedStreams(io::Clock& clock, const Leadership& leadership, base::Duration interval)
       : clock_(clock), leadership_(leadership), interval_(interval) {}
-  ~LedStreams() { clock_.disarm(*this); }
 
   void add(LedStream& stream);
 
  private:
-  void on_timer() override;
+  void on_timer();
 
   io::Clock& clock_;
   const Leadership& leadership_;
   const base::Duration interval_;
   int looks_without_leader_ = 0;  // in a row
   base::IntrusiveList<LedStream> streams_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -32,11 +32,6 @@ std::uint64_t spare_memory_bytes(const Config& config) {
 
 Quota::Quota(Context& context) : context_(context) { choose_quota(); }
 
-Quota::~Quota() {
-  context_.loop.forget(*this);
-  context_.world.clock.disarm(*this);
-}
-
 // The default quota is not enforced on a store that already exceeds it after an upgrade or a snapshot, so that writes keep working. A
 // member with an active alarm had a quota before, and keeps it after a restart.
 void Quota::choose_quota() {
@@ -105,7 +100,7 @@ bool Quota::is_full_for_a_while() const {
 
 // The delay lets the store write its batch.
 void Quota::check_size_soon() {
-  if (!is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + std::chrono::milliseconds(250));
+  if (!timer_.is_armed()) context_.world.clock.arm(timer_, context_.world.clock.now() + std::chrono::milliseconds(250));
 }
 
 // An operator may disarm the alarm while the store is still shrinking, so only growth raises it again.
@@ -179,7 +174,7 @@ void Quota::on_alarm_ended(const Reconciler::Result& result) {
     if (result.error().code == base::Code::outcome_unknown) context_.world.observer.reached(base::Mark::quota_alarm_timed_out);
     checked_size_ = 0;
   }
-  context_.loop.forget(*this);
+  hook_.cancel();
   on_end_of_turn();
 }
 
@@ -188,7 +183,7 @@ void Quota::on_end_of_turn() {
   while (!waiting_.is_empty()) {
     context_.loop.budget().pay(io::Work::slice);
     waiting_.pop_front().on_alarm_settled();
-    if (!waiting_.is_empty() && context_.loop.budget().is_spent()) return context_.loop.on_next_turn(*this);
+    if (!waiting_.is_empty() && context_.loop.budget().is_spent()) return context_.loop.on_next_turn(hook_);
   }
 }
 

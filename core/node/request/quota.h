@@ -36,13 +36,12 @@ class QuotaWait : public base::ListNode<QuotaWait> {
 // The part of the memory limit that is left when the keys have their whole share, and the member is under load.
 std::uint64_t spare_memory_bytes(const Config& config);
 
-class Quota final : private io::EndOfTurn, private io::Timer {
+class Quota final {
  public:
   // `context` outlives it. Requires: the store is open.
   explicit Quota(Context& context);
   Quota(const Quota&) = delete;
   Quota& operator=(const Quota&) = delete;
-  ~Quota();
 
   // The quota in effect; negative if it is disabled.
   std::int64_t bytes() const { return bytes_; }
@@ -63,8 +62,8 @@ class Quota final : private io::EndOfTurn, private io::Timer {
   void check_size_soon();
 
  private:
-  void on_end_of_turn() override;
-  void on_timer() override;
+  void on_end_of_turn();
+  void on_timer();
   void choose_quota();
   bool has_key_memory() const { return !limits_keys_ || context_.machine.key_memory_bytes() < key_memory_max(); }
   bool has_key_reserve() const;
@@ -82,6 +81,8 @@ class Quota final : private io::EndOfTurn, private io::Timer {
   std::int64_t checked_size_ = 0;     // the bytes in use at the last check
   base::IntrusiveList<QuotaWait> waiting_;
   Reconciler alarm_{context_, [this](const Reconciler::Result& result) { on_alarm_ended(result); }};
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

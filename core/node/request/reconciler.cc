@@ -35,7 +35,7 @@ base::Status Reconciler::propose_in_term(std::string_view command) {
 
 void Reconciler::begin_waiting(base::Duration timeout) {
   is_pending_ = true;
-  clock_.arm(*this, clock_.now() + timeout);
+  clock_.arm(timer_, clock_.now() + timeout);
   if (!LeaderWait::is_linked()) leadership_.wait(*this);
 }
 
@@ -43,7 +43,7 @@ void Reconciler::cancel() {
   if (!std::exchange(is_pending_, false)) return;
   repeated_.clear();
   abandon_attempts();
-  clock_.disarm(*this);
+  timer_.disarm();
   LeaderWait::unlink();
 }
 
@@ -54,7 +54,7 @@ void Reconciler::end(const Result& result) {
 }
 
 void Reconciler::on_refused(const base::Error& error) {
-  ASSERT(is_armed());
+  ASSERT(timer_.is_armed());
   if (repeated_.empty()) end(base::fail(base::Code::unavailable, error.detail));
 }
 

@@ -23,7 +23,7 @@ namespace node::inline lockstep_internal {
 
 struct MemberParts;
 
-class Reconciler final : private io::Timer, private LeaderWait {
+class Reconciler final : private LeaderWait {
  public:
   // The command's response. After an error it may still take effect; `not_leader` means that its term has ended.
   using Result = base::Result<std::string>;
@@ -57,7 +57,7 @@ class Reconciler final : private io::Timer, private LeaderWait {
 
   void on_refused(const base::Error& error);
   void abandon_attempts();
-  void on_timer() override;
+  void on_timer();
   void on_new_leader(base::MemberId leader) override;
 
   void begin_waiting(base::Duration timeout);
@@ -74,6 +74,7 @@ class Reconciler final : private io::Timer, private LeaderWait {
   bool is_pending_ = false;
   std::string repeated_;      // the pending command, if it is repeated
   base::Duration timeout_{};  // the timeout of its current attempt
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

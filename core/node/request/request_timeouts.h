@@ -21,19 +21,19 @@ class Expiring : public base::ListNode<Expiring> {
   ~Expiring() = default;
 };
 
-class RequestTimeouts final : private io::Timer {
+class RequestTimeouts final {
  public:
   RequestTimeouts(io::Clock& clock, base::Duration timeout) : clock_(clock), timeout_(timeout) {}
-  ~RequestTimeouts() { clock_.disarm(*this); }
 
   void begin(Expiring& waiting);
 
  private:
-  void on_timer() override;
+  void on_timer();
 
   io::Clock& clock_;
   const base::Duration timeout_;
   base::IntrusiveList<Expiring> waiting_;  // invariant: by expires_at, ascending
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -46,7 +46,7 @@ void SliceQueue::begin(Sliced& operation) {
 void SliceQueue::schedule_next_turn() {
   if (is_asked_) return;
   is_asked_ = true;
-  loop_.on_next_turn(*this);
+  loop_.on_next_turn(hook_);
 }
 
 void SliceQueue::on_end_of_turn() {

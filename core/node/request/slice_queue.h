@@ -37,11 +37,10 @@ class Sliced : public base::ListNode<Sliced>, public SliceNote {
   ~Sliced() = default;
 };
 
-class SliceQueue final : private io::EndOfTurn {
+class SliceQueue final {
  public:
   // begin() runs a slice immediately only if the turn has done less work than `at_once`.
   explicit SliceQueue(io::Loop& loop, base::Duration at_once = io::kTurnMax) : loop_(loop), at_once_(at_once) {}
-  ~SliceQueue() { loop_.forget(*this); }
 
   // Runs its slice on a later turn. Requires: it is not queued.
   void add(Sliced& operation);
@@ -61,7 +60,7 @@ class SliceQueue final : private io::EndOfTurn {
     base::IntrusiveList<Sliced> operations;
   };
 
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void schedule_next_turn();
   bool has_new_operation() const { return !shares_.empty() && !shares_.begin()->first.has_begun; }
   // Returns the work that the slice has done.
@@ -77,6 +76,7 @@ class SliceQueue final : private io::EndOfTurn {
   std::uint64_t running_ = 0;            // the running slice. An operation's address may be reused, so it is no identity
   bool has_running_begun_ = false;       // the running operation had started before this slice
   bool is_asked_ = false;                // an end-of-turn callback is pending
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

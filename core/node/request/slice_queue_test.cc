@@ -111,26 +111,27 @@ TEST_CASE("a turn goes on with small work while its budget lasts, and not much l
 }
 
 TEST_CASE("a little is done although others spend every turn's budget") {
-  struct Hog final : io::EndOfTurn {
+  struct Hog final {
     explicit Hog(SliceFixture& fixture) : test(fixture) {}
-    void on_end_of_turn() override {
+    void on_end_of_turn() {
       test.budget().pay(io::Work::row_added, 2000);
       test.queue.add(job);
     }
     SliceFixture& test;
     Job job{test, "job", 1, 1};
+    io::EndOfTurn hook{[this] { on_end_of_turn(); }};
   };
   SliceFixture test;
   Hog hog(test);
-  test.node.world().loop.on_next_turn(hog);
+  test.node.world().loop.on_next_turn(hog.hook);
   CHECK_LT(test.run(), 5ms);
   CHECK_EQ(test.done.size(), 1);
 }
 
 TEST_CASE("work starts immediately if there is budget and the queue is empty") {
-  struct Starter final : io::EndOfTurn {
+  struct Starter final {
     explicit Starter(SliceFixture& fixture) : test(fixture) {}
-    void on_end_of_turn() override {
+    void on_end_of_turn() {
       test.queue.begin(small);
       CHECK_EQ(test.done, std::vector<std::string>{"small"});
       test.queue.begin(large);  // and goes on later
@@ -146,10 +147,11 @@ TEST_CASE("work starts immediately if there is budget and the queue is empty") {
     Job large{test, "large", 1, 3};
     Job second{test, "second", 2, 1, 1};
     Job late{test, "late", 2, 1, 1};
+    io::EndOfTurn hook{[this] { on_end_of_turn(); }};
   };
   SliceFixture test;
   Starter starter(test);
-  test.node.world().loop.on_next_turn(starter);
+  test.node.world().loop.on_next_turn(starter.hook);
   test.run();
   CHECK_EQ(test.done, std::vector<std::string>{"small", "second", "large", "late"});
 }

@@ -35,7 +35,7 @@ void PlannedRestart::begin() {
 void PlannedRestart::stop() {
   stage_ = Stage::stopped;
   round_.stop();
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
 }
 
 bool PlannedRestart::leads() const { return context_.replica.status().role == raft::Role::leader; }
@@ -45,7 +45,7 @@ bool PlannedRestart::leads() const { return context_.replica.status().role == ra
 void PlannedRestart::wait(Stage stage, base::Duration time) {
   ASSERT(stage_ != Stage::stopped);
   stage_ = stage;
-  context_.world.clock.arm(*this, context_.world.clock.now() + time);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + time);
 }
 
 void PlannedRestart::on_timer() {

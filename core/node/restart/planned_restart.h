@@ -32,7 +32,7 @@
 
 namespace node::inline lockstep_internal {
 
-class PlannedRestart final : private PeerRoundListener, private io::Timer {
+class PlannedRestart final : private PeerRoundListener {
  public:
   class Listener {
    public:
@@ -62,7 +62,7 @@ class PlannedRestart final : private PeerRoundListener, private io::Timer {
   enum class Stage : std::uint8_t { idle, waiting, asking, handing_over, permitted, stopped };
   using Request = lockstep::records::RestartRequest;
 
-  void on_timer() override;
+  void on_timer();
   void on_round_over(std::vector<PeerResponse> responses) override;
   void request_permission();
   void check_handover();
@@ -82,6 +82,7 @@ class PlannedRestart final : private PeerRoundListener, private io::Timer {
   base::Instant asked_at_;
   base::Instant next_warning_at_;
   std::uint64_t attempts_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -31,14 +31,13 @@ ClientMemory::ClientMemory(const Context& context) : context_(context), ledger_(
 }
 
 ClientMemory::~ClientMemory() {
-  context_.world.clock.disarm(*this);
   ASSERT(ledger_.held() == 0);
   ASSERT(http_ledger_.held() == 0);
 }
 
 void ClientMemory::on_timer() {
   const base::Instant now = context_.world.clock.now();
-  context_.world.clock.arm(*this, now + kMemoryLookInterval);
+  context_.world.clock.arm(timer_, now + kMemoryLookInterval);
   const std::uint64_t lent = lent_bytes_max(context_.config, context_.tuning, context_.machine.key_count(), ledger_.connection_count());
   http_ledger_.set_bound(std::max(lent / 8, (lent - std::min(lent, ledger_.held())) / 2));
   ledger_.set_bound(lent - std::min(http_ledger_.held(), http_ledger_.bound()));

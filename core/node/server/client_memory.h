@@ -21,7 +21,7 @@ namespace node::inline lockstep_internal {
 // The memory available for clients, in bytes. Requires: a memory limit is set.
 std::uint64_t lent_bytes_max(const Config& config, const Tuning& tuning, std::uint64_t keys, std::uint64_t connections);
 
-class ClientMemory final : private io::Timer {
+class ClientMemory final {
  public:
   explicit ClientMemory(const Context& context);
   ~ClientMemory();  // requires: nothing is held any more
@@ -30,7 +30,7 @@ class ClientMemory final : private io::Timer {
   io::MemoryLedger& http_ledger() { return http_ledger_; }
 
  private:
-  void on_timer() override;
+  void on_timer();
   void log_usage(std::string_view message);
 
   const Context& context_;
@@ -39,6 +39,7 @@ class ClientMemory final : private io::Timer {
   std::uint64_t given_way_count_ = 0;  // delays and rejections, as of the last check
   base::Instant last_delay_;           // when that count last changed
   bool is_logged_ = false;             // reaching the limit has been logged
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

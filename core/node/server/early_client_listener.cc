@@ -32,10 +32,9 @@ class EarlyClientListener::Waiting final : private io::StreamHandler {
   bool is_closed_ = false;
 };
 
-class EarlyClientListener::Place final : private io::ListenHandler, private io::EndOfTurn {
+class EarlyClientListener::Place final : private io::ListenHandler {
  public:
   Place(const io::World& world, std::size_t waiting_max) : world_(world), waiting_max_(waiting_max) {}
-  ~Place() { world_.loop.forget(*this); }
 
   base::Status open(const io::Address& address) {
     base::Result<std::unique_ptr<io::Listener>> listener = world_.network.listen(address, *this);
@@ -47,11 +46,11 @@ class EarlyClientListener::Place final : private io::ListenHandler, private io::
 
   void take_over(io::ListenHandler& handler) {
     handler_ = &handler;
-    world_.loop.on_next_turn(*this);
+    world_.loop.on_next_turn(hook_);
   }
   void give_back() {
     handler_ = nullptr;
-    world_.loop.forget(*this);
+    hook_.cancel();
   }
   bool is_taken() const { return handler_ != nullptr; }
 
@@ -65,7 +64,7 @@ class EarlyClientListener::Place final : private io::ListenHandler, private io::
     waiting_.push_back(std::make_unique<Waiting>(std::move(stream)));
   }
 
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     for (const std::unique_ptr<Waiting>& client : std::exchange(waiting_, {})) {
       if (std::unique_ptr<io::Stream> stream = client->pass_on()) handler_->on_accept(std::move(stream));
     }
@@ -76,6 +75,7 @@ class EarlyClientListener::Place final : private io::ListenHandler, private io::
   std::unique_ptr<io::Listener> listener_;
   std::vector<std::unique_ptr<Waiting>> waiting_;  // oldest first
   io::ListenHandler* handler_ = nullptr;           // the handler of the server that has taken over
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 class EarlyClientListener::TakenPlace final : public io::Listener {

@@ -12,16 +12,16 @@ constexpr base::Duration kRemovedDelay = std::chrono::seconds(1);  // etcd serve
 }
 
 void MembershipNotifier::note() {
-  if (!std::exchange(is_due_, true)) world_.loop.on_next_turn(*this);
+  if (!std::exchange(is_due_, true)) world_.loop.on_next_turn(hook_);
 }
 
 void MembershipNotifier::note_removal() {
-  if (!is_armed()) world_.clock.arm(*this, world_.clock.now() + kRemovedDelay);
+  if (!timer_.is_armed()) world_.clock.arm(timer_, world_.clock.now() + kRemovedDelay);
 }
 
 void MembershipNotifier::forget() {
-  world_.loop.forget(*this);
-  world_.clock.disarm(*this);
+  hook_.cancel();
+  timer_.disarm();
 }
 
 void MembershipNotifier::on_end_of_turn() {

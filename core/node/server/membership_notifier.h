@@ -19,13 +19,12 @@ class MembershipListener {
   ~MembershipListener() = default;
 };
 
-class MembershipNotifier final : private io::EndOfTurn, private io::Timer {
+class MembershipNotifier final {
  public:
   // Both references outlive it.
   MembershipNotifier(const io::World& world, MembershipListener& listener) : world_(world), listener_(listener) {}
   MembershipNotifier(const MembershipNotifier&) = delete;
   MembershipNotifier& operator=(const MembershipNotifier&) = delete;
-  ~MembershipNotifier() { forget(); }
 
   // Notifies the listener once, however often it is called in a turn.
   void note();
@@ -34,12 +33,14 @@ class MembershipNotifier final : private io::EndOfTurn, private io::Timer {
   void forget();
 
  private:
-  void on_end_of_turn() override;
-  void on_timer() override { listener_.on_removal_due(); }
+  void on_end_of_turn();
+  void on_timer() { listener_.on_removal_due(); }
 
   const io::World& world_;
   MembershipListener& listener_;
   bool is_due_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace node

@@ -36,8 +36,7 @@ namespace node::inline lockstep_internal {
 //   idle -> starting (startup.h) -> booting (the files are opened) -> publishing -> serving -> stopping -> stopped
 // A failure leaves the stage unchanged and sets failed_. A member that repairs itself stays in `starting` or `booting`, until it stops for
 // a restart.
-class Server::Impl final : private io::EndOfTurn,
-                           private StartupListener,
+class Server::Impl final : private StartupListener,
                            private replica::ReplicaListener,
                            private AppliedGroupListener,
                            private MembershipListener,
@@ -65,13 +64,13 @@ class Server::Impl final : private io::EndOfTurn,
   enum class Stage : std::uint8_t { idle, starting, booting, publishing, serving, stopping, stopped };
 
   // Runs the steps of a shutdown in order: requests, then Raft, then the store.
-  class Stopping final : public io::Completion, public io::Timer {
+  class Stopping final : public io::Completion {
    public:
     explicit Stopping(Impl& impl) : impl_(impl) {}
     // Without `done`, the listener is asked for a restart at the end. A later call with `done` cancels that.
     void begin(io::Completion* done, rpc::Drain drain = rpc::Drain::for_stop);
     void complete(base::Status status) override;  // the current step has finished
-    void on_timer() override;                     // the grace period for requests has ended
+    void on_timer();                              // the grace period for requests has ended
     bool is_asked() const { return is_asked_; }
 
    private:
@@ -87,9 +86,10 @@ class Server::Impl final : private io::EndOfTurn,
     bool is_asked_ = false;
     base::Instant requests_until_;
     Step step_ = Step::none;
+    io::Timer timer_{[this] { on_timer(); }};
   };
 
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   base::Status on_flags_checked() override;
   base::Status listen_for_peers();
   void on_startup_over(base::Result<Joined> beginning) override;
@@ -170,6 +170,7 @@ class Server::Impl final : private io::EndOfTurn,
   std::optional<PlannedRestart> planned_restart_;     // from serving on
   DamageNotice damage_notice_;
   Stopping stopping_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names,
@@ -196,8 +197,6 @@ Server::Impl::~Impl() {
   lineage_.stop();
   repair_.stop();
   repair_.release();
-  world_.loop.forget(*this);
-  world_.clock.disarm(stopping_);
 }
 
 // --- start ------------------------------------------------------------------------------------------
@@ -424,7 +423,7 @@ void Server::Impl::on_published() {
   running_->context().is_serving = true;
   log_ready();
   is_notification_due_ = true;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void Server::Impl::log_ready() {
@@ -485,13 +484,13 @@ void Server::Impl::on_fenced() {
   if (failed_ || stopping_.is_asked()) return;
   is_fenced_ = true;
   stop_serving_work();
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 void Server::Impl::restart() {
   if (failed_ || stopping_.is_asked()) return;
   is_restart_due_ = true;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 // Notifies the listener on a separate turn, because our caller is still on the stack.
@@ -502,7 +501,7 @@ void Server::Impl::fail(base::Error error) {
   failed_ = std::move(error);
   stop_background();
   is_notification_due_ = true;
-  world_.loop.on_next_turn(*this);
+  world_.loop.on_next_turn(hook_);
 }
 
 // The message is etcd's (behaviour reference §7.5).
@@ -571,7 +570,7 @@ void Server::Impl::report_fatal_error() {
 void Server::Impl::stop(io::Completion& done) {
   world_.observer.log(io::Level::info, "closing " + std::string(application_->name()) + " server",
                       {{"name", std::string_view(config_.name)}});
-  world_.loop.forget(*this);
+  hook_.cancel();
   damage_notice_.stop();
   stopping_.begin(&done);
 }
@@ -610,7 +609,7 @@ void Server::Impl::Stopping::begin(io::Completion* done, rpc::Drain drain) {
   const base::Instant now = impl_.world_.clock.now();
   requests_until_ = now + impl_.config_.request_timeout();
   // New clients wait during a restart, so only unfinished writes may delay it for long.
-  impl_.world_.clock.arm(*this, drain == rpc::Drain::for_restart ? now + impl_.config_.election_timeout : requests_until_);
+  impl_.world_.clock.arm(timer_, drain == rpc::Drain::for_restart ? now + impl_.config_.election_timeout : requests_until_);
   impl_.clients_->drain(*this, drain);
 }
 
@@ -618,14 +617,14 @@ void Server::Impl::Stopping::on_timer() {
   ASSERT(step_ == Step::requests);
   const base::Instant now = impl_.world_.clock.now();
   if (now < requests_until_ && impl_.member_.replica().waiting_count() > 0)
-    return impl_.world_.clock.arm(*this, now + impl_.config_.heartbeat_interval);
+    return impl_.world_.clock.arm(timer_, now + impl_.config_.heartbeat_interval);
   leave_group();
 }
 
 void Server::Impl::Stopping::complete(base::Status /*status*/) {
   switch (step_) {
     case Step::none: impl_.stage_ = Stage::stopping; return leave_group();
-    case Step::requests: impl_.world_.clock.disarm(*this); return leave_group();
+    case Step::requests: timer_.disarm(); return leave_group();
     case Step::group: return close_store();
     case Step::store: return wait_for_repair();
     case Step::repair: return wait_for_lineage();

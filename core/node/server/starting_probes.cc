@@ -15,10 +15,8 @@ namespace node::inline lockstep_internal {
 StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& early_listener, std::vector<io::Address> addresses,
                                std::string_view reason, const Repairs* repairs)
     : world_(io::with_network(world, early_listener)), addresses_(std::move(addresses)), reason_(reason), repairs_(repairs) {
-  world_.clock.arm(*this, world_.clock.now() + std::chrono::seconds(repairs == nullptr ? 1 : 0));
+  world_.clock.arm(timer_, world_.clock.now() + std::chrono::seconds(repairs == nullptr ? 1 : 0));
 }
-
-StartingProbes::~StartingProbes() { world_.clock.disarm(*this); }
 
 void StartingProbes::on_timer() {
   server_ = std::make_unique<rpc::Server>(world_, rpc::ServerOptions());

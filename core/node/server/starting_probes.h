@@ -16,19 +16,18 @@
 
 namespace node::inline lockstep_internal {
 
-class StartingProbes final : private io::Timer, private rpc::HttpHandler {
+class StartingProbes final : private rpc::HttpHandler {
  public:
   // Takes over these listeners of `early_listener` after a second, and returns them when it is destroyed. Earlier requests wait, as they do
   // at every start. With `repairs` the member is being repaired, and it takes them over at once. Requests other than probes are
   // refused with `reason`, unless that is empty. All arguments outlive it.
   StartingProbes(const io::World& world, EarlyClientListener& early_listener, std::vector<io::Address> addresses,
                  std::string_view reason = {}, const Repairs* repairs = nullptr);
-  ~StartingProbes();
   StartingProbes(const StartingProbes&) = delete;
   StartingProbes& operator=(const StartingProbes&) = delete;
 
  private:
-  void on_timer() override;
+  void on_timer();
   void handle(rpc::HttpCall& call) override;
 
   const io::World world_;
@@ -36,6 +35,7 @@ class StartingProbes final : private io::Timer, private rpc::HttpHandler {
   const std::string_view reason_;
   const Repairs* const repairs_;
   std::unique_ptr<rpc::Server> server_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -41,8 +41,6 @@ std::string encoded_resource(const TracingConfig& config) {
 SpanExporter::SpanExporter(const io::World& world, const TracingConfig& config)
     : world_(world), config_(config), resource_(encoded_resource(config)) {}
 
-SpanExporter::~SpanExporter() { world_.clock.disarm(*this); }
-
 void SpanExporter::add(std::string spans, std::size_t count) {
   if (waiting_spans_ + count > kSpansMax || waiting_bytes_ + spans.size() > kSpanBytesMax) {
     dropped_ += count;
@@ -52,15 +50,15 @@ void SpanExporter::add(std::string spans, std::size_t count) {
   waiting_bytes_ += spans.size();
   waiting_.push_back({std::move(spans), count});
   if (sent_ > 0) return;  // the response continues the export
-  if (!is_failing_ && waiting_spans_ >= kBatchSpans) return world_.clock.arm(*this, world_.clock.now());
-  if (!is_armed()) arm();
+  if (!is_failing_ && waiting_spans_ >= kBatchSpans) return world_.clock.arm(timer_, world_.clock.now());
+  if (!timer_.is_armed()) arm();
 }
 
-void SpanExporter::arm() { world_.clock.arm(*this, world_.clock.now() + kDelay); }
+void SpanExporter::arm() { world_.clock.arm(timer_, world_.clock.now() + kDelay); }
 
 void SpanExporter::flush() {
   if (sent_ > 0 || waiting_.empty()) return;
-  world_.clock.disarm(*this);
+  timer_.disarm();
   if (channel_ == nullptr || channel_->is_closed()) {
     channel_ = std::make_unique<rpc::Channel>(world_, config_.collector, rpc::ChannelOptions(), nullptr);
   }

@@ -18,7 +18,7 @@
 
 namespace node::inline lockstep_internal {
 
-class SpanExporter final : private io::Timer, private rpc::ClientCall {
+class SpanExporter final : private rpc::ClientCall {
  public:
   static constexpr std::size_t kSpansMax = 2048;           // in the queue
   static constexpr std::size_t kSpanBytesMax = 4U << 20U;  // in the queue
@@ -28,7 +28,6 @@ class SpanExporter final : private io::Timer, private rpc::ClientCall {
 
   // Both outlive it.
   SpanExporter(const io::World& world, const TracingConfig& config);
-  ~SpanExporter();
   SpanExporter(const SpanExporter&) = delete;
   SpanExporter& operator=(const SpanExporter&) = delete;
 
@@ -45,7 +44,7 @@ class SpanExporter final : private io::Timer, private rpc::ClientCall {
     std::size_t count = 0;
   };
 
-  void on_timer() override { flush(); }
+  void on_timer() { flush(); }
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void arm();
@@ -61,6 +60,7 @@ class SpanExporter final : private io::Timer, private rpc::ClientCall {
   std::uint64_t dropped_ = 0;
   bool is_failing_ = false;                // the failure has been logged
   std::unique_ptr<rpc::Channel> channel_;  // from the first batch on
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace node

@@ -15,7 +15,7 @@ Client::Client(const io::World& world, std::vector<io::Address> members) : world
 
 Client::Client(const io::World& world, Connector& local) : world_(world), failover_(world, local) {}
 
-Client::~Client() { world_.clock.disarm(*this); }
+Client::~Client() = default;
 
 void Client::call(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done) {
   ASSERT(!is_busy());
@@ -61,7 +61,7 @@ void Client::begin_without_session(Call call) {
 void Client::cancel() {
   ASSERT(is_busy());
   if (call_->stage != Stage::pausing) channel_->cancel(*this);
-  world_.clock.disarm(*this);
+  timer_.disarm();
   call_.reset();
 }
 
@@ -76,7 +76,7 @@ void Client::close(std::optional<base::Instant> deadline, Callback done) {
 void Client::pause(base::Duration time) {
   call_->stage = Stage::pausing;
   const base::Instant end = world_.clock.now() + time;
-  world_.clock.arm(*this, std::min(end, call_->deadline.value_or(end)));
+  world_.clock.arm(timer_, std::min(end, call_->deadline.value_or(end)));
 }
 
 void Client::on_timer() {
@@ -86,7 +86,7 @@ void Client::on_timer() {
 }
 
 void Client::attempt() {
-  if (call_->deadline) world_.clock.arm(*this, *call_->deadline);
+  if (call_->deadline) world_.clock.arm(timer_, *call_->deadline);
   call_->attempt_began_at = world_.clock.now();
   if (channel_ == nullptr || channel_->is_closed()) channel_ = failover_.connect({}, *this);
   // Nothing is sent before the member has responded, so a failure to connect leaves no doubt.
@@ -218,7 +218,7 @@ void Client::on_deadline() {
 }
 
 void Client::finish(rpc::Status status) {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   const Callback done = std::move(call_->done);
   std::string response = status.code == StatusCode::ok ? std::move(call_->response) : std::string();
   call_.reset();

@@ -28,7 +28,7 @@
 
 namespace service::inline lockstep_internal {
 
-class Client final : private rpc::ClientCall, private rpc::ChannelListener, private io::Timer {
+class Client final : private rpc::ClientCall, private rpc::ChannelListener {
  public:
   // `response` is empty unless the status is OK. The callback may start another call, or destroy the client.
   using Callback = std::function<void(rpc::Status status, std::string response)>;
@@ -104,7 +104,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void on_disconnected(const base::Error& why) override;
   void on_message(std::string_view message) override { call_->response = message; }
   void on_status(const rpc::Status& status) override;
-  void on_timer() override;
+  void on_timer();
 
   void begin_without_session(Call call);
   void pause(base::Duration time);
@@ -125,6 +125,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   std::string position_;          // the position of the last response that had one
   std::optional<Session> session_;
   std::optional<Call> call_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -26,10 +26,8 @@ StreamClient::StreamClient(const io::World& world, Failover failover, Options op
                            const google::protobuf::Message& response)
     : world_(world), options_(std::move(options)), failover_(std::move(failover)), request_(request.New()), response_(response.New()) {
   request_->CopyFrom(request);
-  world_.clock.arm(*this, world_.clock.now());
+  world_.clock.arm(timer_, world_.clock.now());
 }
-
-StreamClient::~StreamClient() { world_.clock.disarm(*this); }
 
 std::optional<std::string> StreamClient::take() {
   if (messages_.empty()) return std::nullopt;
@@ -61,7 +59,7 @@ void StreamClient::on_connected() {
 }
 
 void StreamClient::arm_probe_timer() {
-  if (options_.can_resume) world_.clock.arm(*this, world_.clock.now() + kProbeInterval);
+  if (options_.can_resume) world_.clock.arm(timer_, world_.clock.now() + kProbeInterval);
 }
 
 void StreamClient::on_probed(const rpc::Status& status) {
@@ -121,13 +119,13 @@ void StreamClient::retry(std::string_view failure) {
   if (has_received_ && !options_.can_resume) return end(service::failure(rpc::StatusCode::unavailable, last_failure_));
   failed_at_ = world_.clock.now();
   channel_.reset();
-  world_.clock.arm(*this, world_.clock.now() + failover_.on_failure());
+  world_.clock.arm(timer_, world_.clock.now() + failover_.on_failure());
 }
 
 void StreamClient::end(rpc::Status status) {
   status_ = std::move(status);
   channel_.reset();
-  world_.clock.disarm(*this);
+  timer_.disarm();
   if (options_.on_ready) options_.on_ready();
 }
 

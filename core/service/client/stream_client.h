@@ -28,7 +28,7 @@
 
 namespace service::inline lockstep_internal {
 
-class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener, private io::Timer {
+class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener {
  public:
   // The client probes a member after this much silence, and leaves it if the probe takes as long again.
   static constexpr base::Duration kProbeInterval = std::chrono::seconds(4);
@@ -54,7 +54,6 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
                const google::protobuf::Message& response);
   StreamClient(const StreamClient&) = delete;
   StreamClient& operator=(const StreamClient&) = delete;
-  ~StreamClient() override;
 
   // The next serialized message, if one has arrived.
   std::optional<std::string> take();
@@ -76,7 +75,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
     StreamClient& client;
   };
 
-  void on_timer() override;
+  void on_timer();
   void on_connected() override;
   void on_disconnected(const base::Error& why) override { retry("cannot connect: " + why.detail); }
   void on_metadata(std::string_view name, std::string_view value) override;
@@ -105,6 +104,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   std::optional<base::Instant> failed_at_;
   Probe probe_{*this};
   std::unique_ptr<MemberChannel> channel_;  // null while it pauses, and at the end
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

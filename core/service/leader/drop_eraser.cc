@@ -34,10 +34,10 @@ void DropEraser::on_leader(base::MemberId leader) {
 void DropEraser::stop() {
   is_stopped_ = true;
   step_.cancel();
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
 }
 
-void DropEraser::pause_erasing() { context_.world.clock.arm(*this, context_.world.clock.now() + kRestAfterErasing); }
+void DropEraser::pause_erasing() { context_.world.clock.arm(timer_, context_.world.clock.now() + kRestAfterErasing); }
 
 void DropEraser::on_timer() {
   const Machine& machine = context_.machine;
@@ -48,7 +48,7 @@ void DropEraser::on_timer() {
   // A row that goes may cost the store a whole page, which is far more than its step costs the loop.
   if (command && machine.backend().newest_batch() > machine.backend().stored_batch() + 1) return pause_erasing();
   if (!command || !step_.propose_in_term(*command))
-    context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+    context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
 }
 
 }  // namespace service

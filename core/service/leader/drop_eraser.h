@@ -17,7 +17,7 @@ namespace service::inline lockstep_internal {
 // Returns nullopt if there is nothing to erase now.
 std::optional<std::string> next_erase_command(const Machine& machine, const Limits& limits = {});
 
-class DropEraser final : public node::BackgroundTask, private io::Timer {
+class DropEraser final : public node::BackgroundTask {
  public:
   explicit DropEraser(CallContext& context) : context_(context) {}
   ~DropEraser() override { stop(); }
@@ -26,12 +26,13 @@ class DropEraser final : public node::BackgroundTask, private io::Timer {
   void stop() override;
 
  private:
-  void on_timer() override;
+  void on_timer();
   void pause_erasing();
 
   CallContext& context_;
   node::Reconciler step_{context_, [this](const node::Reconciler::Result& /*result*/) { pause_erasing(); }};
   bool is_stopped_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -7,7 +7,7 @@
 namespace service::inline lockstep_internal {
 
 void KeptIndexMonitor::start() {
-  if (context_.machine.kept_indexes().has_claims()) context_.world.clock.arm(*this, context_.world.clock.now());
+  if (context_.machine.kept_indexes().has_claims()) context_.world.clock.arm(timer_, context_.world.clock.now());
 }
 
 void KeptIndexMonitor::on_timer() {
@@ -26,7 +26,7 @@ void KeptIndexMonitor::on_timer() {
     // Before its step, the leader must visit the rows that have changed meanwhile within one slice.
     pause /= 20;
   }
-  context_.world.clock.arm(*this, context_.world.clock.now() + pause);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + pause);
 }
 
 void KeptIndexMonitor::log_faults() {

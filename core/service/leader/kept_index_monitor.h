@@ -12,20 +12,20 @@
 
 namespace service::inline lockstep_internal {
 
-class KeptIndexMonitor final : public node::BackgroundTask, private io::Timer {
+class KeptIndexMonitor final : public node::BackgroundTask {
  public:
   explicit KeptIndexMonitor(CallContext& context) : context_(context) {}
-  ~KeptIndexMonitor() override { stop(); }
 
   void start() override;
-  void stop() override { context_.world.clock.disarm(*this); }
+  void stop() override { timer_.disarm(); }
 
  private:
-  void on_timer() override;
+  void on_timer();
   void log_faults();
 
   CallContext& context_;
   std::set<std::string> logged_faults_;  // those that still exist
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -37,7 +37,7 @@ void OutboxSender::on_leader(base::MemberId leader) {
   attempts_.remove_if([](const Attempt& attempt) { return attempt.stage != Stage::overdue; });
   retries_.clear();
   newest_.clear();
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   term_.reset();
   if (!is_stopped_ && leader == context_.machine.member()) term_ = context_.replica.status().term;
 }
@@ -49,13 +49,13 @@ void OutboxSender::stop() {
 }
 
 void OutboxSender::schedule_deliveries() {
-  if (term_ && context_.machine.tables().size(outbox_.table) > 0 && has_slot() && (next_row() || !is_armed())) wake_at(now());
+  if (term_ && context_.machine.tables().size(outbox_.table) > 0 && has_slot() && (next_row() || !timer_.is_armed())) wake_at(now());
 }
 
 void OutboxSender::wake_at(base::Instant at) {
-  if (!term_ || (is_armed() && armed_for_ <= at)) return;
+  if (!term_ || (timer_.is_armed() && armed_for_ <= at)) return;
   armed_for_ = at;
-  context_.world.clock.arm(*this, at);
+  context_.world.clock.arm(timer_, at);
 }
 
 // Each of these conditions changes with an entry, after which schedule_deliveries() is called.

@@ -30,7 +30,7 @@
 
 namespace service::inline lockstep_internal {
 
-class OutboxSender final : private io::Timer {
+class OutboxSender final {
  public:
   // Both outlive it.
   OutboxSender(CallContext& context, const lockstep::detail::OutboxDefinition& outbox) : context_(context), outbox_(outbox) {}
@@ -78,7 +78,7 @@ class OutboxSender final : private io::Timer {
     bool lacks_space = false;  // its result would make a full store grow
   };
 
-  void on_timer() override;
+  void on_timer();
   bool may_deliver();
   bool has_slot() const;
   bool has_slot_for_retry() const;
@@ -114,6 +114,7 @@ class OutboxSender final : private io::Timer {
   std::string lasting_row_;  // the last request that has not succeeded for a minute
   std::uint64_t response_count_ = 0;
   std::uint64_t failure_count_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -22,7 +22,7 @@ void Ticker::on_leader(base::MemberId leader) {
   for (ExtraTick& extra : extra_ticks_) {
     if (std::exchange(extra.is_proposed, false)) context_.replica.abandon(extra);
   }
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   term_.reset();
   if (!is_stopped_ && leader == context_.machine.member()) term_ = context_.replica.status().term;
 }
@@ -54,12 +54,12 @@ std::optional<base::Instant> Ticker::next_tick() const {
 // Most entries only postpone the tick, and on_timer() finds that out.
 void Ticker::schedule_tick() {
   const std::optional<base::Instant> at = next_tick();
-  if (at && (!is_armed() || *at < armed_for_)) arm(*at);
+  if (at && (!timer_.is_armed() || *at < armed_for_)) arm(*at);
 }
 
 void Ticker::arm(base::Instant at) {
   armed_for_ = at;
-  context_.world.clock.arm(*this, at);
+  context_.world.clock.arm(timer_, at);
 }
 
 // A timer that sets itself again counts once, so each task does one step in a round.

@@ -17,7 +17,7 @@
 
 namespace service::inline lockstep_internal {
 
-class Ticker final : private io::Timer, private replica::Proposal {
+class Ticker final : private replica::Proposal {
  public:
   explicit Ticker(CallContext& context) : context_(context) {}
   ~Ticker() { stop(); }
@@ -35,7 +35,7 @@ class Ticker final : private io::Timer, private replica::Proposal {
     bool is_proposed = false;
   };
 
-  void on_timer() override;
+  void on_timer();
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
   bool may_unpark() const;
@@ -52,6 +52,7 @@ class Ticker final : private io::Timer, private replica::Proposal {
   base::Instant rests_until_;
   std::array<ExtraTick, 15> extra_ticks_;
   base::Instant armed_for_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

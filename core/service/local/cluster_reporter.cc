@@ -10,12 +10,11 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-class ClusterReporter final : public node::BackgroundTask, private io::Timer {
+class ClusterReporter final : public node::BackgroundTask {
  public:
   ClusterReporter(node::Context& context, ClusterListener& listener) : context_(context), listener_(listener) {}
   ClusterReporter(const ClusterReporter&) = delete;
   ClusterReporter& operator=(const ClusterReporter&) = delete;
-  ~ClusterReporter() override { context_.world.clock.disarm(*this); }
 
  private:
   void start() override {
@@ -28,13 +27,13 @@ class ClusterReporter final : public node::BackgroundTask, private io::Timer {
   }
   void on_group() override { report(); }
   void stop() override {
-    context_.world.clock.disarm(*this);
+    timer_.disarm();
     listener_.on_leader(base::MemberId::none, false, context_.replica.status().term);
   }
 
   // No callback announces a member's name or an alarm.
-  void on_timer() override {
-    context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
+  void on_timer() {
+    context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.heartbeat_interval);
     report();
   }
 
@@ -53,6 +52,7 @@ class ClusterReporter final : public node::BackgroundTask, private io::Timer {
   node::Context& context_;
   ClusterListener& listener_;
   std::string reported_;  // the last list of members, serialized
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace

@@ -9,20 +9,19 @@
 
 namespace service::inline lockstep_internal {
 
-class LocalPort::Channel final : public MemberChannel, private io::EndOfTurn {
+class LocalPort::Channel final : public MemberChannel {
  public:
   Channel(LocalPort& port, rpc::ChannelListener& listener) : port_(port), listener_(listener), was_open_(port.server_ != nullptr) {
-    port_.world_.loop.on_next_turn(*this);
+    port_.world_.loop.on_next_turn(hook_);
   }
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
   ~Channel() override {
-    port_.world_.loop.forget(*this);
     while (!calls_.is_empty()) calls_.pop_front().call.cancel();
   }
 
  private:
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     if (is_connected()) return listener_.on_connected();
     listener_.on_disconnected({base::Code::unavailable, "it does not serve at the moment"});
   }
@@ -55,12 +54,10 @@ class LocalPort::Channel final : public MemberChannel, private io::EndOfTurn {
   rpc::ChannelListener& listener_;
   const bool was_open_;
   base::IntrusiveList<LocalCall::ChannelEntry> calls_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
-LocalPort::~LocalPort() {
-  ASSERT(server_ == nullptr);
-  world_.loop.forget(*this);
-}
+LocalPort::~LocalPort() { ASSERT(server_ == nullptr); }
 
 void LocalPort::open(rpc::Server& server) {
   ASSERT(server_ == nullptr);
@@ -78,7 +75,7 @@ std::unique_ptr<MemberChannel> LocalPort::connect(rpc::ChannelListener& listener
 
 void LocalPort::schedule(LocalCall& call) {
   if (!call.is_linked()) due_.push_back(call);
-  if (!std::exchange(is_hook_due_, true)) world_.loop.at_end_of_turn(*this);
+  if (!std::exchange(is_hook_due_, true)) world_.loop.at_end_of_turn(hook_);
 }
 
 void LocalPort::on_end_of_turn() {
@@ -88,7 +85,7 @@ void LocalPort::on_end_of_turn() {
     if (call.advance() == LocalCall::Outcome::ended) calls_.erase(call.position);
   }
   is_hook_due_ = !due_.is_empty();
-  if (is_hook_due_) world_.loop.on_next_turn(*this);
+  if (is_hook_due_) world_.loop.on_next_turn(hook_);
 }
 
 }  // namespace service

@@ -18,7 +18,7 @@
 
 namespace service::inline lockstep_internal {
 
-class LocalPort final : public Connector, private LocalCall::Host, private io::EndOfTurn {
+class LocalPort final : public Connector, private LocalCall::Host {
  public:
   explicit LocalPort(const io::World& world) : world_(world) {}
   LocalPort(const LocalPort&) = delete;
@@ -46,7 +46,7 @@ class LocalPort final : public Connector, private LocalCall::Host, private io::E
   const io::World& world() const override { return world_; }
   rpc::Server* server() const override { return server_; }
   void schedule(LocalCall& call) override;
-  void on_end_of_turn() override;
+  void on_end_of_turn();
 
   const io::World world_;
   rpc::Server* server_ = nullptr;  // null: closed
@@ -54,6 +54,7 @@ class LocalPort final : public Connector, private LocalCall::Host, private io::E
   std::list<LocalCall> calls_;
   base::IntrusiveList<LocalCall> due_;  // those that have something to do
   bool is_hook_due_ = false;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace service

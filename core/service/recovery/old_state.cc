@@ -18,16 +18,16 @@ constexpr int kElectionTimeoutsForPeers = 10;
 }  // namespace
 
 OldStateRecovery::OldStateRecovery(CallContext& context) : context_(context) {
-  context_.world.clock.arm(*this, context_.world.clock.now());
+  context_.world.clock.arm(timer_, context_.world.clock.now());
 }
 
 void OldStateRecovery::stop() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   round_.stop();
 }
 
 void OldStateRecovery::wait_one_heartbeat() {
-  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.heartbeat_interval);
 }
 
 std::optional<std::string> OldStateRecovery::respond(std::string_view request) {

@@ -17,7 +17,7 @@
 
 namespace service::inline lockstep_internal {
 
-class OldStateRecovery final : private node::PeerRoundListener, private io::Timer {
+class OldStateRecovery final : private node::PeerRoundListener {
  public:
   explicit OldStateRecovery(CallContext& context);
   ~OldStateRecovery() { stop(); }
@@ -27,7 +27,7 @@ class OldStateRecovery final : private node::PeerRoundListener, private io::Time
   void stop();
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_round_over(std::vector<node::PeerResponse> responses) override;
   void wait_one_heartbeat();
 
@@ -36,6 +36,7 @@ class OldStateRecovery final : private node::PeerRoundListener, private io::Time
   std::optional<base::Instant> refuses_at_;  // unless a peer reports a newer state; nullopt: idle
   base::Instant hands_over_at_;
   std::size_t handover_count_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -22,7 +22,7 @@ CrashRecovery::CrashRecovery(CallContext& context, bool skips_automatically)
     : context_(context), skips_automatically_(skips_automatically) {
   // on_timer() reports an error, because the member is still starting here.
   is_over_ = gate().load().value_or(false) && gate().pending() == nullptr && gate().uncounted().empty();
-  if (!is_over_) context_.world.clock.arm(*this, context_.world.clock.now());
+  if (!is_over_) context_.world.clock.arm(timer_, context_.world.clock.now());
 }
 
 bool CrashRecovery::delay_serving(io::Completion& done) {
@@ -32,7 +32,7 @@ bool CrashRecovery::delay_serving(io::Completion& done) {
 
 void CrashRecovery::stop() {
   is_stopped_ = true;
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   round_.stop();
   own_poll_.stop();
   counter_.cancel();
@@ -49,7 +49,7 @@ void CrashRecovery::on_timer() {
     return;
   }
   if (*loaded) count_crash();
-  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.heartbeat_interval);
 }
 
 std::string CrashRecovery::handler_name(const CrashRecord& record) const {
@@ -174,7 +174,7 @@ CrashFacts CrashRecovery::facts_of(const std::vector<node::PeerResponse>& respon
 }
 
 void CrashRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
-  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.heartbeat_interval);
   if (context_.is_stopped || gate().pending() == nullptr) return;
   // Without the hashes, every member that has applied the entry would seem to have diverged.
   if (!own_poll_.confirmed(gate().pending()->entry)) return;

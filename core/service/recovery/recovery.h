@@ -34,7 +34,7 @@ namespace service::inline lockstep_internal {
 // lockstep.CrashReport, or nothing -> lockstep.CrashReport
 inline constexpr std::string_view kPeerCrashPath = "/lockstep.service.Peers/Crash";
 
-class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
+class CrashRecovery final : private node::PeerRoundListener {
  public:
   CrashRecovery(CallContext& context, bool skips_automatically);
   CrashRecovery(const CrashRecovery&) = delete;
@@ -63,7 +63,7 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
   rpc::Status trust_for_operator(base::MemberId member);
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_round_over(std::vector<node::PeerResponse> responses) override;
 
   CrashGate& gate() const { return context_.machine.crash_gate(); }
@@ -105,6 +105,7 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener {
   std::map<base::MemberId, std::pair<base::Term, std::uint64_t>> retried_;  // term, ID
 
   node::Reconciler counter_{context_, [this](const node::Reconciler::Result& /*result*/) { gate().on_counted(); }};
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -35,7 +35,7 @@ StartCheck::StartCheck(CallContext& context, std::function<void()> on_passed) : 
 }
 
 void StartCheck::stop() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   context_.machine.build_check().set_store_listener({});
 }
 

@@ -22,7 +22,7 @@
 
 namespace service::inline lockstep_internal {
 
-class StartCheck final : private io::Timer {
+class StartCheck final {
  public:
   // `on_passed` is called on a turn of its own, and again after a snapshot has passed.
   StartCheck(CallContext& context, std::function<void()> on_passed);
@@ -35,8 +35,8 @@ class StartCheck final : private io::Timer {
   void stop();
 
  private:
-  void on_timer() override;
-  void retry_after(base::Duration delay) { context_.world.clock.arm(*this, context_.world.clock.now() + delay); }
+  void on_timer();
+  void retry_after(base::Duration delay) { context_.world.clock.arm(timer_, context_.world.clock.now() + delay); }
   void on_store_replaced();
   // These two return the message for a mismatch, or an empty string.
   std::string check_samples();
@@ -58,6 +58,7 @@ class StartCheck final : private io::Timer {
   base::Instant logs_at_;
   base::Instant hands_over_at_;
   std::size_t handover_count_ = 0;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -16,14 +16,14 @@ void CredentialChecks::add(CheckedCall& call, const rpc::CallContext& context, s
   call.caller_ = caller;
   call.due_ = world_.clock.now() + kCredentialCheckInterval;
   calls_.push_back(call);
-  if (!is_armed()) world_.clock.arm(*this, calls_.front().due_);
+  if (!timer_.is_armed()) world_.clock.arm(timer_, calls_.front().due_);
 }
 
 void CredentialChecks::on_timer() {
   const base::Instant now = world_.clock.now();
   io::Slice slice = io::Slice::beside_others(world_.loop.budget());
   while (!calls_.is_empty() && calls_.front().due_ <= now && slice.take(io::Work::slice)) check(calls_.pop_front());
-  if (!calls_.is_empty()) world_.clock.arm(*this, std::max(now, calls_.front().due_));
+  if (!calls_.is_empty()) world_.clock.arm(timer_, std::max(now, calls_.front().due_));
 }
 
 void CredentialChecks::check(CheckedCall& call) {

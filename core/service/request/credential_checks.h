@@ -32,24 +32,24 @@ class CheckedCall : public base::ListNode<CheckedCall> {
   base::Instant due_;
 };
 
-class CredentialChecks final : private io::Timer {
+class CredentialChecks final {
  public:
   CredentialChecks(const io::World& world, Callers& callers, bool has_authenticator)
       : world_(world), callers_(callers), has_authenticator_(has_authenticator) {}
-  ~CredentialChecks() override { world_.clock.disarm(*this); }
 
   // Checks the call until it unlinks itself; `context` and `caller` must be valid until then. `caller` is the name that the authenticator
   // returned when the call began. Adding a call again does not postpone its check.
   void add(CheckedCall& call, const rpc::CallContext& context, std::string_view caller);
 
  private:
-  void on_timer() override;
+  void on_timer();
   void check(CheckedCall& call);
 
   const io::World& world_;
   Callers& callers_;
   const bool has_authenticator_;
   base::IntrusiveList<CheckedCall> calls_;  // invariant: ordered by `due_`, and the timer is armed unless it is empty
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -35,7 +35,7 @@ std::optional<rpc::Status> HeldCalls::hold(HeldCall& call, const rpc::CallContex
   }
   if (!call.is_linked()) watched_.push_back(call);
   credentials_.add(call.check_, rpc_call, caller);
-  if (!is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+  if (!timer_.is_armed()) context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
   return std::nullopt;
 }
 
@@ -56,14 +56,14 @@ void HeldCalls::cut_off(rpc::Status status) {
   unanswered_looks_ = 0;
   status_ = std::move(status);
   ending_.take_all(watched_);
-  if (!ending_.is_empty()) context_.world.clock.arm(*this, context_.world.clock.now());
+  if (!ending_.is_empty()) context_.world.clock.arm(timer_, context_.world.clock.now());
 }
 
 void HeldCalls::on_timer() {
   if (ending_.is_empty()) return probe_leader();
   io::Slice slice(context_.loop.budget());
   while (!ending_.is_empty() && slice.take(io::Work::slice)) ending_.pop_front().on_cut_off(status_);
-  context_.world.clock.arm(*this, context_.world.clock.now());
+  context_.world.clock.arm(timer_, context_.world.clock.now());
 }
 
 void HeldCalls::probe_leader() {
@@ -75,7 +75,7 @@ void HeldCalls::probe_leader() {
   }
   ++unanswered_looks_;
   if (!ReadWait::is_linked()) context_.replica.read_index(*this);
-  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
 }
 
 }  // namespace service

@@ -39,11 +39,10 @@ class HeldCall : public base::ListNode<HeldCall> {
   std::uint64_t bytes_ = 0;  // its share of Context::held_bytes
 };
 
-class HeldCalls final : private io::Timer, private replica::ReadWait {
+class HeldCalls final : private replica::ReadWait {
  public:
   HeldCalls(node::Context& context, const Waiters& waiters, CredentialChecks& credentials)
       : context_(context), waiters_(waiters), credentials_(credentials) {}
-  ~HeldCalls() override { context_.world.clock.disarm(*this); }
 
   // Returns the error if the member cannot hold the call, which must then be released too. May be called again, also after
   // HeldCall::unlink(), which suspends the watching. `rpc_call` and `caller` must be valid until the release.
@@ -54,7 +53,7 @@ class HeldCalls final : private io::Timer, private replica::ReadWait {
   void stop();
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_readable() override { unanswered_looks_ = 0; }
   void on_refused(const base::Error& /*error*/) override {}  // the next look asks again
   void probe_leader();
@@ -67,6 +66,7 @@ class HeldCalls final : private io::Timer, private replica::ReadWait {
   base::IntrusiveList<HeldCall> ending_;
   rpc::Status status_;        // the status for the calls in `ending_`
   int unanswered_looks_ = 0;  // since the member last caught up with a read index
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

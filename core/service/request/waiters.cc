@@ -129,7 +129,7 @@ void Waiters::notify_all() {
   sweeps_again_ = swept_to_.has_value() && !swept_to_->empty();
   if (swept_to_ || lines_.empty()) return;
   swept_to_.emplace();
-  loop_.on_next_turn(*this);
+  loop_.on_next_turn(hook_);
 }
 
 void Waiters::on_end_of_turn() {
@@ -138,7 +138,7 @@ void Waiters::on_end_of_turn() {
   for (; next != lines_.end() && !slice.is_over(); ++next) notify(next->second, true);
   if (next == lines_.end() && !std::exchange(sweeps_again_, false)) return swept_to_.reset();
   swept_to_ = next == lines_.end() ? std::string() : next->first;
-  loop_.on_next_turn(*this);
+  loop_.on_next_turn(hook_);
 }
 
 void Waiters::wake(Waiter& waiter) {

@@ -62,13 +62,12 @@ struct WaitLine {
   std::size_t notifications = 0;  // that no woken call has used yet
 };
 
-class Waiters final : private io::EndOfTurn {
+class Waiters final {
  public:
   enum class Kind : char { read = 'r', write = 'w' };
 
   // Both outlive it.
   Waiters(io::Loop& loop, const Limits& limits) : loop_(loop), limits_(limits) {}
-  ~Waiters() { loop_.forget(*this); }
 
   // `reads` is an encoded ReadSet. `session` may be 0.
   void park(Waiter& waiter, Kind kind, std::string_view reads, std::uint64_t session = 0);
@@ -89,7 +88,7 @@ class Waiters final : private io::EndOfTurn {
   std::size_t bytes() const { return bytes_; }
 
  private:
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   WaitLine& line_of(Kind kind, std::string_view reads);
   WaitLine* detach(Waiter& waiter);
   void erase_if_empty(WaitLine& line);
@@ -109,6 +108,7 @@ class Waiters final : private io::EndOfTurn {
   base::Duration entry_cost_{};          // the cost of finding and waking the waiters of this entry's changes
   std::optional<std::string> swept_to_;  // notify_all() continues with the lines from this name on
   bool sweeps_again_ = false;            // and then begins anew
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace service

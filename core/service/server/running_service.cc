@@ -64,18 +64,15 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       crash_recovery_(context_, options.skips_crashed_entries) {
   for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
   machine.state().set_listener(this);
-  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
 }
 
-RunningService::~RunningService() {
-  context_.world.clock.disarm(*this);
-  context_.machine.state().set_listener(nullptr);
-}
+RunningService::~RunningService() { context_.machine.state().set_listener(nullptr); }
 
 // Looks after the work whose wait can end without an entry.
 void RunningService::on_timer() {
   if (context_.is_stopped) return;
-  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.election_timeout);
+  context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
   ticker_.schedule_tick();
   update_health();
 
@@ -283,7 +280,7 @@ std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId ap
 }
 
 void RunningService::stop() {
-  context_.world.clock.disarm(*this);
+  timer_.disarm();
   upgrade_.cancel();
   ticker_.stop();
   search_.stop();

@@ -24,7 +24,7 @@ namespace service::inline lockstep_internal {
 // () -> the version of the service that this member runs, in digits.
 std::string version_path(const Schema& schema);
 
-class RunningService final : public node::RunningApplication, private MachineListener, private io::Timer {
+class RunningService final : public node::RunningApplication, private MachineListener {
  public:
   // `machine` outlives it.
   RunningService(const node::MemberParts& parts, Machine& machine, const Options& options);
@@ -66,7 +66,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
   void on_port_closing() override;
-  void on_timer() override;
+  void on_timer();
   void on_leader(base::MemberId leader) override;
 
   void on_changed(TableId table, std::string_view key, bool is_put) override { context_.waiters.on_changed(table, key, is_put); }
@@ -101,6 +101,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   OldStateRecovery old_state_{context_};
   StartCheck start_check_{context_, [this] { schedule_leader_work(); }};
   node::Reconciler upgrade_{context_, [](const node::Reconciler::Result& /*result*/) {}};  // on_timer() looks again
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace service

@@ -71,9 +71,9 @@ TEST_CASE("clock: an armed timer is moved, and a disarmed one is silent") {
   clock.arm(gone, now + milliseconds(1));
   clock.arm(later, now + milliseconds(6));
   clock.arm(sooner, now + milliseconds(3));
-  clock.disarm(gone);
+  gone.disarm();
   CHECK_FALSE(gone.is_armed());
-  clock.disarm(gone);  // no effect
+  gone.disarm();  // no effect
   REQUIRE(world->run_until([&] { return later.fired > 0; }));
   world->settle();
   CHECK_EQ(trace, "sooner later ");
@@ -87,7 +87,7 @@ TEST_CASE("clock: a handler may disarm and arm timers that are due as well") {
   TimerProbe postponed([&] { trace += "postponed "; });
   TimerProbe first([&] {
     trace += "first ";
-    clock.disarm(victim);
+    victim.disarm();
     clock.arm(postponed, clock.now() + milliseconds(2));
   });
   TimerProbe last([&] { trace += "last "; });
@@ -159,7 +159,7 @@ PROPERTY("clock: timers fire in the order of (instant, arming)") {
       const Step step{choice.first, choice.second};
       std::erase_if(model, [&](const Armed& each) { return each.timer == step.timer; });
       if (step.offset <= -3) {
-        clock.disarm(timers[step.timer]);
+        timers[step.timer].disarm();
       } else {
         clock.arm(timers[step.timer], now + microseconds(200) * step.offset);
         model.push_back(Armed{step.offset, order++, step.timer});

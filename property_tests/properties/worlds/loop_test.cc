@@ -92,11 +92,11 @@ TEST_CASE("loop: a forgotten hook is not called, even when the hooks are running
   const auto world = make_world();
   io::Loop& loop = world->member().loop;
   HookProbe forgotten;
-  HookProbe killer([&] { loop.forget(forgotten); });
+  HookProbe killer([&] { forgotten.cancel(); });
   const InTurn early(world->member().clock, [&] {
     loop.at_end_of_turn(forgotten);
     loop.on_next_turn(forgotten);
-    loop.forget(forgotten);
+    forgotten.cancel();
   });
   const InTurn late(world->member().clock, [&] {
     loop.at_end_of_turn(killer);

@@ -15,8 +15,8 @@ using Action = std::function<void()>;
 
 // A timer, a hook and a completion that do what the test says.
 struct TimerProbe final : io::Timer {
-  explicit TimerProbe(Action on_fire = {}) : action(std::move(on_fire)) {}
-  void on_timer() override {
+  explicit TimerProbe(Action on_fire = {}) : io::Timer([this] { on_timer(); }), action(std::move(on_fire)) {}
+  void on_timer() {
     ++fired;
     if (action) action();
   }
@@ -25,8 +25,8 @@ struct TimerProbe final : io::Timer {
 };
 
 struct HookProbe final : io::EndOfTurn {
-  explicit HookProbe(Action on_call = {}) : action(std::move(on_call)) {}
-  void on_end_of_turn() override {
+  explicit HookProbe(Action on_call = {}) : io::EndOfTurn([this] { on_end_of_turn(); }), action(std::move(on_call)) {}
+  void on_end_of_turn() {
     ++called;
     if (action) action();
   }
@@ -49,14 +49,10 @@ struct CompletionProbe final : io::Completion {
 // Runs `body` inside a turn of the member that owns `clock`: as a timer that is due.
 class InTurn {
  public:
-  InTurn(io::Clock& clock, Action body) : clock_(clock), timer_(std::move(body)) { clock_.arm(timer_, clock_.now()); }
-  ~InTurn() { clock_.disarm(timer_); }
-  InTurn(const InTurn&) = delete;
-  InTurn& operator=(const InTurn&) = delete;
+  InTurn(io::Clock& clock, Action body) : timer_(std::move(body)) { clock.arm(timer_, clock.now()); }
   bool is_done() const { return timer_.fired > 0; }
 
  private:
-  io::Clock& clock_;
   TimerProbe timer_;
 };
 

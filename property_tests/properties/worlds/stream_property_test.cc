@@ -24,7 +24,6 @@ class Pump {
     probe_.writable_action = [this] { write(); };
     probe_.readable_action = [this] { read(); };
   }
-  ~Pump() { loop_.forget(resume_); }
   Pump(const Pump&) = delete;
   Pump& operator=(const Pump&) = delete;
 

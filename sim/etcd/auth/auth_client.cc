@@ -205,8 +205,6 @@ AuthClient::AuthClient(const io::World& world, ClientSetting setting, base::Dura
   is_finished_ = lines_.empty();
 }
 
-AuthClient::~AuthClient() { world_.clock.disarm(*this); }
-
 // --- running the lines --------------------------------------------------------------------------------
 
 void AuthClient::run_next_line() {
@@ -219,13 +217,13 @@ void AuthClient::run_next_line() {
     return do_line(lines_.front());
   }
   if (!has_seen_calm_) next = std::min(next, base::Instant(faults_until_));
-  world_.clock.arm(*this, next);
+  world_.clock.arm(timer_, next);
 }
 
 void AuthClient::run_next_line_after(base::Duration delay) {
   is_asking_ = false;
   next_at_ = world_.clock.now() + delay;
-  world_.clock.arm(*this, next_at_);
+  world_.clock.arm(timer_, next_at_);
 }
 
 void AuthClient::do_line(const ScheduledAuthLine& scheduled) {

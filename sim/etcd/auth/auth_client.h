@@ -33,16 +33,15 @@ struct AuthOracles {
   AuthOracle& users;
 };
 
-class AuthClient final : private io::Timer {
+class AuthClient final {
  public:
   // Sets `is_finished` once every request of the recovery phase has a response. All references must outlive the client.
   AuthClient(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<ScheduledAuthLine>& lines,
              AuthOracles judges, bool& is_finished);
-  ~AuthClient();
   void start() { run_next_line(); }
 
  private:
-  void on_timer() override { run_next_line(); }
+  void on_timer() { run_next_line(); }
   void run_next_line();
   void run_next_line_after(base::Duration delay);
 
@@ -77,6 +76,7 @@ class AuthClient final : private io::Timer {
   bool has_logged_in_ = false;  // a login was attempted for this line
   bool has_seen_calm_ = false;
   base::Instant next_at_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace sim::etcd

@@ -41,7 +41,7 @@ bool is_temporary_refusal(HttpResponseReader& answer) {
 
 }  // namespace
 
-class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, private rpc::ClientCall, private io::StreamHandler {
+class MisuseClients::Client final : private rpc::ClientCall, private io::StreamHandler {
  public:
   Client(const io::World& world, ClientSetting setting, MisuseClients& kind)
       : world_(world),
@@ -49,25 +49,21 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
         kind_(kind),
         lines_(kind.lines_.of(setting_.client).begin(), kind.lines_.of(setting_.client).end()),
         server_(world, {setting_.servers, kind.plan_.faults_until, setting_.broken, "misuse-server", "misuse-next-server"}) {}
-  ~Client() {
-    world_.clock.disarm(*this);
-    world_.loop.forget(*this);
-  }
-  void start() { world_.clock.arm(*this, base::Instant(lines_.front().at)); }
+  void start() { world_.clock.arm(timer_, base::Instant(lines_.front().at)); }
 
  private:
   enum class Stage : std::uint8_t { idle, asking, answered, unanswered };
   const Misuse& misuse() const { return *lines_.front().misuse; }
   OperationName name() const { return {setting_.client, lines_.front().number}; }
 
-  void on_timer() override {
+  void on_timer() {
     if (stage_ == Stage::asking) return end(Stage::unanswered, "no response");
     stage_ = Stage::asking;
     kind_.waits_for_ = misuse().name;
     if (setting_.listener != nullptr)
       setting_.listener->on_asked(name(), member_name(server_.number()) + ": " + std::string(misuse().name));
     std::visit([this](const auto& what) { send_misuse(what); }, misuse().what);
-    world_.clock.arm(*this, world_.clock.now() + kMisuseTimeout);
+    world_.clock.arm(timer_, world_.clock.now() + kMisuseTimeout);
   }
 
   // --- gRPC ---
@@ -140,11 +136,11 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
     if (how == Stage::unanswered) kind_.findings_.exempt(Exemption::misuse_unanswered);
     if (setting_.listener != nullptr)
       setting_.listener->on_ended(name(), how == Stage::answered ? OperationEnd::answered : OperationEnd::unknown, told);
-    world_.clock.disarm(*this);
-    world_.loop.at_end_of_turn(*this);
+    timer_.disarm();
+    world_.loop.at_end_of_turn(hook_);
   }
 
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     channel_.reset();
     stream_.reset();
     const bool is_answered = std::exchange(stage_, Stage::idle) == Stage::answered;
@@ -152,11 +148,11 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
     const base::Instant now = world_.clock.now();
     const base::Duration calm = kind_.plan_.faults_until;
     if (!is_answered || now.since_start() < calm) server_.go_elsewhere();
-    if (!is_answered && lines_.front().at >= calm) return world_.clock.arm(*this, now + kMisuseAgainAfter);
+    if (!is_answered && lines_.front().at >= calm) return world_.clock.arm(timer_, now + kMisuseAgainAfter);
     lines_.pop_front();
     while (!lines_.empty() && lines_.front().at < calm && now.since_start() >= calm) lines_.pop_front();  // overdue
     kind_.lines_.is_finished(setting_.client) = lines_.empty();
-    if (!lines_.empty()) world_.clock.arm(*this, std::max(base::Instant(lines_.front().at), now));
+    if (!lines_.empty()) world_.clock.arm(timer_, std::max(base::Instant(lines_.front().at), now));
   }
 
   const io::World& world_;
@@ -170,6 +166,8 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
   std::string output_;
   std::string input_;
   HttpResponseReader answer_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 base::Result<bool> MisuseClients::take(const Operation& line) {

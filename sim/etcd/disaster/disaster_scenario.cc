@@ -141,19 +141,18 @@ struct Disaster {
 };
 
 // Sends each member in turn a write, a read and a request for the alarms. It also plays the operator.
-class DisasterClient final : public io::sim::Program, private io::Timer, private rpc::ClientCall {
+class DisasterClient final : public io::sim::Program, private rpc::ClientCall {
  public:
   DisasterClient(io::sim::Node& node, Disaster& disaster) : node_(node), disaster_(disaster) { on_timer(); }
   DisasterClient(const DisasterClient&) = delete;
   DisasterClient& operator=(const DisasterClient&) = delete;
-  ~DisasterClient() override { node_.world().clock.disarm(*this); }
 
  private:
   std::uint32_t member() const { return disaster_.has_lost ? disaster_.member : count_ / 3 % disaster_.plan.members; }
   std::string key() const { return "n" + std::to_string(count_); }
   base::Duration now() const { return node_.host().now().since_start(); }
 
-  void on_timer() override {
+  void on_timer() {
     if (disaster_.is_loss && now() >= kLossAt && !std::exchange(disaster_.has_lost, true)) {
       for (std::uint32_t one = 0; one < disaster_.plan.members; ++one)
         one == disaster_.member ? disaster_.machines->restart(one) : disaster_.machines->retire(one);
@@ -218,7 +217,7 @@ class DisasterClient final : public io::sim::Program, private io::Timer, private
   void on_status(const rpc::Status& /*status*/) override {
     ++count_;
     if (!disaster_.is_handled || now() < disaster_.plan.faults_until)
-      node_.world().clock.arm(*this, node_.world().clock.now() + milliseconds(20));
+      node_.world().clock.arm(timer_, node_.world().clock.now() + milliseconds(20));
   }
 
   io::sim::Node& node_;
@@ -226,6 +225,7 @@ class DisasterClient final : public io::sim::Program, private io::Timer, private
   std::uint32_t count_ = 0;
   bool has_written_after_faults_ = false;
   std::optional<rpc::Channel> channel_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class DisasterRun final : public SystemUnderTest {

@@ -97,11 +97,7 @@ class ImportDevices final : private io::ForwardingDisk, private io::Observer {
 };
 
 // Does what lockstepd does: it imports if there is something to import, and then runs the server.
-class ImportingMember final : public io::sim::Program,
-                              private io::Timer,
-                              private io::Completion,
-                              private node::RestoreTimeouts,
-                              private node::ServerListener {
+class ImportingMember final : public io::sim::Program, private io::Completion, private node::RestoreTimeouts, private node::ServerListener {
  public:
   ImportingMember(io::sim::Node& node, std::uint32_t member, ::etcd::ServerConfig config, bool has_wal_directory, base::Duration delay,
                   MemberHost& host, StepFaults& faults, ImportOracle& oracle)
@@ -111,16 +107,15 @@ class ImportingMember final : public io::sim::Program,
         etcd_wal_(has_wal_directory ? "wal" : "member/wal"),
         host_(host),
         oracle_(oracle) {
-    world().clock.arm(*this, world().clock.now() + delay);
+    world().clock.arm(timer_, world().clock.now() + delay);
   }
   ImportingMember(const ImportingMember&) = delete;
   ImportingMember& operator=(const ImportingMember&) = delete;
-  ~ImportingMember() override { world().clock.disarm(*this); }
 
  private:
   const io::World& world() const { return devices_.world(); }
 
-  void on_timer() override {
+  void on_timer() {
     import_.reset();
     if (has_refused_) return;
     bool is_needed = false;
@@ -136,7 +131,7 @@ class ImportingMember final : public io::sim::Program,
     io::Completion& done = *this;
     import_.emplace(world(), ::etcd::ImportDisks{world().disk, world().disk, etcd_wal_}, config_, timeouts, done).start();
   }
-  void complete(base::Status status) override { status ? world().clock.arm(*this, world().clock.now()) : on_failed(status.error()); }
+  void complete(base::Status status) override { status ? world().clock.arm(timer_, world().clock.now()) : on_failed(status.error()); }
   bool is_over() override { return false; }
   void on_ready() override { host_.on_ready(); }
   // The engine does not know what is wrong with etcd's files, so the oracle judges the errors that blame data.
@@ -145,7 +140,7 @@ class ImportingMember final : public io::sim::Program,
     if (oracle_.on_refused(member_, error.detail)) return host_.on_failed({base::Code::unavailable, error.detail});
     world().observer.log(io::Level::error, error.detail);
     has_refused_ = true;
-    world().clock.arm(*this, world().clock.now());
+    world().clock.arm(timer_, world().clock.now());
   }
 
   ImportDevices devices_;
@@ -157,10 +152,11 @@ class ImportingMember final : public io::sim::Program,
   bool has_refused_ = false;  // it then does nothing more
   std::optional<::etcd::Import> import_;
   std::optional<::etcd::Server> server_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 // Sends each member in turn a serializable read, a write and a linearizable read.
-class ImportClient final : public io::sim::Program, private io::Timer, private rpc::ClientCall {
+class ImportClient final : public io::sim::Program, private rpc::ClientCall {
  public:
   // `verified` gets each member that has served a current read after the faults.
   ImportClient(io::sim::Node& node, const Plan& plan, ImportOracle& oracle, std::set<std::uint32_t>& verified)
@@ -169,7 +165,6 @@ class ImportClient final : public io::sim::Program, private io::Timer, private r
   }
   ImportClient(const ImportClient&) = delete;
   ImportClient& operator=(const ImportClient&) = delete;
-  ~ImportClient() override { node_.world().clock.disarm(*this); }
 
  private:
   std::uint32_t member() const { return count_ / 3 % plan_.members; }
@@ -177,7 +172,7 @@ class ImportClient final : public io::sim::Program, private io::Timer, private r
   bool is_linearizable() const { return count_ % 3 == 2; }
   std::string key() const { return std::string(ImportOracle::kNewKeyPrefix) + std::to_string(count_); }
 
-  void on_timer() override {
+  void on_timer() {
     etcdserverpb::PutRequest put;
     put.set_key(key());
     etcdserverpb::RangeRequest range;
@@ -200,7 +195,7 @@ class ImportClient final : public io::sim::Program, private io::Timer, private r
   }
   void on_status(const rpc::Status& /*status*/) override {
     ++count_;
-    if (verified_.size() < plan_.members) node_.world().clock.arm(*this, node_.world().clock.now() + milliseconds(20));
+    if (verified_.size() < plan_.members) node_.world().clock.arm(timer_, node_.world().clock.now() + milliseconds(20));
   }
 
   io::sim::Node& node_;
@@ -209,6 +204,7 @@ class ImportClient final : public io::sim::Program, private io::Timer, private r
   std::set<std::uint32_t>& verified_;
   std::uint32_t count_ = 0;
   std::optional<rpc::Channel> channel_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class ImportRun final : public SystemUnderTest {

@@ -87,17 +87,14 @@ BurstClient::BurstClient(const io::World& world, const ClientSetting& setting, s
   lines_.assign(lines.begin(), lines.end());
 }
 
-BurstClient::~BurstClient() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
+BurstClient::~BurstClient() = default;
 
 void BurstClient::on_timer() {
   while (!lines_.empty() && base::Instant(lines_.front().at) <= world_.clock.now()) {
     begin(lines_.front());
     lines_.pop_front();
   }
-  if (!lines_.empty()) world_.clock.arm(*this, base::Instant(lines_.front().at));
+  if (!lines_.empty()) world_.clock.arm(timer_, base::Instant(lines_.front().at));
 }
 
 void BurstClient::begin(const BurstLine& line) {
@@ -129,7 +126,7 @@ void BurstClient::Call::on_status(const rpc::Status& status) {
   const base::Duration waited = now - std::exchange(batch_.progressed_at, now);
   owner_.setting_.waits().report({.member = batch_.member, .what = "the next response of a burst", .waited = waited});
   --batch_.open;
-  owner_.world_.loop.at_end_of_turn(owner_);
+  owner_.world_.loop.at_end_of_turn(owner_.hook_);
 }
 
 void BurstClient::on_end_of_turn() {

@@ -41,7 +41,7 @@ base::Result<std::optional<BurstLine>> parse_burst_line(const Operation& line);
 // Appends one such client in half of the seeds.
 void draw_bursts(io::sim::Decisions& decisions, Plan& plan);
 
-class BurstClient final : private io::Timer, private io::EndOfTurn {
+class BurstClient final {
  public:
   BurstClient(const io::World& world, const ClientSetting& setting, std::vector<BurstLine> lines, KvOracle& oracle);
   ~BurstClient();
@@ -71,8 +71,8 @@ class BurstClient final : private io::Timer, private io::EndOfTurn {
     std::unique_ptr<rpc::Channel> channel;  // declared last, so that it is destroyed before its calls
   };
 
-  void on_timer() override;
-  void on_end_of_turn() override;
+  void on_timer();
+  void on_end_of_turn();
   void begin(const BurstLine& line);
 
   const io::World& world_;
@@ -80,6 +80,8 @@ class BurstClient final : private io::Timer, private io::EndOfTurn {
   KvOracle& oracle_;
   std::deque<BurstLine> lines_;  // by time
   std::list<Batch> batches_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 class BurstClients final : public ClientKind {

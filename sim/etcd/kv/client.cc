@@ -25,11 +25,6 @@ Client::Client(const io::World& world, ClientOptions options, std::vector<Client
   if (options_.roams_until) server_ = static_cast<std::size_t>(io::below(world_.random.draw("client-server", {}), options_.servers.size()));
 }
 
-Client::~Client() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
-
 void Client::start() { go_on(); }
 
 void Client::on_timer() { go_on(); }
@@ -48,7 +43,7 @@ void Client::go_on() {
   base::Instant when{operations_.front().at};
   const bool has_channel = channel_ != nullptr && !channel_->is_closed();
   if (!has_channel) when = std::max(when, dial_again_at_);
-  if (now < when) return world_.clock.arm(*this, when);
+  if (now < when) return world_.clock.arm(timer_, when);
   if (has_channel && wants_to_roam(operations_.front().number)) {
     roamed_ = operations_.front().number;
     go_elsewhere(roamed_);
@@ -162,7 +157,7 @@ void Client::on_status(const rpc::Status& status) {
   if (options_.roams_until ? is_no_answer(status) : is_turned_away || was_half_open) insist();
   if (will_go_on_) return;
   will_go_on_ = true;
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void Client::go_elsewhere(std::uint64_t why) {

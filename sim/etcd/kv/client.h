@@ -45,16 +45,15 @@ struct ClientOptions {
 };
 
 // Idle -> waiting (for its time or a connection) -> asking -> …
-class Client final : private io::Timer, private rpc::ClientCall, private rpc::ChannelListener, private io::EndOfTurn {
+class Client final : private rpc::ClientCall, private rpc::ChannelListener {
  public:
   // `is_finished` becomes true once the last operation has been answered with a result.
   Client(const io::World& world, ClientOptions options, std::vector<ClientOperation> operations, KvOracle& oracle, bool& is_finished);
-  ~Client();
   void start();
 
  private:
-  void on_timer() override;
-  void on_end_of_turn() override;
+  void on_timer();
+  void on_end_of_turn();
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void on_connected() override;
@@ -90,6 +89,8 @@ class Client final : private io::Timer, private rpc::ClientCall, private rpc::Ch
   Request request_;
   std::optional<Removals::State> removal_when_asked_;
   bool& is_finished_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace sim::etcd

@@ -11,7 +11,7 @@ namespace {
 // Standard clients send their API version, which labels a metric. Any UTF-8 text is valid; the last one ends with the highest code point.
 constexpr std::string_view kApiVersions[] = {"", "3.7", "3.7 \\ \"\xf4\x8f\xbf\xbf\""};
 
-class GrpcLine final : public RequestLine, private io::Timer {
+class GrpcLine final : public RequestLine {
  public:
   GrpcLine(const io::World& world, const io::Address& address, rpc::ChannelListener& listener, const CallHabits& habits)
       : world_(world),
@@ -19,16 +19,15 @@ class GrpcLine final : public RequestLine, private io::Timer {
         version_(kApiVersions[io::below(world.random.draw("client-api-version", {}), std::size(kApiVersions))]),
         is_later_(io::below(world.random.draw("client-is-later", {}), 4) == 0),
         channel_(world, address, channel_options_of(habits.library), &listener) {}
-  ~GrpcLine() override { world_.clock.disarm(*this); }
 
   bool is_closed() const override { return channel_.is_closed(); }
   void ask(const WireRequest& request, base::Instant deadline, rpc::ClientCall& call) override {
     rpc::CallOptions options;
     options.is_packed = habits_.speaks_gzip;
-    world_.clock.disarm(*this);
+    timer_.disarm();
     call_ = &call;
     if (tells_deadlines()) options.deadline = deadline;
-    else world_.clock.arm(*this, deadline);
+    else world_.clock.arm(timer_, deadline);
     if (habits_.library == Library::go) cancel_by_chance();
     if (!version_.empty()) options.metadata.emplace_back("client-api-version", version_);
     const std::string bytes = request.bytes + std::string(is_later_ ? kFieldOfLaterClients : "");
@@ -48,11 +47,11 @@ class GrpcLine final : public RequestLine, private io::Timer {
     const auto instant = static_cast<std::uint64_t>(now.since_start().count());
     if (now.since_start() >= habits_.cancels_until || io::below(world_.random.draw("client-cancels", {instant}), kOneIn) != 0) return;
     const std::uint64_t doublings = io::below(world_.random.draw("client-cancels-after", {instant}), kDelayDoublings);
-    world_.clock.arm(*this, now + std::chrono::microseconds(20) * (1 << doublings));
+    world_.clock.arm(timer_, now + std::chrono::microseconds(20) * (1 << doublings));
   }
 
   // The server only sees a stream reset.
-  void on_timer() override {
+  void on_timer() {
     if (!call_->handle.is_open()) return;
     channel_.cancel(*call_);
     call_->on_status(tells_deadlines() ? rpc::Status{rpc::StatusCode::cancelled, std::string(kCancelledByCaller)}
@@ -65,6 +64,7 @@ class GrpcLine final : public RequestLine, private io::Timer {
   const std::string_view version_;
   const bool is_later_;  // the client is newer than the members
   rpc::Channel channel_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace

@@ -65,21 +65,17 @@ rpc::Status status_in(int http_status, const std::string& body) {
   return {static_cast<rpc::StatusCode>(said["code"].get<int>()), said.value("message", std::string())};
 }
 
-class JsonRequestLine final : public RequestLine, private io::StreamHandler, private io::Timer, private io::EndOfTurn {
+class JsonRequestLine final : public RequestLine, private io::StreamHandler {
  public:
   JsonRequestLine(const io::World& world, const io::Address& address, rpc::ChannelListener& listener)
       : world_(world), listener_(listener), stream_(world.network.connect(address, *this)) {}
-  ~JsonRequestLine() override {
-    world_.clock.disarm(*this);
-    world_.loop.forget(*this);
-  }
 
   bool is_closed() const override { return is_closed_; }
 
   void ask(const WireRequest& request, base::Instant deadline, rpc::ClientCall& call) override {
     ASSERT(call_ == nullptr);
     call_ = &call;
-    if (is_closed_) return world_.loop.on_next_turn(*this);
+    if (is_closed_) return world_.loop.on_next_turn(hook_);
     method_ = &method_at(request.path);
     answer_ = {};
     const auto draw = [this](std::string_view what, std::uint64_t bound) {
@@ -96,7 +92,7 @@ class JsonRequestLine final : public RequestLine, private io::StreamHandler, pri
               (asks_first ? "Expect: 100-continue\r\n" : "") +
               (is_chunked ? "Transfer-Encoding: chunked" : "Content-Length: " + std::to_string(json.size())) + "\r\n\r\n";
     (asks_first ? held_body_ : output_) += is_chunked ? as_chunks(json, 1 + json.size() / 3) : json;
-    world_.clock.arm(*this, deadline);
+    world_.clock.arm(timer_, deadline);
     flush();
   }
 
@@ -117,16 +113,16 @@ class JsonRequestLine final : public RequestLine, private io::StreamHandler, pri
     if (read.finished && !is_closed_) close("the member has closed the connection");
   }
   void on_closed(const base::Error& why) override { close(why.detail); }
-  void on_timer() override {
+  void on_timer() {
     // A late response would be confused with the response to the next request.
     is_closed_ = true;
     std::exchange(call_, nullptr)->on_status({rpc::StatusCode::deadline_exceeded, "context deadline exceeded"});
   }
-  void on_end_of_turn() override { std::exchange(call_, nullptr)->on_status({rpc::StatusCode::unavailable, "the connection is closed"}); }
+  void on_end_of_turn() { std::exchange(call_, nullptr)->on_status({rpc::StatusCode::unavailable, "the connection is closed"}); }
 
   void close(const std::string& why) {
     is_closed_ = true;
-    world_.clock.disarm(*this);
+    timer_.disarm();
     if (call_ != nullptr) std::exchange(call_, nullptr)->on_status({rpc::StatusCode::unavailable, why});
     listener_.on_disconnected({base::Code::io, why});
   }
@@ -139,7 +135,7 @@ class JsonRequestLine final : public RequestLine, private io::StreamHandler, pri
     if (!answer_.is_whole() && !answer_.is_malformed()) return;
     // The member might read the next request as the body that the client withheld.
     is_closed_ = is_closed_ || !held_body_.empty();
-    world_.clock.disarm(*this);
+    timer_.disarm();
     deliver_response(*std::exchange(call_, nullptr));
   }
 
@@ -166,6 +162,8 @@ class JsonRequestLine final : public RequestLine, private io::StreamHandler, pri
   std::string input_;
   HttpResponseReader answer_;
   const std::unique_ptr<io::Stream> stream_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace

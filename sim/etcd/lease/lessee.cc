@@ -42,8 +42,6 @@ Lessee::Lessee(const io::World& world, LesseeOptions options, const std::vector<
   is_finished_ = lines_.empty();
 }
 
-Lessee::~Lessee() { world_.clock.disarm(*this); }
-
 // --- what it does -----------------------------------------------------------------------------------
 
 void Lessee::go_on() {
@@ -63,7 +61,7 @@ void Lessee::go_on() {
   base::Instant next = world_.clock.now() + (waiting_.empty() ? kLookAtLeast : kTryAgainDelay);
   if (!lines_.empty()) next = std::min(next, base::Instant(lines_.front().at));
   if (!has_seen_calm_) next = std::min(next, base::Instant(options_.faults_until));
-  world_.clock.arm(*this, next);
+  world_.clock.arm(timer_, next);
 }
 
 void Lessee::do_line(const ScheduledLeaseLine& scheduled) {
@@ -129,7 +127,7 @@ void Lessee::finish(std::uint32_t line, OperationEnd end, const std::string& how
 
 void Lessee::do_soon(const ScheduledLeaseLine& scheduled) {
   waiting_.push_back(scheduled);
-  world_.clock.arm(*this, world_.clock.now() + kTryAgainDelay);
+  world_.clock.arm(timer_, world_.clock.now() + kTryAgainDelay);
 }
 
 // --- requests ---------------------------------------------------------------------------------------

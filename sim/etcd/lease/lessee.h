@@ -34,16 +34,15 @@ struct LesseeOptions : ClientSetting {
 // What each line was granted, as clients tell each other; nothing: it has not been answered yet. What failed is not there.
 using LeaseBook = std::map<OperationName, std::optional<GrantedLease>>;
 
-class Lessee final : private io::Timer, private RenewerListener, private LockClient {
+class Lessee final : private RenewerListener, private LockClient {
  public:
   // `is_finished` becomes true once all that was asked in the calm has been answered. All references outlive it.
   Lessee(const io::World& world, LesseeOptions options, const std::vector<ScheduledLeaseLine>& lines, LeaseBook& book, KvOracle& answers,
          LeaseOracle& oracle, bool& is_finished);
-  ~Lessee();
   void start() { go_on(); }
 
  private:
-  void on_timer() override { go_on(); }
+  void on_timer() { go_on(); }
   void on_renewed(const OperationName& lease, base::Duration asked) override;
   void on_lost(const OperationName& lease) override;
   void ask_kv(const KvOperation& operation, Caller::Then then) override;
@@ -87,6 +86,7 @@ class Lessee final : private io::Timer, private RenewerListener, private LockCli
   bool has_seen_calm_ = false;
   Caller caller_;
   Renewer renewer_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace sim::etcd

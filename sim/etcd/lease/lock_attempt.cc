@@ -45,8 +45,6 @@ LockAttempt::LockAttempt(const io::World& world, LeaseLine line, const Operation
       oracle_(oracle),
       lines_(lines) {}
 
-LockAttempt::~LockAttempt() { world_.clock.disarm(*this); }
-
 void LockAttempt::start() {
   give_up_at_ = world_.clock.now() + kStandsInLineMax;
   switch (line_.way) {
@@ -110,7 +108,7 @@ void LockAttempt::look() {
 void LockAttempt::look_soon(Stage stage) {
   if (!has_lease() || world_.clock.now() >= give_up_at_) return leave();
   stage_ = stage;
-  world_.clock.arm(*this, world_.clock.now() + kLookInterval);
+  world_.clock.arm(timer_, world_.clock.now() + kLookInterval);
 }
 
 void LockAttempt::on_line(const etcdserverpb::RangeResponse& line) {
@@ -272,7 +270,7 @@ void LockAttempt::on_renewed(base::Duration asked) {
   hold_on();
 }
 
-void LockAttempt::hold_on() { world_.clock.arm(*this, std::min(held_until_, *client_.good_until(lease_))); }
+void LockAttempt::hold_on() { world_.clock.arm(timer_, std::min(held_until_, *client_.good_until(lease_))); }
 
 // This is also called when the attempt does not hold the lock. A late delete cannot hit another attempt's key, because each attempt has its
 // own lease.
@@ -282,7 +280,7 @@ void LockAttempt::leave() {
   if (!has_lease()) return end();  // the key is deleted with the lease
   const auto then = [this](const rpc::Status& status, std::string_view) {
     if (status.code == rpc::StatusCode::ok) return end();
-    world_.clock.arm(*this, world_.clock.now() + kLookInterval);
+    world_.clock.arm(timer_, world_.clock.now() + kLookInterval);
   };
   if (line_.way == LockWay::election && !leader_.key().empty()) return resign(then);
   if (line_.way == LockWay::service) {
@@ -302,7 +300,7 @@ void LockAttempt::leave() {
 }
 
 void LockAttempt::end() {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   stage_ = Stage::over;
   client_.on_lock_over(lease_, has_held_);
 }

@@ -41,12 +41,11 @@ class LockClient {
   ~LockClient() = default;
 };
 
-class LockAttempt final : private io::Timer {
+class LockAttempt final {
  public:
   // `line` is one of the kind `lock`, and `lease` its name, too. All references outlive it.
   LockAttempt(const io::World& world, LeaseLine line, const OperationName& lease, const GrantedLease& granted, LockClient& client, LockOracle& oracle,
               QueueOracle& lines);
-  ~LockAttempt();
   void start();
   // The lease was renewed, as it was asked for then.
   void on_renewed(base::Duration asked);
@@ -62,7 +61,7 @@ class LockAttempt final : private io::Timer {
     base::Instant sent_at;
   };
 
-  void on_timer() override;
+  void on_timer();
   OpenCall open_call() { return {lines_.ask(lease_), client_.caller().server(), world_.clock.now()}; }
   void queue();
   void look();
@@ -99,6 +98,7 @@ class LockAttempt final : private io::Timer {
   base::Instant give_up_at_;
   base::Instant held_until_;
   bool has_held_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace sim::etcd

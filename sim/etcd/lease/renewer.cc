@@ -20,12 +20,10 @@ Renewer::Renewer(const io::World& world, std::uint32_t client, Library library, 
                  RenewerListener& listener, Machines* machines)
     : world_(world), client_(client), library_(library), server_(world, std::move(servers)), oracle_(oracle), listener_(listener), machines_(machines) {}
 
-Renewer::~Renewer() { world_.clock.disarm(*this); }
-
 void Renewer::keep(const OperationName& name, const GrantedLease& lease, const Habit& habit) {
   const base::Instant now = world_.clock.now();
   kept_.insert_or_assign(name, Kept{lease, habit, now});
-  world_.clock.arm(*this, now);
+  world_.clock.arm(timer_, now);
 }
 
 std::optional<base::Instant> Renewer::good_until(const OperationName& lease) const {
@@ -63,7 +61,7 @@ void Renewer::go_on() {
     if (closes_its_half && handle.is_open()) channel_->half_close(*this);
   }
   if (!sent_.empty()) next = std::min(next, silent_until());
-  world_.clock.arm(*this, next);
+  world_.clock.arm(timer_, next);
 }
 
 void Renewer::renew(const OperationName& name, Kept& kept) {
@@ -105,7 +103,7 @@ void Renewer::close() {
 void Renewer::go_elsewhere() {
   close();
   server_.go_elsewhere();
-  if (!kept_.empty()) world_.clock.arm(*this, open_again_at_);
+  if (!kept_.empty()) world_.clock.arm(timer_, open_again_at_);
 }
 
 void Renewer::on_calm() {
@@ -115,7 +113,7 @@ void Renewer::on_calm() {
 void Renewer::on_status(const rpc::Status& status) {
   if (status.code != rpc::StatusCode::ok) return go_elsewhere();
   if (!sent_.empty()) return oracle_.accuse(sent_.front().question, LeaseGuarantee::answered, "the keep-alive stream ended with OK before the response");
-  world_.clock.arm(*this, world_.clock.now());
+  world_.clock.arm(timer_, world_.clock.now());
 }
 
 void Renewer::on_message(std::string_view message) {

@@ -30,12 +30,11 @@ class RenewerListener {
   ~RenewerListener() = default;
 };
 
-class Renewer final : private io::Timer, private rpc::ClientCall {
+class Renewer final : private rpc::ClientCall {
  public:
   // All references outlive it.
   Renewer(const io::World& world, std::uint32_t client, Library library, ServerChoiceOptions servers, LeaseOracle& oracle,
           RenewerListener& listener, Machines* machines = nullptr);
-  ~Renewer();
 
   struct Habit {
     std::uint32_t line = 0;   // of the client, which says so
@@ -63,7 +62,7 @@ class Renewer final : private io::Timer, private rpc::ClientCall {
     LeaseQuestion question;
   };
 
-  void on_timer() override { go_on(); }
+  void on_timer() { go_on(); }
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void go_on();
@@ -87,6 +86,7 @@ class Renewer final : private io::Timer, private rpc::ClientCall {
   base::Instant opened_at_;
   base::Instant stalls_until_;
   base::Instant open_again_at_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace sim::etcd

@@ -16,16 +16,17 @@ namespace sim::etcd::inline lockstep_internal {
 namespace {
 
 // Makes one call at a time, at a member that it draws.
-class RoamingClient : public io::sim::Program, protected io::Timer, protected rpc::ClientCall {
+class RoamingClient : public io::sim::Program, protected rpc::ClientCall {
  public:
   RoamingClient(io::sim::Node& node, Cutover& cutover) : node_(node), cutover_(cutover) { wake_after(0); }
-  ~RoamingClient() override { node_.world().clock.disarm(*this); }
 
  protected:
+  virtual void on_timer() = 0;
+
   std::int64_t draw(std::string_view purpose, std::uint64_t bound) {
     return static_cast<std::int64_t>(io::below(node_.world().random.draw(purpose, {number_}), bound));
   }
-  void wake_after(std::int64_t time_ms) { node_.world().clock.arm(*this, node_.world().clock.now() + std::chrono::milliseconds(time_ms)); }
+  void wake_after(std::int64_t time_ms) { node_.world().clock.arm(timer_, node_.world().clock.now() + std::chrono::milliseconds(time_ms)); }
   void connect() {
     member_ =
         static_cast<std::uint32_t>(draw("cutover-member", cutover_.kind == CutoverKind::force ? cutover_.sources : cutover_.plan.members));
@@ -38,6 +39,9 @@ class RoamingClient : public io::sim::Program, protected io::Timer, protected rp
   std::uint32_t number_ = 0;  // the number of the call
   std::uint32_t member_ = 0;
   std::optional<rpc::Channel> channel_;
+
+ private:
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class CutoverWatcher final : public RoamingClient {

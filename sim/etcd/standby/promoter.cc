@@ -11,10 +11,9 @@
 namespace sim::etcd::inline lockstep_internal {
 namespace {
 
-class Promoter final : public io::sim::Program, private io::Timer, private ::etcd::PromotionListener {
+class Promoter final : public io::sim::Program, private ::etcd::PromotionListener {
  public:
   Promoter(io::sim::Node& node, Cutover& cutover) : node_(node), cutover_(cutover), looked_at_(now()) { on_timer(); }
-  ~Promoter() override { node_.world().clock.disarm(*this); }
 
  private:
   using Goal = ::etcd::PromotionOptions::Goal;
@@ -27,10 +26,10 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
     return io::below(node_.world().random.draw(purpose, {++draws_}), bound);
   }
 
-  void on_timer() override {
+  void on_timer() {
     cutover_.second_faults.on_time(now());
     if (cutover_.is_done && !stop_at_) return;
-    node_.world().clock.arm(*this, node_.world().clock.now() + std::chrono::milliseconds(20));
+    node_.world().clock.arm(timer_, node_.world().clock.now() + std::chrono::milliseconds(20));
     if (stop_at_ && now() >= *stop_at_) stop_source();
     // A new line kills the run that is in progress.
     for (const Operation& line : cutover_.plan.operations) {
@@ -108,6 +107,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
   std::optional<::etcd::Promotion> promotion_;
   bool is_running_ = false;
   std::optional<base::Duration> stop_at_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace

@@ -46,13 +46,12 @@ void rename_key_in_snapshot(std::string& file) {
 }  // namespace
 
 // One call. On the wire a unary call is a stream with one message each way, so all calls are forwarded as streams.
-class SourceFront::Relay final : public rpc::StreamReceiver, private io::Timer {
+class SourceFront::Relay final : public rpc::StreamReceiver {
  public:
   Relay(SourceFront& front, std::string_view path, rpc::StreamCall& call)
       : front_(front), path_(path), call_(call), channel_(front.next_channel()) {
     channel_->open_stream(path, {std::nullopt, {{std::string(::etcd::kQuickHashMetadata), "true"}}}, upstream_);
   }
-  ~Relay() override { front_.world_.clock.disarm(*this); }
 
  private:
   struct Upstream final : rpc::ClientCall {
@@ -134,7 +133,7 @@ class SourceFront::Relay final : public rpc::StreamReceiver, private io::Timer {
   }
 
   // Sends the next piece of the snapshot.
-  void on_timer() override {
+  void on_timer() {
     etcdserverpb::SnapshotResponse piece;
     piece.set_blob(snapshot_.substr(0, piece_bytes_));
     snapshot_.erase(0, piece_bytes_);
@@ -142,7 +141,7 @@ class SourceFront::Relay final : public rpc::StreamReceiver, private io::Timer {
     call_.send(piece.SerializeAsString());
     if (snapshot_.empty()) return finish({});
     const base::Duration delay = is_slow_ ? 2 * kFrontTokenTtl / std::int64_t{kFrontSnapshotPieces} : base::Duration();
-    front_.world_.clock.arm(*this, front_.world_.clock.now() + delay);
+    front_.world_.clock.arm(timer_, front_.world_.clock.now() + delay);
   }
 
   void finish(const rpc::Status& status) {
@@ -162,6 +161,7 @@ class SourceFront::Relay final : public rpc::StreamReceiver, private io::Timer {
   std::string snapshot_;  // not sent yet
   std::size_t piece_bytes_ = 0;
   bool is_slow_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 SourceFront::SourceFront(const io::World& world, Cutover& cutover, std::uint32_t member, Role role, ::etcd::StateMachine& machine)

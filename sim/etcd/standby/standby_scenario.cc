@@ -77,7 +77,7 @@ class LinkTrust final : public io::tls::Trust {
 };
 
 // The Raft oracles can follow only one log, so the events go to the standby's oracle instead.
-class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn, io::Completion, node::ServerListener {
+class CutoverMember final : public io::sim::Program, io::Observer, io::Completion, node::ServerListener {
  public:
   CutoverMember(const io::World& machine, const ::etcd::ServerConfig& config, std::uint32_t member, MemberHost& host, Cutover& cutover)
       : observer_(machine.observer),
@@ -101,15 +101,12 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
     node::ServerListener& listener = *this;
     server_.emplace(world_, std::move(application), listener).start();
   }
-  ~CutoverMember() override {
-    cutover_.running_sources -= is_source_ && server_ ? 1 : 0;
-    world_.loop.forget(*this);
-  }
+  ~CutoverMember() override { cutover_.running_sources -= is_source_ && server_ ? 1 : 0; }
 
-  void stop() { world_.loop.on_next_turn(*this); }
+  void stop() { world_.loop.on_next_turn(hook_); }
 
  private:
-  void on_end_of_turn() override { server_ ? server_->stop(*this) : host_.on_ended(); }
+  void on_end_of_turn() { server_ ? server_->stop(*this) : host_.on_ended(); }
   void complete(base::Status /*status*/) override { host_.on_ended(); }
   void on_ready() override {
     if (is_source_ && cutover_.traits.has_front()) front_.emplace(world_, cutover_, member_, SourceFront::Role::member, *machine_);
@@ -177,6 +174,7 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
   std::optional<node::Server> server_;
   std::optional<SourceFront> front_;
   std::optional<SourceFront> balancer_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 class StandbyRun final : public SystemUnderTest {

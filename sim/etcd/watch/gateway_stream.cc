@@ -134,7 +134,7 @@ std::optional<std::string> GatewayStream::next_frame() {
 
 // Defers the end, because the connection is destroyed with this object and may be the caller.
 void GatewayStream::end_soon() {
-  if (!std::exchange(is_over_, true)) world_.loop.at_end_of_turn(*this);
+  if (!std::exchange(is_over_, true)) world_.loop.at_end_of_turn(hook_);
 }
 
 void GatewayStream::on_end_of_turn() { fault_.empty() ? listener_.on_gateway_end() : listener_.on_gateway_fault(fault_); }

@@ -23,7 +23,7 @@ class GatewayStreamListener {
   ~GatewayStreamListener() = default;
 };
 
-class GatewayStream final : private io::StreamHandler, private io::EndOfTurn {
+class GatewayStream final : private io::StreamHandler {
  public:
   enum class Form : bool {
     post,  // like curl: the body holds the requests sent before the connection opens, and later requests are lost
@@ -31,7 +31,6 @@ class GatewayStream final : private io::StreamHandler, private io::EndOfTurn {
   };
   // For `spelling`, see json_text.h. All references must outlive the stream.
   GatewayStream(const io::World& world, const io::Address& address, Form form, unsigned spelling, GatewayStreamListener& listener);
-  ~GatewayStream() { world_.loop.forget(*this); }
 
   void send(std::string_view request);  // a WatchRequest
   // Whether a request that is sent now reaches the member.
@@ -42,7 +41,7 @@ class GatewayStream final : private io::StreamHandler, private io::EndOfTurn {
   void on_writable() override;
   void on_readable() override;
   void on_closed(const base::Error& /*why*/) override { end_soon(); }
-  void on_end_of_turn() override;
+  void on_end_of_turn();
 
   void flush();
   void end_soon();
@@ -62,6 +61,7 @@ class GatewayStream final : private io::StreamHandler, private io::EndOfTurn {
   HttpResponseReader answer_;
   unsigned pings_unanswered_ = 0;
   const std::unique_ptr<io::Stream> stream_;
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace sim::etcd

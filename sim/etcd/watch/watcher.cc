@@ -34,8 +34,6 @@ Watcher::Watcher(const io::World& world, WatcherOptions options, const std::vect
   lines_.assign(sorted.begin(), sorted.end());
 }
 
-Watcher::~Watcher() { world_.clock.disarm(*this); }
-
 // --- what it does -----------------------------------------------------------------------------------
 
 void Watcher::go_on() {
@@ -68,7 +66,7 @@ void Watcher::go_on() {
   if (stream_) next = std::min(next, ask_again_at_);
   if (has_paused_) next = std::min(next, reads_at_);
   if (!has_seen_calm_) next = std::min(next, base::Instant(options_.faults_until));
-  world_.clock.arm(*this, next);
+  world_.clock.arm(timer_, next);
 }
 
 // A member that is cut off loses its leader, and then has to end the streams that want one. Nothing else sends their clients away.

@@ -42,12 +42,11 @@ struct WatcherOptions : ClientSetting {
   bool does_group_change = false;
 };
 
-class Watcher final : private io::Timer, private rpc::ClientCall, private GatewayStreamListener {
+class Watcher final : private rpc::ClientCall, private GatewayStreamListener {
  public:
   // Which revisions are old or to come is what anybody was told, as `answers` knows. All references outlive it.
   Watcher(const io::World& world, WatcherOptions options, const std::vector<ScheduledWatchLine>& lines, KvOracle& answers,
           WatchOracle& oracle);
-  ~Watcher();
   void start() { go_on(); }
 
  private:
@@ -58,7 +57,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
     bool is_unwanted = false;
   };
 
-  void on_timer() override { go_on(); }
+  void on_timer() { go_on(); }
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void on_gateway_message(std::string_view message) override { on_message(message); }
@@ -67,7 +66,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
 
   void go_on();
   void report_waits();
-  void go_on_soon() { world_.clock.arm(*this, world_.clock.now()); }
+  void go_on_soon() { world_.clock.arm(timer_, world_.clock.now()); }
   bool is_left_waiting() const;  // by a member that stays broken
   void do_line(const ScheduledWatchLine& scheduled);
   void create(std::uint32_t number, const WatchLine& line);
@@ -111,6 +110,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
   bool wants_leader_ = false;  // the newest stream of gRPC
   bool has_paused_ = false;
   bool has_seen_calm_ = false;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace sim::etcd

@@ -41,19 +41,13 @@ class SimulatedReplayHost final : public archive::ReplayHost {
   }
 
  private:
-  struct Timer final : io::Timer {
-    explicit Timer(bool& its_flag) : has_fired(its_flag) {}
-    void on_timer() override { has_fired = true; }
-    bool& has_fired;
-  };
-
   io::sim::Simulation simulation_;
   io::sim::Node& archive_ = simulation_.add_node("archive");
   io::sim::Node& scratch_ = simulation_.add_node("scratch");
   const MakeApplication& make_;
   const std::size_t piece_bytes_;  // from 64 bytes to the tool's 1 MiB
   bool has_turned_ = false;
-  Timer timer_{has_turned_};
+  io::Timer timer_{[this] { has_turned_ = true; }};
 };
 
 // Its base may have expired, or may not be finished.

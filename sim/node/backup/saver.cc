@@ -27,11 +27,6 @@ Saver::Saver(const io::World& world, const ClientSetting& setting, base::Duratio
       oracle_(oracle),
       is_finished_(is_finished) {}
 
-Saver::~Saver() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
-
 void Saver::on_timer() {
   if (channel_ != nullptr && std::exchange(is_resting_, false)) {
     channel_->pause_receiving(*this, false);
@@ -88,9 +83,9 @@ void Saver::on_status(const rpc::Status& status) {
 
 // The channel may be the caller, so it is destroyed in a later turn.
 void Saver::end(bool has_file) {
-  world_.clock.disarm(*this);
+  timer_.disarm();
   ended_ = has_file;
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void Saver::on_end_of_turn() {

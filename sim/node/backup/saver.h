@@ -40,23 +40,22 @@ class BackupChecker {
   ~BackupChecker() = default;
 };
 
-class Saver final : private io::Timer, private io::EndOfTurn, private rpc::ClientCall {
+class Saver final : private rpc::ClientCall {
  public:
   // Sets `is_finished` once the last backup is saved.
   Saver(const io::World& world, const ClientSetting& setting, base::Duration faults_until, std::vector<SaveLine> lines,
         BackupChecker& oracle, bool& is_finished);
-  ~Saver();
   void start() { on_timer(); }
 
  private:
-  void on_timer() override;
-  void on_end_of_turn() override;
+  void on_timer();
+  void on_end_of_turn();
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   rpc::CallOptions call_options() const;
   void request_snapshot();
   void end(bool has_file);
-  void wake_at(base::Instant at) { world_.clock.arm(*this, at); }
+  void wake_at(base::Instant at) { world_.clock.arm(timer_, at); }
   bool is_recovery_phase() const { return world_.clock.now() >= base::Instant(faults_until_); }
 
   const io::World& world_;
@@ -74,6 +73,8 @@ class Saver final : private io::Timer, private io::EndOfTurn, private rpc::Clien
   std::string bytes_;
   std::int64_t floor_ = 0;
   std::optional<bool> ended_;  // set in the turn in which the call ends: whether it produced a file
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace sim

@@ -11,7 +11,7 @@
 namespace sim::inline lockstep_internal {
 
 // Sends one request at a time, each at its scheduled time or when the previous one has finished.
-class CheckClients::Client final : private io::Timer {
+class CheckClients::Client final {
  public:
   Client(const io::World& world, ClientSetting setting, CheckClients& kind)
       : world_(world),
@@ -20,15 +20,14 @@ class CheckClients::Client final : private io::Timer {
         caller_(world,
                 {std::move(setting.servers), kind.plan_.faults_until, std::move(setting.broken), "version-server", "version-next-server"},
                 setting.request_timeout, setting.waits()) {}
-  ~Client() { world_.clock.disarm(*this); }
   void start() { schedule_next_line(); }
 
  private:
   void schedule_next_line() {
-    if (!lines_.empty()) world_.clock.arm(*this, std::max(base::Instant(lines_.front().at), world_.clock.now()));
+    if (!lines_.empty()) world_.clock.arm(timer_, std::max(base::Instant(lines_.front().at), world_.clock.now()));
   }
 
-  void on_timer() override {
+  void on_timer() {
     const std::string line = std::move(lines_.front().what);
     lines_.pop_front();
     if (line != kLookLine) return kind_.send_own_request(caller_, line, [this] { schedule_next_line(); });
@@ -48,6 +47,7 @@ class CheckClients::Client final : private io::Timer {
   CheckClients& kind_;
   std::deque<Operation> lines_;
   Caller caller_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 CheckClients::CheckClients(const Plan& plan, const AlarmLog& alarms, StatusOracle::RevisionAt revision_at, const Roster& roster,

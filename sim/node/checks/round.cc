@@ -47,13 +47,13 @@ void RoundClient::on_call_ended(const rpc::Status& status) {
     setting_.listener->on_ended({setting_.client, 0}, is_answered ? OperationEnd::answered : OperationEnd::unknown, rpc::to_text(status));
   }
   is_repeated_ = !is_answered;
-  if (is_repeated_) return world_.clock.arm(*this, world_.clock.now() + kNextTry);
+  if (is_repeated_) return world_.clock.arm(timer_, world_.clock.now() + kNextTry);
   ++progress_.answers;
   if (++question_ == requests_.size()) {
     question_ = 0;
     ++server_;
   }
-  world_.clock.arm(*this, world_.clock.now());
+  world_.clock.arm(timer_, world_.clock.now());
 }
 
 RoundClients::RoundClients(const Plan& plan, std::vector<RoundRequest> requests) : plan_(plan), requests_(std::move(requests)) {

@@ -37,16 +37,15 @@ struct RoundProgress {
   std::uint64_t answers = 0;
 };
 
-class RoundClient final : private io::Timer {
+class RoundClient final {
  public:
   // `requests` and `progress` must outlive the client.
   RoundClient(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<RoundRequest>& requests,
               RoundProgress& progress);
-  ~RoundClient() { world_.clock.disarm(*this); }
-  void start() { world_.clock.arm(*this, base::Instant(faults_until_)); }
+  void start() { world_.clock.arm(timer_, base::Instant(faults_until_)); }
 
  private:
-  void on_timer() override;
+  void on_timer();
   void on_call_ended(const rpc::Status& status);
 
   const io::World& world_;
@@ -58,6 +57,7 @@ class RoundClient final : private io::Timer {
   std::size_t question_ = 0;
   bool is_repeated_ = false;
   std::unique_ptr<Caller> caller_;  // for the current server; created by its first request
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class RoundClients final : public ClientKind {

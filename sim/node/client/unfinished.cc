@@ -100,7 +100,7 @@ void Unfinished::on_timer() {
   base::Instant next = now + kUnfinishedLook;
   if (!lines_.empty()) next = std::min(next, base::Instant(lines_.front().at));
   for (const Connection& one : connections_) next = std::min(next, one.until);
-  world_.clock.arm(*this, next);
+  world_.clock.arm(timer_, next);
 }
 
 void Unfinished::begin(const UnfinishedLine& line) {

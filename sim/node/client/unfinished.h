@@ -48,10 +48,9 @@ struct UnfinishedPaths {
   std::string http;
 };
 
-class Unfinished final : private io::Timer {
+class Unfinished final {
  public:
   Unfinished(const io::World& world, const ClientSetting& setting, UnfinishedPaths paths, std::vector<UnfinishedLine> lines);
-  ~Unfinished() { world_.clock.disarm(*this); }
   void start() { on_timer(); }
 
  private:
@@ -73,7 +72,7 @@ class Unfinished final : private io::Timer {
     std::deque<Call> calls;
     std::unique_ptr<rpc::Channel> channel;  // declared last, so that it is destroyed before its calls
   };
-  void on_timer() override;
+  void on_timer();
   void begin(const UnfinishedLine& line);
 
   const io::World& world_;
@@ -81,6 +80,7 @@ class Unfinished final : private io::Timer {
   const UnfinishedPaths paths_;
   std::deque<UnfinishedLine> lines_;  // by time
   std::list<Connection> connections_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class UnfinishedClients final : public ClientKind {

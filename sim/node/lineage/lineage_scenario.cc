@@ -52,7 +52,7 @@ struct LineageProgress {
 };
 
 // Asks one member again and again to found the cluster.
-class Founder final : private io::Timer, private rpc::ClientCall {
+class Founder final : private rpc::ClientCall {
  public:
   Founder(const io::World& world, std::uint32_t machine, std::function<bool()> is_wanted)
       : world_(world), machine_(machine), is_wanted_(std::move(is_wanted)) {
@@ -60,10 +60,9 @@ class Founder final : private io::Timer, private rpc::ClientCall {
   }
   Founder(const Founder&) = delete;
   Founder& operator=(const Founder&) = delete;
-  ~Founder() override { world_.clock.disarm(*this); }
 
  private:
-  void on_timer() override {
+  void on_timer() {
     if (!is_wanted_()) return;
     rpc::CallOptions options;
     options.deadline = world_.clock.now() + std::chrono::seconds(3);
@@ -71,17 +70,18 @@ class Founder final : private io::Timer, private rpc::ClientCall {
     channel_->unary(node::kFoundPath, {}, options, *this);
   }
   void on_message(std::string_view /*message*/) override {}
-  void on_status(const rpc::Status& /*status*/) override { world_.clock.arm(*this, world_.clock.now() + std::chrono::milliseconds(300)); }
+  void on_status(const rpc::Status& /*status*/) override { world_.clock.arm(timer_, world_.clock.now() + std::chrono::milliseconds(300)); }
 
   const io::World& world_;
   const std::uint32_t machine_;
   const std::function<bool()> is_wanted_;
   std::optional<rpc::Channel> channel_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 // Sends each member in turn a write and a request for the alarms, adds the members that have no data directory at first, and takes the
 // operator's steps. It uses only the node's own methods, so it works with any application.
-class LineageOperator final : public io::sim::Program, private io::Timer, private rpc::ClientCall {
+class LineageOperator final : public io::sim::Program, private rpc::ClientCall {
  public:
   LineageOperator(io::sim::Node& node, LineageProgress& progress) : node_(node), progress_(progress), site_(progress.site) {
     on_timer();
@@ -91,7 +91,6 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
   }
   LineageOperator(const LineageOperator&) = delete;
   LineageOperator& operator=(const LineageOperator&) = delete;
-  ~LineageOperator() override { node_.world().clock.disarm(*this); }
 
  private:
   enum class Request : std::uint8_t { add_member, write, list_alarms };
@@ -116,7 +115,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
     }
   }
 
-  void on_timer() override {
+  void on_timer() {
     take_due_steps();
     if (!site_.is_founding) founders_.clear();  // a command that still waits would reach the next process
     // Only writes count that follow the faults, and the publication of every member that must serve.
@@ -174,7 +173,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
 
   void on_status(const rpc::Status& /*status*/) override {
     ++count_;
-    if (!is_done()) node_.world().clock.arm(*this, node_.world().clock.now() + std::chrono::milliseconds(20));
+    if (!is_done()) node_.world().clock.arm(timer_, node_.world().clock.now() + std::chrono::milliseconds(20));
   }
 
   io::sim::Node& node_;
@@ -188,6 +187,7 @@ class LineageOperator final : public io::sim::Program, private io::Timer, privat
   std::uint32_t machine_ = 0;
   std::shared_ptr<DataDirectory> addressed_;
   std::optional<rpc::Channel> channel_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 class LineageRun final : public SystemUnderTest {

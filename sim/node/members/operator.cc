@@ -59,11 +59,6 @@ Operator::Operator(const io::World& world, OperatorOptions options, const std::v
   server_ = draw("operator-server", 0, roster_.machines());
 }
 
-Operator::~Operator() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
-
 std::uint64_t Operator::draw(std::string_view purpose, std::uint64_t number, std::uint64_t below) {
   return io::below(world_.random.draw(purpose, {number}), below);
 }
@@ -91,7 +86,7 @@ void Operator::go_on() {
   } else if (now < wait_until_) {
     base::Instant until = wait_until_;
     if (!current_ && !changes_.empty()) until = std::min(until, base::Instant(changes_.front().at));
-    return world_.clock.arm(*this, until);
+    return world_.clock.arm(timer_, until);
   }
   if (const std::optional<std::uint32_t> view = std::exchange(view_, std::nullopt); view && !current_) return ask_for_view(*view);
   // The one after the last of these is preceded by a list.
@@ -154,7 +149,7 @@ void Operator::on_status(const rpc::Status& status) {
       if (outcome == ChangeOutcome::refused) ++counts().refused;
       if (outcome == ChangeOutcome::unknown) ++counts().unknown;
   }
-  world_.loop.at_end_of_turn(*this);
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void Operator::report_wait(Asking what, const rpc::Status& status) const {

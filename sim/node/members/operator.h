@@ -60,13 +60,12 @@ struct OperatorOptions {
   WaitReporter waits;
 };
 
-class Operator final : private io::Timer, private rpc::ClientCall, private io::EndOfTurn, private ::peer::PeerQuestionListener {
+class Operator final : private rpc::ClientCall, private ::peer::PeerQuestionListener {
  public:
   // `is_finished` is true while nothing is left to do: every change is over, and everybody whom the last list named has served and shows
   // the same group.
   Operator(const io::World& world, OperatorOptions options, const std::vector<ScheduledChange>& changes, Roster& roster, MemberOracle& oracle,
            OperatorCounts& counts, bool& is_finished);
-  ~Operator();
   void start() { go_on(); }
 
  private:
@@ -83,8 +82,8 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
     bool is_followed = false;  // by the next step
   };
 
-  void on_timer() override { go_on(); }
-  void on_end_of_turn() override;
+  void on_timer() { go_on(); }
+  void on_end_of_turn();
   void on_message(std::string_view message) override { answer_ = message; }
   void on_status(const rpc::Status& status) override;
   void on_peer_answer(::peer::PeerQuestion& question, std::optional<std::string> answer) override;
@@ -155,6 +154,8 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
   std::unique_ptr<rpc::Channel> channel_;
   std::string answer_;
   std::unique_ptr<::peer::PeerQuestion> peers_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace sim

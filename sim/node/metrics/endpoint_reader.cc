@@ -20,16 +20,11 @@ constexpr base::Duration kEndpointTimeout = std::chrono::seconds(5);
 EndpointReader::EndpointReader(const io::World& world, const ClientSetting& setting, std::vector<MetricsLine> lines, EndpointChecker& judge)
     : world_(world), setting_(setting), judge_(judge), lines_(lines.begin(), lines.end()) {}
 
-EndpointReader::~EndpointReader() {
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
-}
-
 void EndpointReader::on_timer() {
   if (stream_ != nullptr) return end(OperationEnd::unknown, "timed out");
   if (lines_.empty()) return;
   const base::Instant due(lines_.front().at);
-  if (world_.clock.now() < due) return world_.clock.arm(*this, due);
+  if (world_.clock.now() < due) return world_.clock.arm(timer_, due);
   send_request();
 }
 
@@ -43,7 +38,7 @@ void EndpointReader::send_request() {
   sent_ = 0;
   received_.clear();
   stream_ = world_.network.connect(setting_.servers[machine_], *this);
-  world_.clock.arm(*this, world_.clock.now() + kEndpointTimeout);
+  world_.clock.arm(timer_, world_.clock.now() + kEndpointTimeout);
 }
 
 void EndpointReader::on_writable() {
@@ -72,15 +67,15 @@ void EndpointReader::end(OperationEnd how, const std::string& what) {
   const std::string wanted = "a response to GET " + lines_.front().path;
   setting_.waits().report({.member = machine_, .what = wanted, .waited = world_.clock.now() - asked_at_});
   if (setting_.listener != nullptr) setting_.listener->on_ended({setting_.client, lines_.front().number}, how, what);
-  world_.clock.disarm(*this);
-  world_.loop.at_end_of_turn(*this);
+  timer_.disarm();
+  world_.loop.at_end_of_turn(hook_);
 }
 
 void EndpointReader::on_end_of_turn() {
   is_over_ = false;
   stream_.reset();
   lines_.pop_front();
-  if (!lines_.empty()) world_.clock.arm(*this, std::max(base::Instant(lines_.front().at), world_.clock.now()));
+  if (!lines_.empty()) world_.clock.arm(timer_, std::max(base::Instant(lines_.front().at), world_.clock.now()));
 }
 
 }  // namespace sim

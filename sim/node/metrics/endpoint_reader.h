@@ -39,15 +39,14 @@ class EndpointChecker {
   ~EndpointChecker() = default;
 };
 
-class EndpointReader final : private io::Timer, private io::EndOfTurn, private io::StreamHandler {
+class EndpointReader final : private io::StreamHandler {
  public:
   EndpointReader(const io::World& world, const ClientSetting& setting, std::vector<MetricsLine> lines, EndpointChecker& judge);
-  ~EndpointReader();
   void start() { on_timer(); }
 
  private:
-  void on_timer() override;
-  void on_end_of_turn() override;
+  void on_timer();
+  void on_end_of_turn();
   void on_readable() override;
   void on_writable() override;
   void on_closed(const base::Error& why) override { end(OperationEnd::refused, why.detail); }
@@ -66,6 +65,8 @@ class EndpointReader final : private io::Timer, private io::EndOfTurn, private i
   std::string question_;
   std::size_t sent_ = 0;  // request bytes sent so far
   std::string received_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace sim

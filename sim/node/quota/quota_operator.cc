@@ -39,8 +39,6 @@ QuotaOperator::QuotaOperator(const io::World& world, ClientSetting setting, base
   }
 }
 
-QuotaOperator::~QuotaOperator() { world_.clock.disarm(*this); }
-
 void QuotaOperator::run_next_step() {
   if (is_asking_) return;
   if (acts_.empty() && std::exchange(is_on_line_, false)) {
@@ -54,7 +52,7 @@ void QuotaOperator::run_next_step() {
     if (lines_.empty() && !is_recovery_phase()) next = base::Instant(faults_until_);
     if (!lines_.empty()) next = std::max(next, base::Instant(lines_.front().at));
   }
-  if (next > world_.clock.now()) return world_.clock.arm(*this, next);
+  if (next > world_.clock.now()) return world_.clock.arm(timer_, next);
   if (acts_.empty()) {
     is_on_line_ = !lines_.empty();
     if (is_on_line_) plan_acts(lines_.front().verb);
@@ -166,7 +164,7 @@ void QuotaOperator::done(const rpc::Status& status) {
   if (!is_decided) rest = kTryAgain;
   else if (acts_.empty() && !is_on_line_) rest = kAlarmPollInterval;
   next_at_ = world_.clock.now() + rest;
-  world_.clock.arm(*this, next_at_);
+  world_.clock.arm(timer_, next_at_);
 }
 
 }  // namespace sim

@@ -42,12 +42,11 @@ struct QuotaOracles {
   AlarmOracle& alarms;
 };
 
-class QuotaOperator final : private io::Timer {
+class QuotaOperator final {
  public:
   // Sets `is_finished` once all lines of the recovery phase are done. All references must outlive the operator.
   QuotaOperator(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<ScheduledQuotaLine>& lines,
                 QuotaOracles judges, bool& is_finished);
-  ~QuotaOperator();
   void start() { run_next_step(); }
 
  private:
@@ -59,7 +58,7 @@ class QuotaOperator final : private io::Timer {
     bool is_repeated = false;  // likewise
   };
 
-  void on_timer() override { run_next_step(); }
+  void on_timer() { run_next_step(); }
   void run_next_step();
   void plan_acts(QuotaVerb verb);
   void plan_at_each_member(Step step);
@@ -86,6 +85,7 @@ class QuotaOperator final : private io::Timer {
   base::Instant next_at_;
   Caller caller_;
   std::vector<std::unique_ptr<Caller>> members_;  // one caller per member
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace sim

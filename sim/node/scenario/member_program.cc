@@ -47,8 +47,6 @@ MemberProgram::MemberProgram(io::sim::Node& node, std::uint32_t machine, std::un
 MemberProgram::~MemberProgram() {
   context_.upgrades.set_serving(machine_, false);
   context_.renewals.on_stopping(id_);
-  world_.clock.disarm(*this);
-  world_.loop.forget(*this);
   if (tape_ != nullptr) tape_->end();
 }
 
@@ -66,7 +64,7 @@ void MemberProgram::on_ready() {
   context_.renewals.on_serving(id_);
   if (const auto period = renewal_period(context_.plan)) {
     // Members fill their recordings at about the same time.
-    world_.clock.arm(*this, world_.clock.now() + (*period - node_.host().now().since_start() % *period));
+    world_.clock.arm(timer_, world_.clock.now() + (*period - node_.host().now().since_start() % *period));
   }
 }
 

@@ -28,27 +28,23 @@ struct MemberContext {
   RecordingCounts recorded = {};
 };
 
-class MemberProgram final : public io::sim::Program,
-                            private node::ServerListener,
-                            private io::EndOfTurn,
-                            private io::Completion,
-                            private io::Timer {
+class MemberProgram final : public io::sim::Program, private node::ServerListener, private io::Completion {
  public:
   MemberProgram(io::sim::Node& node, std::uint32_t machine, std::unique_ptr<MemberSetup> setup, MemberContext& context, MemberHost& host);
   ~MemberProgram() override;
 
-  void stop() { world_.loop.on_next_turn(*this); }
+  void stop() { world_.loop.on_next_turn(hook_); }
   std::string metrics() const { return server_.metrics(); }
 
  private:
-  void on_end_of_turn() override;
+  void on_end_of_turn();
   void complete(base::Status /*status*/) override { host_.on_ended(); }
   void on_identified(base::MemberId member) override { context_.roster.on_identified(machine_, id_ = member); }
   void on_ready() override;
   void on_removed(const base::Error&) override { host_.on_removed(); }
   void on_failed(const base::Error& error) override;
   void on_restart_needed() override { host_.on_restart_needed(); }
-  void on_timer() override;  // its flight recording would be nearly full
+  void on_timer();  // its flight recording would be nearly full
   bool can_restart() const override;
   void on_restart_asked() override { context_.renewals.on_asked(id_); }
   void on_restart_permitted() override;
@@ -66,6 +62,8 @@ class MemberProgram final : public io::sim::Program,
   MemberWorld member_world_;
   const std::unique_ptr<RecordedProcess> tape_;  // null: this process is not recorded
   node::Server server_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 }  // namespace sim

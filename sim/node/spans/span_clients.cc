@@ -65,7 +65,7 @@ class SpanClients::Collector final : private rpc::UnaryHandler, private rpc::Cal
   rpc::Server server_;
 };
 
-class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
+class SpanClients::Client final : private rpc::ClientCall {
  public:
   Client(const io::World& world, ClientSetting setting, SpanClients& kind)
       : world_(world),
@@ -75,7 +75,6 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
         server_(world, {setting_.servers, kind.plan_.faults_until, setting_.broken, "traced-server", "traced-next-server"}) {
     if (kind.collector_ == setting_.client) collector_.emplace(world, kind);
   }
-  ~Client() { world_.clock.disarm(*this); }
   void start() { wait_for_line(); }
 
  private:
@@ -85,13 +84,13 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
   void wait_for_line() {
     while (!lines_.empty() && !is_owed() && now().since_start() >= kind_.plan_.faults_until) lines_.pop_front();  // overdue
     kind_.lines_.is_finished(setting_.client) = lines_.empty();
-    if (!lines_.empty()) world_.clock.arm(*this, std::max(base::Instant(lines_.front().at), now()));
+    if (!lines_.empty()) world_.clock.arm(timer_, std::max(base::Instant(lines_.front().at), now()));
   }
 
-  void on_timer() override {
+  void on_timer() {
     if (!span_due_) return send_request();
     const bool has_come = kind_.oracle_.has_span(call_);
-    if (!has_come && now() < *span_due_) return world_.clock.arm(*this, now() + kLookForSpanEvery);
+    if (!has_come && now() < *span_due_) return world_.clock.arm(timer_, now() + kLookForSpanEvery);
     span_due_.reset();
     if (has_come) lines_.pop_front();
     wait_for_line();
@@ -119,10 +118,10 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
   void on_status(const rpc::Status& status) override {
     if (!is_answered_ && request_->on_end) request_->on_end(status, {});
     if (!is_answered_ || !is_owed()) server_.go_elsewhere();
-    if (is_owed() && !is_answered_) return world_.clock.arm(*this, now() + kTracedAgainAfter);
+    if (is_owed() && !is_answered_) return world_.clock.arm(timer_, now() + kTracedAgainAfter);
     if (is_owed() && lines_.front().parent == Parent::recorded && kind_.collector_) {
       span_due_ = now() + kSpanComesWithin;
-      return world_.clock.arm(*this, now() + kLookForSpanEvery);
+      return world_.clock.arm(timer_, now() + kLookForSpanEvery);
     }
     lines_.pop_front();
     wait_for_line();
@@ -140,6 +139,7 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
   bool is_answered_ = false;
   std::optional<base::Instant> span_due_;  // set while the client waits for the span of that call
   std::unique_ptr<rpc::Channel> channel_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 base::Result<bool> SpanClients::take(const Operation& line) {

@@ -16,7 +16,7 @@
 
 namespace sim::service::inline lockstep_internal {
 
-class StreamReader final : private io::Timer {
+class StreamReader final {
  public:
   struct Event {
     enum class Kind : std::uint8_t { message, end, timeout };
@@ -31,14 +31,13 @@ class StreamReader final : private io::Timer {
       : clock_(world.clock),
         client_(world, std::move(members), {"/" + service + "/" + call.method->name, call.metadata, window_bytes, [this] { on_ready(); }},
                 *call.request, *call.method->response) {}
-  ~StreamReader() override { clock_.disarm(*this); }
 
   // Calls `done` once, on a later turn, and not before `delay` has passed. It may destroy the reader.
   void read(base::Duration delay, std::optional<base::Duration> timeout, Callback done) {
     done_ = std::move(done);
     begins_at_ = clock_.now() + delay;
     deadline_ = timeout ? std::optional(begins_at_ + *timeout) : std::nullopt;
-    clock_.arm(*this, begins_at_);
+    clock_.arm(timer_, begins_at_);
   }
 
   // How long ago a member has last refused the stream; 0 if none has responded since. A member that is cut off responds to probes until
@@ -50,14 +49,14 @@ class StreamReader final : private io::Timer {
 
  private:
   void on_ready() {
-    if (done_) clock_.arm(*this, begins_at_);
+    if (done_) clock_.arm(timer_, begins_at_);
   }
 
-  void on_timer() override {
+  void on_timer() {
     if (std::optional<std::string> message = client_.take()) return finish({Event::Kind::message, std::move(*message)});
     if (const std::optional<rpc::Status> status = client_.status()) return finish({Event::Kind::end, {}, *status});
     if (!deadline_) return;
-    if (clock_.now() < *deadline_) return clock_.arm(*this, *deadline_);
+    if (clock_.now() < *deadline_) return clock_.arm(timer_, *deadline_);
     finish({Event::Kind::timeout, {}, ::service::failure(rpc::StatusCode::deadline_exceeded, "no message has arrived")});
   }
 
@@ -68,6 +67,7 @@ class StreamReader final : private io::Timer {
   Callback done_;  // empty: no read is under way
   base::Instant begins_at_;
   std::optional<base::Instant> deadline_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace sim::service

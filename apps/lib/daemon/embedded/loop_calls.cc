@@ -22,23 +22,19 @@ rpc::Status status_of(lockstep::Error error) { return {static_cast<rpc::StatusCo
 lockstep::Error call_cancelled() { return client::client_error(lockstep::Code::cancelled, "the program has cancelled the call"); }
 
 // Moves the messages of one stream from its client to its buffer.
-class LoopCalls::Reader final : private io::EndOfTurn, private io::Timer {
+class LoopCalls::Reader final {
  public:
   Reader(LoopCalls& calls, std::shared_ptr<OpenStream> stream)
       : calls_(calls),
         world_(calls.world_.world()),
         stream_(std::move(stream)),
         client_(world_, calls.port_, with_callback(stream_->options), *stream_->request, *stream_->response) {
-    if (const std::optional<base::Instant> deadline = calls.instant_of(stream_->deadline)) world_.clock.arm(*this, *deadline);
+    if (const std::optional<base::Instant> deadline = calls.instant_of(stream_->deadline)) world_.clock.arm(timer_, *deadline);
   }
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
-  ~Reader() override {
-    world_.loop.forget(*this);
-    world_.clock.disarm(*this);
-  }
 
-  void update() { world_.loop.at_end_of_turn(*this); }
+  void update() { world_.loop.at_end_of_turn(hook_); }
   // Destroys the reader.
   void end(std::optional<lockstep::Error> error) {
     stream_->end(std::move(error));
@@ -51,7 +47,7 @@ class LoopCalls::Reader final : private io::EndOfTurn, private io::Timer {
     return options;
   }
 
-  void on_end_of_turn() override {
+  void on_end_of_turn() {
     if (stream_->is_cancelled()) return end(std::nullopt);
     while (stream_->has_room()) {
       std::optional<std::string> message = client_.take();
@@ -62,7 +58,7 @@ class LoopCalls::Reader final : private io::EndOfTurn, private io::Timer {
     if (status) end(status->code == rpc::StatusCode::ok ? std::nullopt : std::optional(error_of(*status)));
   }
 
-  void on_timer() override {
+  void on_timer() {
     const std::string& failure = client_.last_failure();
     end(client::client_error(lockstep::Code::deadline_exceeded,
                              "the deadline passed" + (failure.empty() ? "" : "; the last failure was " + failure)));
@@ -72,6 +68,8 @@ class LoopCalls::Reader final : private io::EndOfTurn, private io::Timer {
   const io::World& world_;
   const std::shared_ptr<OpenStream> stream_;
   service::StreamClient client_;
+  io::Timer timer_{[this] { on_timer(); }};
+  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 
 LoopCalls::LoopCalls(io::real::RealWorld& world, CallQueue& queue, service::LocalPort& port, bool has_authenticator)

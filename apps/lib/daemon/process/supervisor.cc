@@ -16,18 +16,18 @@ constexpr base::Duration kInterval = std::chrono::seconds(10);
 }  // namespace
 
 void Supervisor::on_ready() {
-  clock_.disarm(*this);
+  timer_.disarm();
   notify_supervisor("READY=1");
 }
 
 void Supervisor::on_stopping() {
-  clock_.disarm(*this);
+  timer_.disarm();
   notify_supervisor("STOPPING=1");
 }
 
 void Supervisor::on_timer() {
   notify_supervisor(kExtension);
-  clock_.arm(*this, clock_.now() + kInterval);
+  clock_.arm(timer_, clock_.now() + kInterval);
 }
 
 }  // namespace hosting

@@ -10,21 +10,21 @@
 
 namespace hosting::inline lockstep_internal {
 
-class Supervisor final : private io::Timer {
+class Supervisor final {
  public:
   explicit Supervisor(io::Clock& clock) : clock_(clock) {}
   Supervisor(const Supervisor&) = delete;
   Supervisor& operator=(const Supervisor&) = delete;
-  ~Supervisor() { clock_.disarm(*this); }
 
   void on_starting() { on_timer(); }
   void on_ready();
   void on_stopping();
 
  private:
-  void on_timer() override;
+  void on_timer();
 
   io::Clock& clock_;
+  io::Timer timer_{[this] { on_timer(); }};
 };
 
 }  // namespace hosting
