@@ -1,4 +1,4 @@
-// io/callback.h: the function that a timer or an end-of-turn hook calls.
+// io/callback.h: a function that an object calls on its owner, as timers and end-of-turn hooks do.
 //
 // Unlike std::function, it never allocates and needs no destructor, so each request can afford one. The call runs on a copy, so the
 // function may destroy the callback's owner.

@@ -335,6 +335,9 @@ class Backend {
   std::uint64_t size_bytes() const;         // of the database file and the volumes
   std::uint64_t size_in_use_bytes() const;  // less free pages and garbage
 
+  // Asserts the invariants of all parts. Call it between turns, at any stage.
+  void check_invariants() const;
+
  private:
   class Impl;
   std::unique_ptr<Impl> impl_;

@@ -44,7 +44,7 @@ class ColdRows::Reading final : private io::Job {
     --rows_.working_count_;
     if (!rows_.is_over_) rows_.start_waiting_reads(store);
     if (!wait_.is_empty()) wait_.pop_front().on_row_there();
-    if (rows_.is_over_ && !rows_.is_working()) rows_.listener_.on_cold_rows_over();  // may destroy this object
+    if (rows_.is_over_ && !rows_.is_working()) rows_.on_idle_();  // may destroy this object
   }
 
   ColdRows& rows_;
@@ -55,8 +55,8 @@ class ColdRows::Reading final : private io::Job {
   const std::unique_ptr<io::WorkQueue> queue_;  // destroyed first
 };
 
-ColdRows::ColdRows(io::Workers& workers, std::uint64_t threads_max, Listener& listener)
-    : workers_(workers), threads_max_(threads_max), listener_(listener) {
+ColdRows::ColdRows(io::Workers& workers, std::uint64_t threads_max, io::Callback on_idle)
+    : workers_(workers), threads_max_(threads_max), on_idle_(on_idle) {
   ASSERT(threads_max > 0);
 }
 ColdRows::~ColdRows() = default;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/intrusive_list.h"
+#include "io/callback.h"
 #include "io/workers.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/shm.h"
@@ -17,14 +18,8 @@ namespace sqlite::inline lockstep_internal {
 
 class ColdRows {
  public:
-  class Listener {
-   public:
-    virtual void on_cold_rows_over() = 0;  // after end(): the last job has ended
-
-   protected:
-    ~Listener() = default;
-  };
-  ColdRows(io::Workers& workers, std::uint64_t threads_max, Listener& listener);
+  // `on_idle` runs when the last job after end() has ended.
+  ColdRows(io::Workers& workers, std::uint64_t threads_max, io::Callback on_idle);
   ~ColdRows();
 
   // Notifies `wait` on a later turn, once row `id` of the bucket `key` is cached or its read has failed. The waiter's own read then reports
@@ -41,7 +36,7 @@ class ColdRows {
 
   io::Workers& workers_;
   const std::uint64_t threads_max_;
-  Listener& listener_;
+  const io::Callback on_idle_;
   base::IntrusiveList<RowWait> waiting_;  // for a thread
   unsigned working_count_ = 0;
   bool is_over_ = false;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "io/callback.h"
 #include "io/workers.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/shm.h"
@@ -21,22 +22,14 @@
 
 namespace sqlite::inline lockstep_internal {
 
-class ScrubJobListener {
- public:
-  virtual void on_scrubbed() = 0;
-
- protected:
-  ~ScrubJobListener() = default;
-};
-
 class ScrubJob final : public io::Job {
  public:
-  explicit ScrubJob(ScrubJobListener& listener) : listener_(listener) {}
+  explicit ScrubJob(io::Callback on_finished) : on_finished_(on_finished) {}
 
   // Prepares to check the next `pages` pages, or as many bytes of values. Requires: pages > 0.
   void prepare(Store& store, Writer& writer, std::uint64_t pages);
   void run() override;
-  void finished() override { listener_.on_scrubbed(); }
+  void finished() override { on_finished_(); }
 
   // `damaged` means that a page or value does not match its checksum, or cannot be read, in three attempts. After any error, the next
   // slice starts there.
@@ -50,7 +43,7 @@ class ScrubJob final : public io::Job {
   // the file.
   base::Result<bool> verify_pages(io::PageFile& file, std::uint64_t wanted);
 
-  ScrubJobListener& listener_;
+  const io::Callback on_finished_;
   Store* store_ = nullptr;
   Writer* writer_ = nullptr;
   std::uint64_t pages_ = 0;

@@ -53,7 +53,7 @@ class Sources::Source final : public Snapshot, public Pin {
   ~Source() override {
     if (reader_ == nullptr) return;
     Source::cut_off();
-    sources_.listener_.on_source_gone();
+    sources_.on_source_gone_();
   }
 
   base::LogIndex applied() const override { return applied_; }
@@ -95,7 +95,7 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
     else if (read_percent() >= kReadToEndPercent) sources_.on_read_to_end();
     unlink();
     reader_.reset();
-    sources_.listener_.on_source_gone();
+    sources_.on_source_gone_();
   }
 
   base::EntryId applied() const override { return applied_; }
@@ -135,7 +135,7 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
     }
     --sources.work_count_;
     std::exchange(work_, nullptr)->finished(done);  // who may destroy this
-    if (lets_go) sources.listener_.on_source_gone();
+    if (lets_go) sources.on_source_gone_();
   }
 
   void cut_off_for(base::Error why) {
@@ -158,8 +158,8 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
   base::Status done_;                             // of the last one
 };
 
-Sources::Sources(const BackendOptions& options, Listener& listener)
-    : options_(options), listener_(listener), next_budget_(options.snapshot_wal_bytes) {
+Sources::Sources(const BackendOptions& options, io::Callback on_source_gone)
+    : options_(options), on_source_gone_(on_source_gone), next_budget_(options.snapshot_wal_bytes) {
   ASSERT(options.snapshot_wal_bytes >= options.wal_bytes_max);
   ASSERT(options.snapshot_wal_bytes_max >= options.snapshot_wal_bytes);
 }

@@ -13,6 +13,7 @@
 #include "core/base/ids.h"
 #include "core/base/intrusive_list.h"
 #include "core/base/result.h"
+#include "io/callback.h"
 #include "io/workers.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/shm.h"
@@ -21,14 +22,8 @@ namespace sqlite::inline lockstep_internal {
 
 class Sources {
  public:
-  class Listener {
-   public:
-    virtual void on_source_gone() = 0;  // checkpoints get further now
-
-   protected:
-    ~Listener() = default;
-  };
-  Sources(const BackendOptions& options, Listener& listener);
+  // `on_source_gone` runs when checkpoints can get further than before.
+  Sources(const BackendOptions& options, io::Callback on_source_gone);
   ~Sources();  // Requires: is_empty().
 
   // `store_bytes`: of the pages in use, from which follows about how much there is to read.
@@ -41,7 +36,7 @@ class Sources {
   std::size_t count();
   // Jobs are under way.
   bool is_working() const { return work_count_ > 0; }
-  // Those that have used up their budget by now; true if there were any. Does not tell the listener.
+  // Those that have used up their budget by now; true if there were any. Does not run the callback.
   bool cut_off(std::uint64_t wal_bytes);
   // Those that stand in the way of others; the next ones get no more for that. Likewise.
   void cut_off_all();
@@ -55,7 +50,7 @@ class Sources {
   void on_read_to_end();
 
   const BackendOptions& options_;
-  Listener& listener_;
+  const io::Callback on_source_gone_;
   std::uint64_t next_budget_;
   std::uint64_t wal_bytes_ = 0;  // as of the last look
   base::IntrusiveList<Pin> open_;  // those that pin `-wal`, but for
