@@ -6,8 +6,8 @@
 
 namespace replica::inline lockstep_internal {
 
-Boot::Boot(const io::World& world, StateMachine& machine, BootListener& listener)
-    : world_(world), machine_(machine), listener_(listener) {}
+Boot::Boot(const io::World& world, StateMachine& machine, OnBooted on_booted)
+    : world_(world), machine_(machine), on_booted_(std::move(on_booted)) {}
 
 void Boot::start(const wal::Options& options, wal::State initial, StateMachineListener& stores, RepairListener* repair) {
   ASSERT(stage_ == Stage::idle);
@@ -69,7 +69,7 @@ Booted Boot::take_log() {
 void Boot::finish(base::Result<Booted> booted) {
   failed_behind_log_ = stage_ == Stage::opening_store && !booted;
   stage_ = Stage::done;
-  listener_.on_booted(std::move(booted));
+  on_booted_(std::move(booted));
 }
 
 }  // namespace replica

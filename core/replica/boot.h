@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -17,17 +18,10 @@ namespace replica::inline lockstep_internal {
 // What a booted replica continues from: the log's words, and the files to append to.
 using Booted = wal::Recovered;
 
-class BootListener {
- public:
-  virtual void on_booted(base::Result<Booted> booted) = 0;  // once
-
- protected:
-  ~BootListener() = default;
-};
-
 class Boot final : private io::Job, private io::Completion {
  public:
-  Boot(const io::World& world, StateMachine& machine, BootListener& listener);
+  using OnBooted = std::function<void(base::Result<Booted> booted)>;  // called once
+  Boot(const io::World& world, StateMachine& machine, OnBooted on_booted);
 
   // `initial` creates the log when there is none. `stores` hears from the state machine from now on. `repair` may be null.
   void start(const wal::Options& options, wal::State initial, StateMachineListener& stores, RepairListener* repair);
@@ -48,7 +42,7 @@ class Boot final : private io::Job, private io::Completion {
 
   const io::World& world_;
   StateMachine& machine_;
-  BootListener& listener_;
+  const OnBooted on_booted_;
   StateMachineListener* stores_ = nullptr;
   RepairListener* repair_ = nullptr;
   bool is_store_damaged_ = false;

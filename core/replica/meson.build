@@ -1,7 +1,7 @@
 replica_deps = [raft_dep, wal_dep, io_dep]
-replica_sources = files('amendments.cc', 'apply.cc', 'boot.cc', 'command.cc', 'incoming_snapshot.cc', 'log_writer.cc',
-  'outgoing_snapshots.cc', 'proposals.cc', 'reads.cc', 'record_jobs.cc', 'lagging_follower.cc', 'repair.cc', 'replica.cc', 'retention.cc',
-  'group_commit.cc', 'start.cc')
+replica_sources = files('amendments.cc', 'applier.cc', 'boot.cc', 'command.cc', 'driver.cc', 'incoming_snapshot.cc', 'log_writer.cc',
+  'outgoing_snapshots.cc', 'proposals.cc', 'reads.cc', 'record_jobs.cc', 'lagging_follower.cc', 'repairer.cc', 'replica.cc', 'retention.cc',
+  'group_commit.cc', 'proposer.cc', 'snapshots.cc', 'start.cc')
 replica_lib = static_library('lockstep_replica', replica_sources, kwargs: library_settings, dependencies: replica_deps)
 replica_dep = declare_dependency(link_with: replica_lib, include_directories: root_inc, dependencies: replica_deps)
 

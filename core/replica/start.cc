@@ -24,22 +24,26 @@ raft::Configuration newest_configuration(const wal::State& state) { return *newe
 }  // namespace
 
 void Replica::start() {
-  ASSERT(raft_ == nullptr);
+  ASSERT(!driver_.has_raft());
+  const Options& options = driver_.options;
   wal::State initial;
-  initial.identity = options_.identity;
-  initial.start.configuration = raft::encode(options_.configuration);
+  initial.identity = options.identity;
+  initial.start.configuration = raft::encode(options.configuration);
   initial.store_mark = {base::StoreGeneration(1), base::LogIndex()};
-  boot_.start(options_.wal, std::move(initial), *this, options_.repair);
+  boot_.start(options.wal, std::move(initial), *this, options.repair);
 }
 
 void Replica::on_booted(base::Result<Booted> booted) {
-  if (stopped_) return;
-  is_fenced_ = boot_.is_store_damaged() && options_.repair != nullptr && options_.repair->on_store_damaged(booted.error());
-  if (is_fenced_) booted = boot_.take_log();
+  if (driver_.is_stopped()) return;
+  RepairListener* const repair = driver_.options.repair;
+  if (boot_.is_store_damaged() && repair != nullptr && repair->on_store_damaged(booted.error())) {
+    driver_.fence();
+    booted = boot_.take_log();
+  }
   if (!booted) return stop(booted.error());
-  identity_ = booted->state.identity;
+  driver_.identity = booted->state.identity;
   if (const base::Status good = check_boot(booted->state); !good) return stop(good.error());
-  if (options_.goes_on_alone && newest_configuration(booted->state).members.size() > 1) {
+  if (driver_.options.goes_on_alone && newest_configuration(booted->state).members.size() > 1) {
     if (const base::Status alone = begin_alone(std::move(*booted)); !alone) stop(alone.error());
     return;
   }
@@ -57,7 +61,7 @@ base::Status Replica::check_boot(const wal::State& state) const {
   }
   // That the group does not have this member yet, or any more, is no damage: one that joined reads how the group began, and of its removal
   // the tenant's state tells.
-  if (transport_ == nullptr && newest_configuration(state).members.size() != 1 && !options_.goes_on_alone) {
+  if (driver_.transport == nullptr && newest_configuration(state).members.size() != 1 && !driver_.options.goes_on_alone) {
     return base::fail(base::Code::invalid, "the WAL belongs to a cluster of several members, but this member has no peer transport");
   }
   return {};
@@ -69,9 +73,9 @@ base::Status Replica::check_boot(const wal::State& state) const {
 base::Status Replica::begin_alone(Booted booted) {
   wal::State state = booted.state;
   const raft::Configuration before = newest_configuration(state);
-  const raft::Member* const self = before.find(identity_.member);
+  const raft::Member* const self = before.find(identity().member);
   if (self == nullptr) {
-    return base::fail(base::Code::invalid, "this member (" + base::to_text(identity_.member) + ") was removed or never learned that it was added, so it "
+    return base::fail(base::Code::invalid, "this member (" + base::to_text(identity().member) + ") was removed or never learned that it was added, so it "
                                            "cannot form a new single-member cluster");
   }
   const raft::Configuration alone{{raft::Member{self->id, false, self->context}}};
@@ -80,19 +84,18 @@ base::Status Replica::begin_alone(Booted booted) {
                           std::make_shared<const std::string>(raft::encode(alone))};
   state.hard_state = {entry.id.term, base::MemberId::none, entry.id.index};
   state.entries.push_back(entry);
-  LogWriterListener& written = *this;
-  writer_ = std::make_unique<LogWriter>(world_, options_.wal, std::move(booted), options_.write_batch_bytes, written);
-  output_.clear();
-  output_.hard_state = state.hard_state;
-  output_.entries.push_back(entry);
-  writer_->add(output_);
-  writer_->flush(entry.id.index);
+  driver_.open_log(std::move(booted), *this);
+  raft::Output output;
+  output.hard_state = state.hard_state;
+  output.entries.push_back(entry);
+  driver_.writer().add(output);
+  driver_.writer().flush(entry.id.index);
   alone_ = std::move(state);
   return {};
 }
 
 std::optional<Replica::Self> Replica::self() const {
-  if (raft_ != nullptr) return Self{identity_, configuration()};
+  if (driver_.has_raft()) return Self{identity(), configuration()};
   const wal::State* const log = boot_.log_of_failure();
   if (log == nullptr) return std::nullopt;
   base::Result<raft::Configuration> group = newest_configuration_in(*log);
@@ -100,46 +103,30 @@ std::optional<Replica::Self> Replica::self() const {
 }
 
 void Replica::begin(const wal::State& state, std::optional<Booted> log) {
-  const base::EntryId last = state.last();
-  durable_ = state.store_mark;
-
+  StateMachine& machine = driver_.machine;
+  const base::LogIndex applied = is_fenced() ? state.store_mark.applied : machine.applied();
   raft::Remembered remembered;
   remembered.hard_state = state.hard_state;
   remembered.last_dropped = state.start.last_dropped;
   remembered.configuration = *raft::decode_configuration(state.start.configuration);
   remembered.entries = state.entries;
-  const base::LogIndex applied = is_fenced_ ? durable_.applied : machine_.applied();
   remembered.applied = applied;
-  raft::Options options;
-  options.self = identity_.member;
-  options.election_ticks = options_.election_ticks;
-  options.flow = options_.flow;
-  options.uncommitted_bytes_max = options_.kept_bytes_max / 2;
-  raft_ = std::make_unique<raft::Raft>(options, std::move(remembered));
-  applied_ = {raft_->log().term_at(applied), applied};
-  commit_observed_ = applied_.index;
-  first_new_ = last.index.next();
-  apply_gate_ = machine_.apply_gate();
-  if (apply_gate_ != nullptr) amendments_.add(state.entries, *apply_gate_);
-  configurations_told_ = raft_->configuration_count();
-  is_certain_told_ = raft_->is_configuration_certain();
-  proposals_.begin(world_.random.draw("request-id", {}));
+  driver_.start_raft(std::move(remembered));
+  applier_.begin(state, applied);
+  role_watch_.begin(raft(), identity().member);
+  proposer_.proposals().begin(world_.random.draw("request-id", {}));
   reads_.begin(world_.random.draw("read-token", {}));
-  world_.observer.on_event(io::Recovered{raft_->log().first_index(), last, {durable_.generation, applied_.index},
-                                         is_fenced_ ? base::Hash128() : machine_.state_hash(), identity_.member, state.start.configuration});
-  LogWriterListener& written = *this;
-  if (log) writer_ = std::make_unique<LogWriter>(world_, options_.wal, std::move(*log), options_.write_batch_bytes, written);
-  world_.clock.arm(timer_, world_.clock.now());
-  observe_commits();
+  world_.observer.on_event(io::Recovered{raft().log().first_index(), state.last(), {state.store_mark.generation, applied},
+                                         is_fenced() ? base::Hash128() : machine.state_hash(), identity().member, state.start.configuration});
+  if (log) driver_.open_log(std::move(*log), *this);
+  world_.clock.arm(tick_timer_, world_.clock.now());
+  applier_.observe_commits();
   apply_slice();
-  if (stopped_) return;
+  if (driver_.is_stopped()) return;
   // A store without room brings its mark no further, and the log in front of it may be what takes the room.
-  if (!is_fenced_ && machine_.is_short_of_space()) truncate_log();
-  part_told_ = {raft_->term(), io::Part::follower, identity_.member, base::MemberId::none};
+  if (!is_fenced() && machine.is_short_of_space()) snapshots_.truncate_log();
   listener_.on_started();
-  if (stopped_ || transport_ == nullptr) return;
-  TransportListener& messages = *this;
-  transport_->start(messages);
+  if (!driver_.is_stopped() && driver_.transport != nullptr) driver_.transport->start(*this);
 }
 
 }  // namespace replica

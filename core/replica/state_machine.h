@@ -102,7 +102,7 @@ class StateMachine {
     return apply_empty(id);
   }
 
-  // Bytes applied but not yet in the store's files. Apply pauses at Options::unmaterialised_bytes_max (replica.h).
+  // Bytes applied but not yet in the store's files. Apply pauses at Options::unmaterialised_bytes_max (options.h).
   virtual std::uint64_t unmaterialised_bytes() const = 0;
   // The store writes nothing until more entries are applied, so neither applying nor the log may wait for it.
   virtual bool withholds_changes() const { return false; }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -14,18 +15,11 @@
 
 namespace replica::inline lockstep_internal {
 
-class WalReadListener {
- public:
-  virtual void on_recalled(const raft::Recalled& recalled) = 0;  // called on a separate turn
-
- protected:
-  ~WalReadListener() = default;
-};
-
 class WalReadQueue final : private wal::EntryReader {
  public:
+  using OnRecalled = std::function<void(const raft::Recalled& recalled)>;  // called on a separate turn
   // `bytes_max` limits the entries of one read.
-  WalReadQueue(WalReadListener& listener, std::uint64_t bytes_max) : listener_(listener), bytes_max_(bytes_max) {}
+  WalReadQueue(OnRecalled on_recalled, std::uint64_t bytes_max) : on_recalled_(std::move(on_recalled)), bytes_max_(bytes_max) {}
 
   // `log` must be the same in each call, and must outlive the read.
   void ask(const raft::Recall& recall, wal::Wal& log) {
@@ -46,10 +40,10 @@ class WalReadQueue final : private wal::EntryReader {
   void on_entries(std::vector<base::Entry> entries) override {
     const raft::Recalled recalled{reading_.peer, reading_.first, std::move(entries)};
     read_next();
-    listener_.on_recalled(recalled);
+    on_recalled_(recalled);
   }
 
-  WalReadListener& listener_;
+  const OnRecalled on_recalled_;
   const std::uint64_t bytes_max_;
   wal::Wal* log_ = nullptr;
   std::map<base::MemberId, base::LogIndex> asked_;

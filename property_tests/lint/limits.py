@@ -20,7 +20,7 @@ DRAWN_IN = ('sim/node/sizes/', 'sim/etcd/sizes/', 'sim/etcd/standby/standby_scen
 # A member derives the fields of these structs from its configuration and its tuning.
 DERIVED = {
     'core/raft/progress.h': ['FlowLimits'],
-    'core/replica/replica.h': ['Options'],
+    'core/replica/options.h': ['Options'],
     'core/rpc/server.h': ['ServerOptions'],
     'storage/sqlite/backend.h': ['BackendOptions'],
     'storage/wal/wal.h': ['Options'],
