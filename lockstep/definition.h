@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -121,7 +122,6 @@ struct TableDefinition {
   Shape (*key_shape)() = shape_of<void>;
   Shape (*value_shape)() = shape_of<void>;  // for an outbox, the shape of its requests
   std::uint32_t dropped_since = kNoVersion;
-  bool was_used_after_drop = false;          // in this process
   const void* handler_address = nullptr;     // set for timers, tasks and outboxes
   std::vector<std::size_t> migrations = {};  // those that read or write it, as positions in Definition::migrations
 };
@@ -163,12 +163,10 @@ struct MigrationDefinition {
   std::vector<Conversion> functions = {};  // each is for the rows for which those before it throw
   std::uint32_t until = kNoVersion;        // as the author has declared it; see end_version()
   MigrationOptions declared = {};
-  MigrationOptions agreed = {};  // those of the stored schema; the caller of a handler sets them
   TableId source = 0;
   TableId target = 0;  // of a rewrite, its source
   TableId state = 0;   // see fill.h
   TableId fill = 0;
-  mutable std::string last_read = {};  // the last row that a rewrite has converted for a reader
 };
 
 struct Invariant {
@@ -188,12 +186,16 @@ struct OutboxDefinition {
 
 // A handler that runs once, when the cluster reaches `version`.
 struct Hook {
+  // The hooks of one version run in this order.
+  enum class Origin : std::uint8_t { index, migration, author };
+
+  Origin origin = Origin::author;
   std::string name;  // `on_version(2)`, `on_version(2,seed)`, `index by_owner since(2)` or `migration cents since(2)`; the log names it
   std::uint32_t version = 1;
   std::function<void(Write& at)> run;
   const void* address = nullptr;
 
-  bool is_of_author() const { return name.starts_with("on_version"); }
+  bool is_of_author() const { return origin == Origin::author; }
 };
 
 struct MetricDefinition {
@@ -209,6 +211,17 @@ struct Gauge {
   std::function<double()> value;
 };
 
+// The state of the handlers that run on a definition. The caller of a handler sets all but the last two.
+struct RunState {
+  Rows* rows = nullptr;                            // while a handler runs
+  FieldOrder field_order = FieldOrder::by_number;  // applies to rows, and to the responses to writes
+  bool fills_whole_indexes = true;                 // see service::EarlierRules
+  std::vector<MigrationOptions> agreed;            // those of the stored schema, for each of Definition::migrations
+  std::string converted_row;                       // the last one that a rewrite has converted for a reader
+  std::set<TableId> used_after_drop;               // in this process
+};
+
+// What a service's constructor has declared. Afterwards only `run` changes.
 struct Definition {
   std::string name;
   std::uint32_t version = 1;
@@ -231,9 +244,8 @@ struct Definition {
   std::string problem;  // not empty: the constructor has misused the API
   bool reads_may_throw = false;
   std::size_t condition_count = 0;
-  Rows* rows = nullptr;                            // while a handler runs
-  FieldOrder field_order = FieldOrder::by_number;  // applies to rows, and to the responses to writes
-  bool fills_whole_indexes = true;                 // see service::EarlierRules
+
+  mutable RunState run;
 };
 
 Definition& definition_of(Service& service);

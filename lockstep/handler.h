@@ -137,7 +137,7 @@ Method make_method(const Definition& definition, std::string name, typename Sign
     method.handler = [&definition, &owner, handler](Write& at, const google::protobuf::Message& message, std::string& out) {
       const auto& request = static_cast<const Request&>(message);
       // A session stores the response to a write, but the response to a read is never stored.
-      const FieldOrder order = Parts::kIsWrite ? definition.field_order : FieldOrder::unknown_last;
+      const FieldOrder order = Parts::kIsWrite ? definition.run.field_order : FieldOrder::unknown_last;
       if constexpr (kTakesAt) return Parts::deliver((owner.*handler)(at, request), order, out);
       else return Parts::deliver((owner.*handler)(request), order, out);
     };

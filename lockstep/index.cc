@@ -38,7 +38,7 @@ std::optional<std::string> stored_prefix(const IndexDefinition& index, std::stri
 
 // Returns false if the running handler must not use the index, and has been interrupted.
 bool require_complete(const Definition& definition, const IndexDefinition& index) {
-  Rows& rows = *definition.rows;
+  Rows& rows = *definition.run.rows;
   if (rows.contains(index.state, kFillCompleteRow)) return true;
   const std::string start = "lockstep: the index \"" + name_of(definition, index) + "\" ";
   if (rows.contains(index.state, kIndexActiveRow)) {
@@ -58,7 +58,7 @@ bool has_entry_with(Rows& rows, const IndexDefinition& index, const std::string&
 }
 
 void activate(const Definition& definition, const IndexDefinition& index) {
-  Rows& rows = *definition.rows;
+  Rows& rows = *definition.run.rows;
   if (rows.contains(index.state, kIndexActiveRow)) return;
   rows.put(index.state, kIndexActiveRow, {});
   if (rows.size(index.table) == 0) complete_fill(rows, index.state, name_of(definition, index), {});
@@ -66,7 +66,7 @@ void activate(const Definition& definition, const IndexDefinition& index) {
 }
 
 void fill_some(const Definition& definition, const IndexDefinition& index, Write& at) {
-  Rows& rows = *definition.rows;
+  Rows& rows = *definition.run.rows;
   FillState state;
   if (!decode(read_row(rows, index.state, kFillProgressRow).value_or(""), state)) return rows.on_undecodable(index.state);
   auto [row_count, duplicates, first] = state;
@@ -74,10 +74,10 @@ void fill_some(const Definition& definition, const IndexDefinition& index, Write
   std::optional<std::string> key = rest.next(rows, index.table, std::nullopt);
   for (std::size_t count = 0, bytes = 0; key && count < row_count && bytes < kFillBytesMax; ++count) {
     const std::string_view value = read_row(rows, index.table, *key).value_or("");
-    bytes += value.size() + (definition.fills_whole_indexes ? key->size() : 0);
+    bytes += value.size() + (definition.run.fills_whole_indexes ? key->size() : 0);
     Outcome outcome;
     const std::optional<std::string> prefix = stored_prefix(index, value, &outcome);
-    if (const Error* const error = std::get_if<Error>(&outcome); error != nullptr && definition.fills_whole_indexes) {
+    if (const Error* const error = std::get_if<Error>(&outcome); error != nullptr && definition.run.fills_whole_indexes) {
       const TableDefinition& table = definition.tables[index.table];
       return rows.interrupt(Error{Code::internal, "lockstep: the index \"" + name_of(definition, index) + "\" cannot take the row " +
                                                       table.name + "[" + table.key_text(*key) + "], because " + error->message});
@@ -99,13 +99,13 @@ void fill_some(const Definition& definition, const IndexDefinition& index, Write
 }  // namespace
 
 bool is_index_in_use(const Definition& definition, const IndexDefinition& index) {
-  Rows& rows = *definition.rows;
+  Rows& rows = *definition.run.rows;
   return rows.at->version < definition.tables[index.entries].dropped_since && rows.contains(index.state, kIndexActiveRow);
 }
 
 void update_indexes(const Definition& definition, TableId table, std::string_view key, std::optional<std::string_view> value,
                     Uniqueness uniqueness) {
-  Rows& rows = *definition.rows;
+  Rows& rows = *definition.run.rows;
   for (const std::size_t position : definition.tables[table].indexes) {
     const IndexDefinition& index = definition.indexes[position];
     if (!is_index_in_use(definition, index)) continue;
@@ -135,7 +135,7 @@ void RawIndex::add_index(const void* table, IndexDefinition index) {
   index.entries = id_;
   index.state = add_fill_tables(definition_, name, [this](Write& at) { fill_some(definition_, definition_.indexes[position_], at); });
   index.fill = index.state + 1;
-  definition_.hooks.push_back({"index " + name + " since(" + std::to_string(index.since) + ")", index.since,
+  definition_.hooks.push_back({Hook::Origin::index, "index " + name + " since(" + std::to_string(index.since) + ")", index.since,
                                [this](Write& /*at*/) { activate(definition_, definition_.indexes[position_]); }});
   definition_.indexes.push_back(std::move(index));
 }

@@ -69,9 +69,10 @@ EncodedRows without(const EncodedRows& all, const EncodedRows& others) {
 class Migration {
  public:
   Migration(const Definition& definition, std::size_t position)
-      : definition_(definition), own_(definition.migrations[position]), rows_(*definition.rows) {}
+      : definition_(definition), own_(definition.migrations[position]), agreed_(definition.run.agreed[position]), rows_(*definition.run.rows) {}
 
   const MigrationDefinition* operator->() const { return &own_; }
+  const MigrationOptions& agreed() const { return agreed_; }
 
   bool has_begun() const { return rows_.at->version >= own_.since; }
   bool has_ended() const { return rows_.at->version >= end_version(definition_, own_); }
@@ -112,6 +113,7 @@ class Migration {
 
   const Definition& definition_;
   const MigrationDefinition& own_;
+  const MigrationOptions& agreed_;
   Rows& rows_;
 };
 
@@ -125,13 +127,13 @@ MigrationProgress Migration::progress() const {
 // Returns no rows if it has interrupted the handler.
 EncodedRows Migration::convert(std::string_view key, std::string_view value) const {
   EncodedRows converted;
-  std::optional<Error> error = convert_row(own_, own_.agreed.fallback_count, key, value, definition_.field_order, converted);
+  std::optional<Error> error = convert_row(own_, agreed_.fallback_count, key, value, definition_.run.field_order, converted);
   if (!error) return converted;
   if (error->code == Code::data_loss) rows_.on_undecodable(own_.source);
 
   // The text of an exception may differ between builds, and only an error that begins with it is stored without it.
   error->message += " (in the function of the migration \"" + own_.name + "\")";
-  if (own_.agreed.fallback_count < own_.declared.fallback_count) error->message += kAwaitsFallbackText;
+  if (agreed_.fallback_count < own_.declared.fallback_count) error->message += kAwaitsFallbackText;
   rows_.interrupt(std::move(*error));
   return {};
 }
@@ -181,8 +183,8 @@ std::optional<std::string_view> Migration::read_converted(std::string_view key) 
   if (!stored) return std::nullopt;
   EncodedRows converted = convert(key, *stored);
   if (converted.empty() && definition_.reads_may_throw) leave_handler();
-  own_.last_read = converted.empty() ? std::string() : std::move(converted.front().second);
-  return own_.last_read;
+  definition_.run.converted_row = converted.empty() ? std::string() : std::move(converted.front().second);
+  return definition_.run.converted_row;
 }
 
 // While the keys of a unique index are of two forms, no put can be checked against them.
@@ -192,7 +194,7 @@ void Migration::follow_in_rewrite(std::string_view key, bool is_put) const {
     const IndexDefinition& index = definition_.indexes[position];
     return index.is_unique && is_index_in_use(definition_, index);
   };
-  if (is_put && !own_.agreed.keeps_indexes && std::ranges::any_of(definition_.tables[own_.source].indexes, is_unique)) return wait();
+  if (is_put && !agreed_.keeps_indexes && std::ranges::any_of(definition_.tables[own_.source].indexes, is_unique)) return wait();
 
   if (!is_put) rows_.erase(own_.state, mark_of(key));
   else if (has_old_form(key)) rows_.put(own_.state, mark_of(key), {});
@@ -214,7 +216,7 @@ void Migration::check_index(const IndexDefinition& index, const std::string& key
   const std::string& name = definition_.tables[index.entries].name;
   const std::optional<std::string> prefix = index.prefix_of(after);
   if (prefix == index.prefix_of(before)) return;
-  if (own_.agreed.keeps_indexes) refuse(Code::internal, "has keeps_indexes(), but changes a key in the index \"" + name + "\"");
+  if (agreed_.keeps_indexes) refuse(Code::internal, "has keeps_indexes(), but changes a key in the index \"" + name + "\"");
   else if (index.is_unique && prefix && has_rival(index, *prefix, key))
     refuse(Code::already_exists, "gives two rows the same key in the index \"" + name + "\"");
 }
@@ -249,7 +251,7 @@ void Migration::name_row(const std::string& key, Error& error) const {
 bool Migration::add_sample(const std::string& key, const std::string& value, const EncodedRows* converted) const {
   const std::string values = converted != nullptr ? values_of(*converted) : "";
   if (key.size() + value.size() + values.size() > kSampleBytesMax) return false;
-  const std::string sample = encode(StoredSample(own_.agreed.fallback_count, converted == nullptr, value, values));
+  const std::string sample = encode(StoredSample(agreed_.fallback_count, converted == nullptr, value, values));
   if (read_row(rows_, own_.state, sample_of(key)) == sample) return false;
   rows_.put(own_.state, sample_of(key), sample);
   return true;
@@ -374,6 +376,7 @@ std::uint32_t end_version(const Definition& definition, const MigrationDefinitio
 MigrationDefinition& add_migration(Definition& definition, MigrationDefinition migration, const void* source, const void* target) {
   const std::size_t position = definition.migrations.size();
   MigrationDefinition& added = definition.migrations.emplace_back(std::move(migration));
+  definition.run.agreed.emplace_back();
   const std::optional<TableId> source_id = find_declared_table(definition, source);
   const std::optional<TableId> target_id = find_declared_table(definition, target);
   if (!source_id || !target_id) {
@@ -388,7 +391,7 @@ MigrationDefinition& add_migration(Definition& definition, MigrationDefinition m
   const auto step = [&definition, position](Write& /*at*/) { Migration(definition, position).visit_some(); };
   added.state = add_fill_tables(definition, added.name, step);
   added.fill = added.state + 1;
-  definition.hooks.push_back({"migration " + added.name + " since(" + std::to_string(added.since) + ")", added.since,
+  definition.hooks.push_back({Hook::Origin::migration, "migration " + added.name + " since(" + std::to_string(added.since) + ")", added.since,
                               [&definition, position](Write& /*at*/) { Migration(definition, position).begin(); }});
   return added;
 }
@@ -411,7 +414,7 @@ bool require_copied(const Definition& definition, TableId table) {
 bool require_migrated(const Definition& definition, const IndexDefinition& index) {
   for (const std::size_t position : definition.tables[index.table].migrations) {
     const Migration rewrite(definition, position);
-    if (!rewrite->is_rewrite || rewrite->agreed.keeps_indexes || !rewrite.is_running()) continue;
+    if (!rewrite->is_rewrite || rewrite.agreed().keeps_indexes || !rewrite.is_running()) continue;
     rewrite.wait();
     return false;
   }
@@ -423,7 +426,7 @@ std::optional<std::string_view> read_migrated_row(const Definition& definition, 
     const Migration rewrite(definition, position);
     if (rewrite->is_rewrite && rewrite.is_running() && rewrite.has_old_form(key)) return rewrite.read_converted(key);
   }
-  return read_row(*definition.rows, table, key);
+  return read_row(*definition.run.rows, table, key);
 }
 
 void follow_in_migrations(const Definition& definition, TableId table, std::string_view key, std::optional<std::string_view> value) {
@@ -438,7 +441,7 @@ void follow_in_migrations(const Definition& definition, TableId table, std::stri
 
 // An operator sees the stored rows, and cannot tell their form while a rewrite moves on. Once that has stopped, a row keeps its form.
 void follow_edit(const Definition& definition, TableId table, std::string_view key, std::optional<std::string_view> value) {
-  Rows& rows = *definition.rows;
+  Rows& rows = *definition.run.rows;
   if (!require_own_table(definition, table, Code::failed_precondition)) return;
   for (const std::size_t position : definition.tables[table].migrations) {
     const Migration migration(definition, position);

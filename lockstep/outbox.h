@@ -102,7 +102,7 @@ class Outbox final : public detail::RawOutbox {
   }
 
   // Records a request atomically with the rest of the write, and returns its Delivery::key.
-  std::string add(const Request& request) { return add_encoded(detail::encode(request, definition_.field_order)); }
+  std::string add(const Request& request) { return add_encoded(detail::encode(request, definition_.run.field_order)); }
 
  private:
   static std::string row_text(std::string_view value) {

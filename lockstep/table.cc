@@ -11,7 +11,7 @@ namespace lockstep::detail {
 
 namespace {
 
-// The loop's thread may be running a handler meanwhile, so another thread must not even look at Definition::rows.
+// The loop's thread may be running a handler meanwhile, so another thread must not even look at RunState::rows.
 thread_local bool is_outside_handlers = false;
 
 }  // namespace
@@ -23,7 +23,7 @@ Rows& running_rows(const Definition& definition, const char* kind, const std::st
   if (is_outside_handlers) {
     throw std::logic_error("only handlers may use the " + std::string(kind) + " \"" + name + "\", and this function is not one");
   }
-  if (definition.rows != nullptr) return *definition.rows;
+  if (definition.run.rows != nullptr) return *definition.run.rows;
   base::println(stderr, "{} uses its {} \"{}\" outside a handler, such as in its constructor; only handlers and gauges may use {}s",
                 definition.name, kind, name, kind);
   std::_Exit(2);
@@ -36,12 +36,12 @@ RawTable::RawTable(Service* service, TableDefinition definition) : definition_(d
 }
 
 Rows& RawTable::rows() const {
-  TableDefinition& table = definition_.tables[id_];
+  const TableDefinition& table = definition_.tables[id_];
   Rows& all = running_rows(definition_, "table", table.name);
   if (!table.migrations.empty() && !require_copied(definition_, id_) && definition_.reads_may_throw) leave_handler();
   if (table.dropped_since == kNoVersion || all.at->version < table.dropped_since) return all;
 
-  table.was_used_after_drop = true;
+  definition_.run.used_after_drop.insert(id_);
   all.interrupt(Error{Code::internal, "lockstep: \"" + table.name + "\" is dropped since version " + std::to_string(table.dropped_since) +
                                           "; test `at.version` before using it"});
   if (definition_.reads_may_throw) leave_handler();

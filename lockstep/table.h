@@ -63,7 +63,7 @@ class RawTable {
 
   template <typename T>
   void put_value(std::string_view key, const T& value) {
-    put_row(key, encode(value, definition_.field_order));
+    put_row(key, encode(value, definition_.run.field_order));
   }
   template <typename T>
   T decoded(std::string_view bytes) const {

@@ -18,10 +18,8 @@ void append_error(std::string& answer, ErrorId id) {
 
 void respond(rpc::UnaryCall& call, std::string_view answer) {
   ASSERT(!answer.empty());
-  const auto code = static_cast<rpc::StatusCode>(answer.front());
-  answer.remove_prefix(1);
-  if (code == rpc::StatusCode::ok) return call.respond(answer);
-  call.fail({code, std::string(answer)});
+  if (is_ok(answer)) return call.respond(payload_of(answer));
+  call.fail({code_of(answer), std::string(payload_of(answer))});
 }
 
 }  // namespace node

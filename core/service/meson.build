@@ -18,7 +18,7 @@ service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', c
   input: ui_shared_files + files('ui/page.html', 'ui/page.css', 'ui/metrics.js', 'ui/health.js', 'ui/methods.js', 'ui/tables.js', 'ui/main.js'))
 service_deps = [node_dep, service_messages_dep, service_client_dep, absl_btree_dep, absl_hash_map_dep]
 service_lib = static_library('lockstep_service',
-  'canonical_any.cc', 'command.cc', 'fingerprint.cc', 'schema.cc', 'validation.cc',
+  'answer.cc', 'canonical_any.cc', 'command.cc', 'fingerprint.cc', 'schema.cc', 'validation.cc',
   'backup/backup.cc', 'backup/backup_file.cc',
   'crash/applied_note.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc', 'crash/running_note.cc',
   'evolution/client_changes.cc', 'evolution/comparison.cc', 'evolution/declared_schema.cc', 'evolution/merge.cc',

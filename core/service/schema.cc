@@ -36,7 +36,7 @@ std::vector<std::string> Schema::table_names() const {
 }
 
 WorkKind Schema::kind_of_work(std::string_view handler) const {
-  if (is_hook(handler)) return WorkKind::hook;
+  if (owner_named(handler) == WorkOwner::hook) return WorkKind::hook;
   return has_handler(WorkKind::result, handler) ? WorkKind::result : WorkKind::timer;
 }
 

@@ -18,9 +18,17 @@ enum class FailureCause : std::uint8_t {
   wait = 3,  // a hook waits for an index, or for an earlier hook
 };
 
-// The names of tables have only letters, digits and `_`, so a handler's name says whether it is one of these.
-inline bool is_hook(std::string_view handler) { return handler.ends_with(')'); }
-inline bool is_fill(std::string_view handler) { return handler.ends_with(".fill"); }
+// What has scheduled some work.
+enum class WorkOwner : std::uint8_t {
+  table,  // of timers, tasks or an outbox's requests
+  fill,   // of an index or a migration
+  hook,
+};
+// Decodes a handler's stored name. The author's tables have only letters, digits and `_` in theirs.
+inline WorkOwner owner_named(std::string_view handler) {
+  if (handler.ends_with(')')) return WorkOwner::hook;
+  return handler.ends_with(".fill") ? WorkOwner::fill : WorkOwner::table;
+}
 
 // The handler and its inputs.
 struct Work {
@@ -37,6 +45,7 @@ struct Deadline {
   std::string table;  // or a hook's name
   std::string key;
   std::string reason = {};  // empty unless it is parked
+  WorkOwner owner = owner_named(table);
 
   friend auto operator<=>(const Deadline&, const Deadline&) = default;
 };

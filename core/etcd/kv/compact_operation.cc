@@ -11,8 +11,6 @@ namespace etcd::inline lockstep_internal {
 
 namespace {
 
-bool is_ok(std::string_view answer) { return answer.front() == static_cast<char>(rpc::StatusCode::ok); }
-
 bool says_compacted(std::string_view answer) {
   std::string compacted;
   node::append_error(compacted, ErrorId::compacted);
@@ -28,7 +26,7 @@ void CompactOperation::start(rpc::UnaryCall& call, const etcdserverpb::Compactio
 
 void CompactOperation::applied(rpc::UnaryCall& call, std::string answer) {
   // A negative revision is called compacted in a store that never was, where there is nothing to wait for.
-  const bool waits = is_physical_ && (is_ok(answer) || says_compacted(answer)) && context_.machine.store().compacted();
+  const bool waits = is_physical_ && (node::is_ok(answer) || says_compacted(answer)) && context_.machine.store().compacted();
   if (waits) return removal_.begin(call, std::move(answer));
   pool_.give_back(*this);
   node::respond(call, answer);
@@ -44,7 +42,7 @@ void CompactOperation::Removal::begin(rpc::UnaryCall& call, std::string answer) 
 
 void CompactOperation::Removal::on_removed() {
   rpc::UnaryCall& call = *std::exchange(call_, nullptr);
-  if (is_ok(answer_)) {  // the revision may have risen meanwhile, and etcd names the newest
+  if (node::is_ok(answer_)) {  // the revision may have risen meanwhile, and etcd names the newest
     answer_.clear();
     node::begin_ok(answer_);
     append_header(answer_, operation_.context_.machine.header());

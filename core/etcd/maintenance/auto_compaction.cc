@@ -91,8 +91,8 @@ void AutoCompactor::on_ended(const node::Reconciler::Result& result) {
   const std::string& response = *result;
   std::string compacted;
   node::append_error(compacted, ErrorId::compacted);
-  const bool is_done = response.front() == static_cast<char>(rpc::StatusCode::ok) || response == compacted;
-  finish(is_done ? std::string_view() : std::string_view(response).substr(1));
+  const bool is_done = node::is_ok(response) || response == compacted;
+  finish(is_done ? std::string_view() : node::payload_of(response));
 }
 
 void AutoCompactor::finish(std::string_view failure) {

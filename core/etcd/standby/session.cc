@@ -6,6 +6,7 @@
 #include "core/etcd/author.h"
 #include "core/etcd/command.h"
 #include "core/etcd/state/apply_standby.h"
+#include "core/node/answer.h"
 #include "io/work_list.h"
 
 namespace etcd::inline lockstep_internal {
@@ -106,8 +107,7 @@ void Session::Wait::on_timer() {
 
 void Session::Wait::on_applied(std::string response) {
   is_proposed = false;
-  if (response.front() != static_cast<char>(rpc::StatusCode::ok))
-    return session.end("a change from the source did not fit the standby's state");
+  if (!node::is_ok(response)) return session.end("a change from the source did not fit the standby's state");
   session.last_step_ = session.context.machine.applied();
   session.context.world.clock.arm(timer, session.now());
 }

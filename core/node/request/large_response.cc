@@ -13,7 +13,7 @@ namespace node::inline lockstep_internal {
 
 void LargeResponse::begin(rpc::UnaryCall& call, std::string answer) {
   ASSERT(call_ == nullptr);
-  ASSERT(answer.front() == static_cast<char>(rpc::StatusCode::ok));
+  ASSERT(is_ok(answer));
   call_ = &call;
   answer_ = std::move(answer);
   next_ = 1;

@@ -3,8 +3,10 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "core/node/answer.h"
 #include "core/node/request/context.h"
 #include "io/loop.h"
 #include "io/memory_ledger.h"
@@ -24,8 +26,8 @@ class LargeResponse final : private io::MemoryWaiter, private rpc::CallCancelled
   LargeResponse(Context& context, LargeResponseListener& listener) : context_(context), listener_(listener) {}
 
   // An error response is never large.
-  bool is_large(const std::string& answer) const {
-    return answer.size() > context_.tuning.large_answer_bytes && answer.front() == static_cast<char>(rpc::StatusCode::ok);
+  bool is_large(std::string_view answer) const {
+    return answer.size() > context_.tuning.large_answer_bytes && is_ok(answer);
   }
   // Responds on a later turn, or fails immediately if the member has no memory for the response.
   // Requires: the previous response is finished; is_large(answer); `answer` has the format of answer.h.

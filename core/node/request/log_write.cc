@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/node/answer.h"
 #include "core/node/request/authenticator.h"
 #include "core/node/request/running_application.h"
 #include "io/measure_list.h"
@@ -13,9 +14,8 @@ namespace node::inline lockstep_internal {
 
 namespace {
 
-// An error result is a status code followed by the error's text (answer.h).
 bool is_old_auth_revision_error(std::string_view answer) {
-  return !answer.empty() && answer.front() != 0 && answer.substr(1) == wire_error(ErrorId::auth_old_revision).text;
+  return !answer.empty() && !is_ok(answer) && payload_of(answer) == wire_error(ErrorId::auth_old_revision).text;
 }
 
 }  // namespace

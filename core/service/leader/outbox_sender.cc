@@ -227,10 +227,10 @@ void OutboxSender::propose(Attempt& attempt) {
   if (!context_.replica.propose(command, {}, 0, attempt)) defer(attempt);
 }
 
-void OutboxSender::on_applied(Attempt& attempt, std::string_view answer) {
-  if (answer.front() == 0) return remove(attempt);
-  attempt.lacks_index = answer.front() == kWaitAnswer;
-  attempt.lacks_space = answer == answer_of(status_of(node::ErrorId::no_space));
+void OutboxSender::on_applied(Attempt& attempt, const Answer& answer) {
+  if (answer.is(Answer::Kind::response)) return remove(attempt);
+  attempt.lacks_index = answer.is(Answer::Kind::wait);
+  attempt.lacks_space = answer.is_error(status_of(node::ErrorId::no_space));
   if (attempt.lacks_space) warn("an outbox's result waits, because the store is full", {{"outbox", name()}, {"key", attempt.key}});
   defer(attempt);
 }

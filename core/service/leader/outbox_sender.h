@@ -63,7 +63,7 @@ class OutboxSender final {
   struct Attempt final : io::ExternalCallListener, replica::Proposal {
     Attempt(OutboxSender& its_sender, Request its_request) : sender(its_sender), request(std::move(its_request)) {}
     void on_returned(std::string result) override { sender.on_returned(*this, result); }
-    void on_applied(std::string answer) override { sender.on_applied(*this, answer); }
+    void on_applied(std::string answer) override { sender.on_applied(*this, Answer::decode(std::move(answer))); }
     void on_refused(const base::Error& /*error*/) override { sender.defer(*this); }
 
     OutboxSender& sender;
@@ -92,7 +92,7 @@ class OutboxSender final {
   void on_returned(Attempt& attempt, std::string_view result);
   void fail(Attempt& attempt, Stage next, std::string_view why);
   void propose(Attempt& attempt);
-  void on_applied(Attempt& attempt, std::string_view answer);
+  void on_applied(Attempt& attempt, const Answer& answer);
   void defer(Attempt& attempt);
   void remove(Attempt& attempt);
   void wake_at(base::Instant at);

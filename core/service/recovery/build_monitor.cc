@@ -62,7 +62,7 @@ std::optional<std::string> BuildMonitor::command_for(const CrashedHandler& handl
 
   // Some of several builds may lack the fix for an exception, and would diverge at the next one.
   if (has_thrown && running.size() > 1) {
-    const bool may_run = !is_hook(handler.name) && !handler.is_disabled(HandlerRole::uncalled);
+    const bool may_run = owner_named(handler.name) != WorkOwner::hook && !handler.is_disabled(HandlerRole::uncalled);
     if (!may_run || std::ranges::count(machine_.work().failed(), handler.name, &FailedWork::handler) == 0) return std::nullopt;
     const std::uint64_t id = base::mix64(machine_.header().write_count, handler.crashes.size());
     const auto role = static_cast<std::uint64_t>(HandlerRole::uncalled);

@@ -70,8 +70,8 @@ void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& al
     else if (machine.declared_schema().find(name) == nullptr)
       add_unfinished(all, "undeclared", name, tables.size(table), "this build lacks it");
   }
-  for (const lockstep::detail::TableDefinition& table : machine.schema().definition().tables) {
-    if (table.was_used_after_drop) add_unfinished(all, "dropped-in-use", table.name, 1, "a handler or a gauge has used it after its drop");
+  for (const TableId table : machine.schema().definition().run.used_after_drop) {
+    add_unfinished(all, "dropped-in-use", tables.name(table), 1, "a handler or a gauge has used it after its drop");
   }
   for (const std::string& index : unstarted_indexes(machine)) {
     add_unfinished(all, "wrong-index", index, 1, "it was added without a new version, so writes ignore it; give it since() a new one");
@@ -120,7 +120,7 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   // Only the leader knows whether the timers that were parked for space may run again.
   const bool may_grow = context.leadership.leader() == machine.member() && context.allows(Growth::reserve);
   for (const Deadline& first : parked) {
-    const bool is_listed_above = first.reason == kParkedWhileHeld || is_failure(first.reason) || is_hook(first.table);
+    const bool is_listed_above = first.reason == kParkedWhileHeld || is_failure(first.reason) || first.owner == WorkOwner::hook;
     if (is_listed_above || !machine.work().still_waits(first, may_grow)) continue;
     add_unfinished(all, "timers", first.table, 1, parked_text(first.reason));
   }

@@ -5,34 +5,26 @@
 #include "core/base/assert.h"
 #include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/request/quota.h"
-#include "core/service/state/sessions.h"
 
 namespace service::inline lockstep_internal {
 
-using lockstep::detail::kExceptionText;
-
-bool has_exception_text(std::string_view answer) {
-  const std::string_view message = answer.substr(1);
-  return answer.front() == static_cast<char>(lockstep::Code::internal) && message.starts_with(kExceptionText) && message != kExceptionText;
-}
-
-void CallContext::move_exception_text_to_log(std::string_view handler, std::string& answer) const {
-  ASSERT(has_exception_text(answer));
+void CallContext::move_exception_text_to_log(std::string_view handler, Answer& answer) const {
+  ASSERT(answer.quotes_exception());
   world.observer.log(io::Level::error, "a handler failed, and its client received INTERNAL",
-                     {{"handler", handler}, {"error", std::string_view(answer).substr(1)}});
-  answer.resize(1 + kExceptionText.size());
+                     {{"handler", handler}, {"error", answer.payload()}});
+  answer = Answer::decode(std::string(answer.encoded_without_quotation()));
 }
 
-std::string CallContext::read(std::size_t method, std::string& request, std::string_view caller) {
-  if (is_stopped) return answer_of(status_of(node::ErrorId::stopped));
-  if (node::is_concerned_by_alarm(machine)) return answer_of(status_of(node::ErrorId::corrupt));
+Answer CallContext::read(std::size_t method, std::string& request, std::string_view caller) {
+  if (is_stopped) return Answer::error(status_of(node::ErrorId::stopped));
+  if (node::is_concerned_by_alarm(machine)) return Answer::error(status_of(node::ErrorId::corrupt));
   const Method& own = machine.schema().definition().methods[method];
-  if (own.until <= machine.header().version) return answer_of(method_retired(own.name));
-  base::Result<std::string> answer = machine.handlers().read(method, request, caller);
-  if (answer && has_exception_text(*answer)) move_exception_text_to_log(own.name, *answer);
+  if (own.until <= machine.header().version) return Answer::error(method_retired(own.name));
+  base::Result<Answer> answer = machine.handlers().read(method, request, caller);
+  if (answer && answer->quotes_exception()) move_exception_text_to_log(own.name, *answer);
   if (answer) return std::move(*answer);
   failure.on_read_failed(answer.error());
-  return answer_of(status_of(node::ErrorId::stopped));
+  return Answer::error(status_of(node::ErrorId::stopped));
 }
 
 std::optional<rpc::Status> CallContext::check_version(const Method& method) const {

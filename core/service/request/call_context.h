@@ -21,9 +21,6 @@
 
 namespace service::inline lockstep_internal {
 
-// Whether the answer is the error for a handler's exception, and quotes that exception.
-bool has_exception_text(std::string_view answer);
-
 struct CallContext : node::Context {
   // `parts` refers to the same machine.
   CallContext(const node::MemberParts& parts, Machine& its_machine, Callers& its_callers)
@@ -33,9 +30,9 @@ struct CallContext : node::Context {
   bool is_cut_off() const { return leaderless_since && world.clock.now() - *leaderless_since > 3 * config.election_timeout; }
 
   // Runs a read handler as Machine::read() does, if this member may serve reads now. Every failure is returned as an answer.
-  std::string read(std::size_t method, std::string& request, std::string_view caller);
-  // An exception may quote rows that the caller must not read, so only the log gets its text. Requires: has_exception_text(answer).
-  void move_exception_text_to_log(std::string_view handler, std::string& answer) const;
+  Answer read(std::size_t method, std::string& request, std::string_view caller);
+  // An exception may quote rows that the caller must not read, so only the log gets its text. Requires: answer.quotes_exception().
+  void move_exception_text_to_log(std::string_view handler, Answer& answer) const;
   // The error for a method that the cluster does not have yet.
   std::optional<rpc::Status> check_version(const Method& method) const;
   // Whether a command of this size may add to the store now.

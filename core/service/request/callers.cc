@@ -6,7 +6,6 @@
 #include "core/base/utf8.h"
 #include "core/service/command.h"
 #include "core/service/protocol.h"
-#include "core/service/state/sessions.h"
 #include "io/work_list.h"
 #include "lockstep/outbox.h"
 
@@ -25,8 +24,8 @@ constexpr node::WireError kNoAdministrator{
     "lockstep: permission denied, because the client is no administrator; use the member's data directory as the endpoint (it has the "
     "socket admin.sock), or credentials whose name is in its --admin-names"};
 
-std::string bad_authenticator(const std::string& what) {
-  return answer_of(failure(rpc::StatusCode::internal, "the service's authenticator " + what));
+Answer bad_authenticator(const std::string& what) {
+  return Answer::error(failure(rpc::StatusCode::internal, "the service's authenticator " + what));
 }
 
 }  // namespace
@@ -42,7 +41,7 @@ bool CredentialRedaction::is_secret_header(std::string_view name) const {
   return is_credential(name) || Redaction::is_secret_header(name);
 }
 
-std::string Callers::authenticate(const rpc::CallContext& call, std::string_view certificate_name, base::WallTime now) const {
+Answer Callers::authenticate(const rpc::CallContext& call, std::string_view certificate_name, base::WallTime now) const {
   if (!*authenticator_ || !**authenticator_) return bad_authenticator("is not set up; restart this member, and see its error");
   std::string forbidden;
   lockstep::Metadata metadata([&](std::string_view name) -> std::optional<std::string_view> {
@@ -68,13 +67,18 @@ std::string Callers::authenticate(const rpc::CallContext& call, std::string_view
   }
   // A handler would copy the name into a message, which could then not be read.
   if (caller && !base::is_utf8(*caller)) {
-    return answer_of(failure(rpc::StatusCode::unauthenticated, "the caller's name is not UTF-8"));
+    return Answer::error(failure(rpc::StatusCode::unauthenticated, "the caller's name is not UTF-8"));
   }
-  if (caller) return caller->size() <= kVerdictBytesMax ? '\0' + *caller : bad_authenticator("returned a name of more than 1024 bytes");
+  if (caller && caller->size() > kVerdictBytesMax) return bad_authenticator("returned a name of more than 1024 bytes");
+  if (caller) {
+    Answer name;
+    name.begin_response() += *caller;
+    return name;
+  }
   // No code may turn a rejection into a success.
   const bool is_valid = caller.error().code >= lockstep::Code::cancelled && caller.error().code <= lockstep::Code::unauthenticated;
-  return static_cast<char>(is_valid ? caller.error().code : lockstep::Code::unauthenticated) +
-         base::to_valid_utf8(std::string_view(caller.error().message).substr(0, kVerdictBytesMax));
+  return Answer::error({static_cast<rpc::StatusCode>(is_valid ? caller.error().code : lockstep::Code::unauthenticated),
+                        base::to_valid_utf8(std::string_view(caller.error().message).substr(0, kVerdictBytesMax))});
 }
 
 // A recording has placeholders instead of the credentials, so a replay takes the recorded verdict.
@@ -84,10 +88,10 @@ std::expected<std::string, rpc::Status> Callers::identify(const rpc::CallContext
   const base::WallTime now = world_.clock.wall_now();
   const std::string_view certificate_name = call.verified_identity();
   io::ReplayHook& hook = world_.random.replay_hook();
-  const std::string verdict =
-      hook.text(hook.is_replaying() ? bad_authenticator("has no recorded verdict") : authenticate(call, certificate_name, now));
-  if (verdict.front() == '\0') return verdict.substr(1);
-  return std::unexpected(rpc::Status{static_cast<rpc::StatusCode>(verdict.front()), verdict.substr(1)});
+  Answer own = hook.is_replaying() ? bad_authenticator("has no recorded verdict") : authenticate(call, certificate_name, now);
+  const Answer verdict = Answer::decode(hook.text(own.take_encoded()));
+  if (verdict.is(Answer::Kind::response)) return std::string(verdict.payload());
+  return std::unexpected(verdict.status());
 }
 
 // The log says who has edited rows, also if a token has made that client an administrator.

@@ -10,6 +10,7 @@
 
 #include "core/node/redaction/redaction.h"
 #include "core/node/request/authenticator.h"
+#include "core/service/answer.h"
 #include "core/service/state/observers.h"
 #include "io/world.h"
 #include "lockstep/definition.h"
@@ -49,7 +50,7 @@ class Callers final : public node::Authenticator {
   bool has_admin_connection(const rpc::CallContext& call) const;
   node::ErrorId unauthenticated(const rpc::Status& cause);
   // Returns an answer (core/node/answer.h) with the caller's name. A replay does not call it, so it must not use the world.
-  std::string authenticate(const rpc::CallContext& call, std::string_view certificate_name, base::WallTime now) const;
+  Answer authenticate(const rpc::CallContext& call, std::string_view certificate_name, base::WallTime now) const;
 
   const io::World& world_;
   const std::optional<lockstep::Result<lockstep::Authenticator>>& authenticator_;

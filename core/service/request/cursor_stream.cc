@@ -23,16 +23,14 @@ void CursorStream::run_slice() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.limits.cursor_slice_steps);
   while (slice.take(io::Work::call_begun)) {
     if (!has_room()) return context_.waiters.leave(*this);
-    const std::string answer = context_.read(method_, request_, caller_);
-    const std::string_view rest = std::string_view(answer).substr(1);
-    if (answer.front() == kWaitAnswer) {
-      send_headers();
-      return context_.waiters.park(*this, Waiters::Kind::read, rest);
+    const Answer answer = context_.read(method_, request_, caller_);
+    switch (answer.kind()) {
+      case Answer::Kind::response: call_->send(answer.payload()); break;
+      case Answer::Kind::skip: break;
+      case Answer::Kind::wait: send_headers(); return context_.waiters.park(*this, Waiters::Kind::read, answer.payload());
+      case Answer::Kind::error: return end(answer.status());
+      case Answer::Kind::end: return end({});
     }
-    if (answer.front() == kEndAnswer) return end({});
-    if (answer.front() == kSkipAnswer) continue;
-    if (answer.front() != 0) return end(error_in(answer));
-    call_->send(rest);
   }
   send_headers();  // it may go on skipping for a long time
   context_.waiters.leave(*this);

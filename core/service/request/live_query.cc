@@ -90,21 +90,21 @@ void LiveQuery::run_handler() {
   if (joining_.is_empty() && current_.is_empty()) return context_.waiters.leave(*this);  // all are blocked
   const auto& [method, caller, request] = self_->first;
   std::string unchanged = request;
-  const std::string answer = context_.read(method, unchanged, caller);
+  const Answer answer = context_.read(method, unchanged, caller);
   context_.waiters.park(*this, Waiters::Kind::read, context_.machine.handlers().last_reads());
-  is_waiting_ = answer.front() == kWaitAnswer;
+  is_waiting_ = answer.is(Answer::Kind::wait);
   if (is_waiting_) {
     hash_.reset();
     return due_.take_all(joining_);
   }
   const std::optional<base::Hash128> before = hash_;
-  if (answer.front() == 0) {
-    response_ = std::make_shared<const std::string>(answer, 1);
+  if (answer.is(Answer::Kind::response)) {
+    response_ = std::make_shared<const std::string>(answer.payload());
     hash_ = base::hash128(*response_);
   } else {
     response_.reset();
     hash_.reset();
-    error_ = error_in(answer);
+    error_ = answer.status();
   }
   due_.take_all(joining_);
   if (!hash_ || hash_ != before) due_.take_all(current_);

@@ -32,14 +32,14 @@ void ReadCall::on_read_allowed() {
 void ReadCall::on_read_refused(node::ErrorId why) { finish().fail(status_of(why)); }
 
 void ReadCall::run_slice() {
-  const std::string answer = context_.read(method_, request_, caller_);
-  if (answer.front() != kWaitAnswer) {
+  const Answer answer = context_.read(method_, request_, caller_);
+  if (!answer.is(Answer::Kind::wait)) {
     if (!context_.is_stopped) context_.send_position(*call_);
-    return node::respond(finish(), answer);
+    return node::respond(finish(), answer.encoded());
   }
   const std::optional<rpc::Status> refused = context_.held.hold(*this, *call_, caller_, request_.size());
   if (refused) return finish().fail(*refused);
-  context_.waiters.park(*this, Waiters::Kind::read, std::string_view(answer).substr(1));
+  context_.waiters.park(*this, Waiters::Kind::read, answer.payload());
 }
 
 rpc::UnaryCall& ReadCall::finish() {

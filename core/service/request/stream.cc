@@ -8,8 +8,6 @@
 
 namespace service::inline lockstep_internal {
 
-rpc::Status error_in(std::string_view answer) { return {static_cast<rpc::StatusCode>(answer.front()), std::string(answer.substr(1))}; }
-
 rpc::StreamReceiver* Stream::open(rpc::StreamCall& call, std::string caller, std::size_t method) {
   ASSERT(call_ == nullptr);
   call_ = &call;

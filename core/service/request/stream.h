@@ -52,7 +52,4 @@ class Stream : public rpc::StreamReceiver, private node::ReadIndexWait, private 
   bool has_request_ = false;
 };
 
-// The error in an answer (core/node/answer.h).
-rpc::Status error_in(std::string_view answer);
-
 }  // namespace service

@@ -43,7 +43,7 @@ void WriteCall::attempt() {
       return context_.failure.on_read_failed(trial.error());
     }
     if (trial->waits_for) return park(*trial->waits_for);
-    if (trial->refusal) return was_withdrawn_ ? fail(node::ErrorId::timeout) : node::respond(finish(), *trial->refusal);
+    if (trial->refusal) return was_withdrawn_ ? fail(node::ErrorId::timeout) : node::respond(finish(), trial->refusal->encoded());
     needs_space = !has_room && !context_.allows(trial->growth, command_.size());
   }
   if (session_ != 0) context_.leadership.wait(*this);
@@ -76,19 +76,20 @@ void WriteCall::on_new_leader(base::MemberId /*leader*/) {
 
 rpc::Status WriteCall::status_of(node::ErrorId id) const { return service::status_of(was_withdrawn_ ? node::ErrorId::timeout : id); }
 
-void WriteCall::applied(rpc::UnaryCall& call, std::string answer) {
+void WriteCall::applied(rpc::UnaryCall& call, std::string encoded) {
+  Answer answer = Answer::decode(std::move(encoded));
   LeaderWait::unlink();
-  if (answer.front() == kWaitAnswer) {
+  if (answer.is(Answer::Kind::wait)) {
     context_.world.observer.reached(base::Mark::service_wait_after_trial);
-    return park(std::string_view(answer).substr(1));
+    return park(answer.payload());
   }
   // The client would conclude that this attempt had no effect.
-  if (was_withdrawn_ && answer == answer_of(session_expired())) return fail(node::ErrorId::timeout);
-  if (has_exception_text(answer)) context_.move_exception_text_to_log(decode(command_)->name, answer);
+  if (was_withdrawn_ && answer.is_error(session_expired())) return fail(node::ErrorId::timeout);
+  if (answer.quotes_exception()) context_.move_exception_text_to_log(decode(command_)->name, answer);
   context_.send_position(call);
-  if (large_.is_large(answer)) return large_.begin(stop(), std::move(answer));
+  if (large_.is_large(answer.encoded())) return large_.begin(stop(), answer.take_encoded());
   finish();
-  node::respond(call, answer);
+  node::respond(call, answer.encoded());
 }
 
 void WriteCall::fail(node::ErrorId id) {

@@ -52,7 +52,7 @@ class WriteCall final : private node::LogWrite,
   std::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& /*call*/, std::string_view /*command*/) override {
     return node::Credential{caller_, 0};
   }
-  void applied(rpc::UnaryCall& call, std::string answer) override;
+  void applied(rpc::UnaryCall& call, std::string encoded) override;
   void abandoned() override { finish(); }
   void on_large_answer_over() override { pool_.give_back(*this); }
 

@@ -17,10 +17,13 @@ namespace service::inline lockstep_internal {
 namespace {
 
 // The answer that a retry gets. It is part of the replicated state, so it must be the same in all builds.
-std::string_view stored_part(std::string_view answer, const EarlierRules* earlier) {
-  using lockstep::detail::kExceptionText;
-  const bool has_thrown = answer.front() == static_cast<char>(lockstep::Code::internal) && answer.substr(1).starts_with(kExceptionText);
-  return has_thrown && earlier == nullptr ? answer.substr(0, 1 + kExceptionText.size()) : answer;
+std::string_view stored_part(const Answer& answer, const EarlierRules* earlier) {
+  return earlier == nullptr ? answer.encoded_without_quotation() : answer.encoded();
+}
+
+// A key does not remember such an answer, because a retry must succeed once the handler is enabled again.
+bool is_from_disabled_handler(const Answer& answer) {
+  return answer.is(Answer::Kind::error) && (answer.is_error(handler_disabled()) || answer.is_error(request_refused()));
 }
 
 }  // namespace
@@ -34,14 +37,14 @@ base::Result<Growth> Calls::growth(const EarlierRules* earlier) {
 
 base::Status Calls::call(EntryContext& entry) {
   const Command& command = entry.command;
-  std::string& answer = entry.answer;
+  Answer& answer = entry.answer;
   Sessions sessions(state_.schema(), entry.rows, entry.caller, state_.header().now);
   IdempotencyKeys keys(state_.schema(), state_.store().key_index(), entry.rows, state_.header().now);
-  std::optional<std::string> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
+  std::optional<Answer> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
   if (command.key) known = keys.begin_write(command, entry.caller);
-  if (!known && command.key && is_void(command, state_.header().keys_erased_until)) known = answer_of(command_too_old());
-  if (!known && state_.is_retired(command.name)) known = answer_of(method_retired(command.name));
-  if (!known && state_.has_alarm(etcdserverpb::CORRUPT)) known = answer_of(status_of(node::ErrorId::corrupt));
+  if (!known && command.key && is_void(command, state_.header().keys_erased_until)) known = Answer::error(command_too_old());
+  if (!known && state_.is_retired(command.name)) known = Answer::error(method_retired(command.name));
+  if (!known && state_.has_alarm(etcdserverpb::CORRUPT)) known = Answer::error(status_of(node::ErrorId::corrupt));
   if (known) {
     answer = std::move(*known);
     return entry.rows.status();
@@ -53,11 +56,11 @@ base::Status Calls::call(EntryContext& entry) {
   if (!grown) return base::fail(grown.error());
   if (*grown == Growth::rows) {
     handlers_.roll_back();
-    answer = answer_of(status_of(node::ErrorId::no_space));
-  } else if (answer.front() == kWaitAnswer) {
+    answer = Answer::error(status_of(node::ErrorId::no_space));
+  } else if (answer.is(Answer::Kind::wait)) {
     if (command.session != 0) sessions.renew_if_needed(command.session);
   } else if (command.key) {
-    keys.end_write(command, entry.caller, stored_part(answer, entry.earlier));
+    if (!is_from_disabled_handler(answer)) keys.end_write(command, entry.caller, stored_part(answer, entry.earlier));
   } else if (command.session != 0) {
     sessions.end_write(command, stored_part(answer, entry.earlier));
   }
@@ -69,7 +72,7 @@ base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string
   Command decoded = *decode(command);
   decoded.stamp.wall = world_.clock.wall_now();
   const bool renews = decoded.session != 0 && Sessions(state_.schema(), rows, caller, state_.header().now).needs_renewal(decoded.session);
-  std::string answer;
+  Answer answer;
   EntryContext entry{.rows = rows, .earlier = state_.earlier(), .command = decoded, .caller = caller, .answer = answer};
   handlers_.take_lack_of_memory();
   if (const base::Status called = call(entry); !called) return base::fail(called.error());
@@ -79,7 +82,7 @@ base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string
 
   if (!grown) return base::fail(grown.error());
   if (!stores_response) return base::fail(stores_response.error());
-  if (answer.front() == kWaitAnswer) return renews ? Trial{} : Trial{answer.substr(1)};
+  if (answer.is(Answer::Kind::wait)) return renews ? Trial{} : Trial{std::string(answer.payload())};
   if (handlers_.take_lack_of_memory()) return Trial{std::nullopt, Growth::none, std::move(answer)};  // in the log it would end every member
   return Trial{std::nullopt, *stores_response ? std::max(*grown, Growth::reserve) : *grown};
 }
@@ -90,13 +93,13 @@ void Calls::open_session(EntryContext& entry) {
   Sessions sessions(state_.schema(), entry.rows, entry.caller, state_.header().now);
   const std::optional<std::uint64_t> id = sessions.open(entry.command.session, std::chrono::milliseconds(entry.command.number));
   if (!id) {
-    entry.answer = answer_of(failure(rpc::StatusCode::resource_exhausted, "too many sessions are open; reuse sessions, and close them"));
+    entry.answer = Answer::error(failure(rpc::StatusCode::resource_exhausted, "too many sessions are open; reuse sessions, and close them"));
     return;
   }
   lockstep::OpenSessionResponse response;
   response.set_id(session_text(*id));
   response.set_timeout_ms(entry.command.number);
-  static_cast<void>(response.AppendToString(&entry.answer));
+  static_cast<void>(response.AppendToString(&entry.answer.begin_response()));
 }
 
 void Calls::close_session(EntryContext& entry) {

@@ -90,7 +90,7 @@ std::uint64_t id_of(const Deadline& parked) {
 std::vector<FailedWork> failed_work(const Schema& schema, const Tables& tables) {
   std::vector<Deadline> parked;
   for (const Deadline& first : first_parked(schema, tables)) {
-    if (is_fill(first.table) || !(is_failure(first.reason) || is_hook(first.table))) continue;
+    if (first.owner == WorkOwner::fill || !(is_failure(first.reason) || first.owner == WorkOwner::hook)) continue;
     std::optional<Deadline> one = first;
     for (std::size_t count = 0; one && count < kListedWorkMax; ++count) {
       parked.push_back(*one);
@@ -98,7 +98,7 @@ std::vector<FailedWork> failed_work(const Schema& schema, const Tables& tables) 
     }
   }
   const auto order = [](const Deadline& one) {
-    return std::tuple(!is_hook(one.table), one.at, std::string_view(one.key), std::string_view(one.table));
+    return std::tuple(one.owner != WorkOwner::hook, one.at, std::string_view(one.key), std::string_view(one.table));
   };
   std::sort(parked.begin(), parked.end(), [&order](const Deadline& one, const Deadline& other) { return order(one) < order(other); });
 

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/replica/state_machine.h"
+#include "core/service/answer.h"
 #include "core/service/command.h"
 #include "core/service/state/crash_tables.h"
 #include "core/service/state/earlier/earlier_rules.h"
@@ -16,11 +17,6 @@
 #include "core/service/state/transaction.h"
 
 namespace service::inline lockstep_internal {
-
-// An answer (core/node/answer.h) may also begin with one of these bytes.
-inline constexpr char kWaitAnswer = '\xff';  // an encoded ReadSet follows
-inline constexpr char kSkipAnswer = '\xfe';
-inline constexpr char kEndAnswer = '\xfd';
 
 struct EntryContext {
   struct SkippedStep {
@@ -32,7 +28,7 @@ struct EntryContext {
   bool is_step_skipped() const { return skipped_steps.contains(step); }
   // Sets the answer. The result is a success, because the member goes on.
   base::Status refuse(const rpc::Status& why) {
-    answer = answer_of(why);
+    answer = Answer::error(why);
     return {};
   }
 
@@ -40,7 +36,7 @@ struct EntryContext {
   const EarlierRules* const earlier;  // null under today's rules
   const Command& command;
   const std::string_view caller;
-  std::string& answer;
+  Answer& answer;
   const replica::Command* const logged = nullptr;  // null outside the log
   const bool has_client = true;                    // a call on this member waits for the answer
   const bool is_reported = false;                  // this member writes the handlers' log lines and metrics

@@ -8,7 +8,6 @@
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
 #include "core/base/overloaded.h"
-#include "core/node/answer.h"
 #include "core/service/protocol.h"
 #include "io/work_list.h"
 #include "lockstep/cursor.h"
@@ -158,15 +157,15 @@ void HandlerRunner::on_committed() {
 base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, std::string_view request) {
   const Method& handler = state_.definition().methods[method];
   google::protobuf::Message& message = *requests_[method];
-  std::string& answer = entry.answer;
+  Answer& answer = entry.answer;
   const base::Duration spent_before = world_.loop.budget().spent();
   world_.loop.budget().pay(io::Work::kilobyte, request.size() / 1024);
-  node::begin_ok(answer);
+  std::string& response = answer.begin_response();
   const auto parse_and_run = [&](lockstep::Write& at) -> Outcome {
     if (!lockstep::detail::parse_message(request, message)) {
       return lockstep::Error{lockstep::Code::invalid_argument, malformed(*message.GetDescriptor()).message};
     }
-    return handler.cursor ? run_cursor(handler, at, message, answer) : handler.handler(at, message, answer);
+    return handler.cursor ? run_cursor(handler, at, message, response) : handler.handler(at, message, response);
   };
   const std::string_view write_kind = entry.is_in_log() ? "write" : "trial";
   const RunningHandler which{.kind = handler.is_write ? write_kind : "read",
@@ -186,27 +185,30 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
       reads_.clear();
       reads_.add_condition(wait.condition);
     }
-    answer = kWaitAnswer + reads_.encode();
+    answer = Answer::wait(reads_.encode());
+  };
+  const auto on_error = [&](const lockstep::Error& error) {
+    answer = Answer::error({static_cast<rpc::StatusCode>(error.code), error.message});
   };
   std::visit(base::Overloaded{[](lockstep::detail::Success /*success*/) {},
-                              [&](const lockstep::Error& error) { answer = static_cast<char>(error.code) + error.message; }, on_wait,
-                              [&](lockstep::Skip /*skip*/) { answer = kSkipAnswer; }, [&](lockstep::End /*end*/) { answer = kEndAnswer; }},
+                              on_error, on_wait,
+                              [&](lockstep::Skip /*skip*/) { answer = Answer::skip(); }, [&](lockstep::End /*end*/) { answer = Answer::end(); }},
              *outcome);
-  world_.loop.budget().pay(io::Work::kilobyte, answer.size() / 1024);
+  world_.loop.budget().pay(io::Work::kilobyte, answer.encoded().size() / 1024);
   warn_if_slow(handler.name, spent_before);
   return {};
 }
 
-base::Result<std::string> HandlerRunner::read(std::size_t method, std::string& request, std::string_view caller) {
+base::Result<Answer> HandlerRunner::read(std::size_t method, std::string& request, std::string_view caller) {
   Transaction rows = begin();
   const Command no_command;
-  std::string answer;
+  Answer answer;
   EntryContext entry{
       .rows = rows, .earlier = state_.earlier(), .command = no_command, .caller = caller, .answer = answer, .is_reported = true};
   if (base::Status ran = run_method(entry, method, request); !ran) return base::fail(ran.error());
   reports_.report(effects_);
   drop_effects();
-  const bool has_moved = state_.definition().methods[method].cursor && (answer.front() == 0 || answer.front() == kSkipAnswer);
+  const bool has_moved = state_.definition().methods[method].cursor && (answer.is(Answer::Kind::response) || answer.is(Answer::Kind::skip));
   if (has_moved) request = lockstep::detail::encode(*requests_[method], lockstep::detail::FieldOrder::unknown_last);
   return answer;
 }
@@ -258,7 +260,7 @@ base::Result<Outcome> HandlerRunner::run_alone(const RunningHandler& which, cons
                                                bool may_write) {
   Transaction rows = begin();
   const Command no_command;
-  std::string no_answer;
+  Answer no_answer;
   EntryContext entry{.rows = rows, .earlier = state_.earlier(), .command = no_command, .caller = {}, .answer = no_answer};
   const auto handler = [&function](lockstep::Write& at) -> Outcome {
     function(at);

@@ -59,7 +59,7 @@ class HandlerRunner final : private RowLossListener, private node::CommitWait {
   bool take_lack_of_memory() { return std::exchange(lacked_memory_, false); }
 
   // Runs a read handler, and returns its answer. A cursor also changes `request`.
-  base::Result<std::string> read(std::size_t method, std::string& request, std::string_view caller);
+  base::Result<Answer> read(std::size_t method, std::string& request, std::string_view caller);
   // The encoded ReadSet of the last read(), if that was of a stream.
   std::string last_reads() { return reads_.encode(); }
   // Runs a function that may read the tables.

@@ -99,10 +99,10 @@ IdempotencyKeys::Oldest IdempotencyKeys::oldest() {
   return row_key ? Oldest{std::string(*row_key), split_row_key(*row_key).first} : Oldest();
 }
 
-std::optional<std::string> IdempotencyKeys::begin_write(const Command& command, std::string_view caller) {
+std::optional<Answer> IdempotencyKeys::begin_write(const Command& command, std::string_view caller) {
   const std::optional<lockstep::Time> expiry = index_.expiry_of(command.key->id);
   if (!expiry) {
-    if (is_full(command) && oldest().expiry > now_) return answer_of(too_many_keys());
+    if (is_full(command) && oldest().expiry > now_) return Answer::error(too_many_keys());
     return std::nullopt;
   }
 
@@ -112,13 +112,11 @@ std::optional<std::string> IdempotencyKeys::begin_write(const Command& command, 
   const bool is_read = lockstep::detail::decode(rows_.get(schema_.keys(), row_key).value_or(""), row);
   auto& [owner, key, hash, answer] = row;
   const bool is_own_key = is_read && owner == caller && key == command.key->text;
-  if (is_own_key && is_same_request(command, hash)) return std::move(answer);
-  return answer_of(key_reused());
+  if (is_own_key && is_same_request(command, hash)) return Answer::decode(std::move(answer));
+  return Answer::error(key_reused());
 }
 
 void IdempotencyKeys::end_write(const Command& command, std::string_view caller, std::string_view answer) {
-  // The handler has not run, and a retry must succeed once it is enabled again.
-  if (answer.front() != 0 && (answer == answer_of(handler_disabled()) || answer == answer_of(request_refused()))) return;
   // The timer may be behind, which must not refuse a write.
   if (is_full(command)) rows_.erase(schema_.keys(), oldest().row_key);
 

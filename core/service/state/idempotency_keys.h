@@ -21,6 +21,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/service/answer.h"
 #include "core/service/command.h"
 #include "core/service/schema.h"
 #include "core/service/state/tables.h"
@@ -75,7 +76,7 @@ class IdempotencyKeys {
       : schema_(schema), index_(index), rows_(rows), now_(now) {}
 
   // Returns the answer if the write must not run: it is a retry, its key is another request's, or there are too many keys.
-  std::optional<std::string> begin_write(const Command& command, std::string_view caller);
+  std::optional<Answer> begin_write(const Command& command, std::string_view caller);
   // Requires: begin_write() returned nullopt.
   void end_write(const Command& command, std::string_view caller, std::string_view answer);
   // The timer has fired and was removed.

@@ -19,7 +19,7 @@ void check_work(const State& state) {
   for (const Deadline& work : all_deadlines(schema, tables)) {
     const bool is_first = scheduled[work.table].insert(work.key).second;
     ASSERT(is_first);
-    if (is_hook(work.table) || state.is_dropped(work.table)) continue;
+    if (work.owner == WorkOwner::hook || state.is_dropped(work.table)) continue;
     const std::optional<TableId> table = tables.find(work.table);
     ASSERT(table.has_value());
     ASSERT(tables.contains(*table, work.key));
@@ -37,8 +37,9 @@ void check_work(const State& state) {
 void check_invariants(const State& state) {
   const Schema& schema = state.schema();
   const Tables& tables = state.tables();
-  ASSERT(schema.definition().rows == nullptr);
+  ASSERT(schema.definition().run.rows == nullptr);
   ASSERT(tables.changed_bytes() == 0);
+  tables.check_invariants();
   check_work(state);
   ASSERT(tables.size(schema.sessions()) == tables.size(schema.session_timeouts()));
   ASSERT(tables.size(schema.keys()) == state.store().key_index().size());

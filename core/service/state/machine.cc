@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/node/answer.h"
 #include "core/node/command.h"
 #include "core/node/parse.h"
 #include "core/node/state/cluster_change_log.h"
@@ -156,14 +155,14 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
   }
   build_check_.begin();
   begin_command(command);
-  unwanted_answer_.clear();
-  std::string& answer = response != nullptr ? *response : unwanted_answer_;
+  answer_.begin_response();
   const base::Status executed =
-      is_service_command(command.bytes) ? apply_for_service(command, answer, response != nullptr) : apply_for_node(command.bytes, answer);
+      is_service_command(command.bytes) ? apply_for_service(command, response != nullptr) : apply_for_node(command.bytes);
   if (!executed) return base::fail(executed.error());
   if (checks_invariants_) check_invariants(state_);
 
-  const replica::Effect effect = finish_command(answer.front() == 0 || answer.front() == kWaitAnswer);
+  const replica::Effect effect = finish_command(answer_.is(Answer::Kind::response) || answer_.is(Answer::Kind::wait));
+  if (response != nullptr) *response = answer_.take_encoded();
   if (base::Status repeated = build_check_.on_applied(); !repeated) return base::fail(repeated.error());
   handlers_.on_applied();
   if (state_.listener() != nullptr) state_.listener()->on_applied();
@@ -178,7 +177,7 @@ replica::Effect Machine::apply_empty(base::EntryId id) {
   return effect;
 }
 
-base::Status Machine::apply_for_node(std::string_view command, std::string& answer) {
+base::Status Machine::apply_for_node(std::string_view command) {
   if (command.empty()) return schema().foreign_command();
   const auto kind = static_cast<std::uint8_t>(command.front());
   const node::ClusterChangeLog changes(world_.observer, state_.store(), cluster(), member());
@@ -186,10 +185,12 @@ base::Status Machine::apply_for_node(std::string_view command, std::string& answ
   node::fill_header(*this, response_header);
   const EarlierRules* const before = state_.earlier();
   const std::uint64_t lineage_before = members().lineage().id();
+  std::string answer;
   if (!node::apply_node_command(state_.store(), kind, command.substr(1), understood_, response_header, &answer)) {
     if (kind != node::kRaiseLevelCommand) return schema().foreign_command();
     return base::fail(base::Code::invalid, "the log sets a feature level that this build does not support; use the version that wrote it");
   }
+  answer_ = Answer::decode(std::move(answer));
   changes.log_members();
   if (kind == node::kAlarmCommand) changes.log_alarm(command.substr(1));
   work_.earlier().on_node_command(before);
@@ -205,7 +206,7 @@ void Machine::resume_if_told(std::string_view level_request) {
   state_.store().write_header();
 }
 
-base::Status Machine::apply_for_service(const replica::Command& logged, std::string& answer, bool has_client) {
+base::Status Machine::apply_for_service(const replica::Command& logged, bool has_client) {
   const std::optional<Command> command = decode_checked(logged.bytes);
   if (base::Status known = check(command); !known) return known;
   if (base::Status seen = crashes_.check_skip_was_seen(logged.bytes); !seen) return seen;
@@ -213,15 +214,15 @@ base::Status Machine::apply_for_service(const replica::Command& logged, std::str
 
   const EarlierRules* const earlier = state_.earlier();
   state_.header().advance(command->stamp.monotonic);
-  schema().definition().field_order = earlier != nullptr ? earlier->field_order() : FieldOrder::by_number;
-  schema().definition().fills_whole_indexes = earlier == nullptr;
+  schema().definition().run.field_order = earlier != nullptr ? earlier->field_order() : FieldOrder::by_number;
+  schema().definition().run.fills_whole_indexes = earlier == nullptr;
   if (earlier == nullptr || earlier->keeps_several_rows()) state_.tables().allow_several_garbage_rows();
   Transaction rows = handlers_.begin();
   EntryContext entry{.rows = rows,
                      .earlier = earlier,
                      .command = *command,
                      .caller = logged.requester.user,
-                     .answer = answer,
+                     .answer = answer_,
                      .logged = &logged,
                      .has_client = has_client,
                      .is_reported = logged.id.term == led_term_};
@@ -231,11 +232,12 @@ base::Status Machine::apply_for_service(const replica::Command& logged, std::str
   versions_.forget_finished_tasks();
   if (std::ranges::any_of(crash_gate_.skips(), &CrashCommand::is_by_operator)) build_check_.forget_noted_entry();
   if (!rows.status()) return rows.status();
+  if (checks_invariants_) tables().check_invariants();
   const bool is_call = command->kind == CommandKind::call;
   const std::optional<std::size_t> method = is_call ? schema().find_method(command->name) : std::nullopt;
   handlers_.commit(static_cast<std::uint16_t>(method.value_or(ChangeHistory::kNoMethod)));
   const bool is_of_session = is_call || command->kind == CommandKind::close_session;
-  if (is_of_session && command->retry_id() != 0 && answer.front() != kWaitAnswer && state_.listener() != nullptr)
+  if (is_of_session && command->retry_id() != 0 && !answer_.is(Answer::Kind::wait) && state_.listener() != nullptr)
     state_.listener()->on_session_changed(command->retry_id());
   state_.store().write_header();
   return {};
@@ -243,7 +245,6 @@ base::Status Machine::apply_for_service(const replica::Command& logged, std::str
 
 base::Status Machine::execute(EntryContext& entry) {
   const Command& command = entry.command;
-  if (command.kind != CommandKind::call) node::begin_ok(entry.answer);
   switch (command.kind) {
     case CommandKind::call: return calls_.call(entry);
     case CommandKind::open_session: calls_.open_session(entry); break;

@@ -100,9 +100,9 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   bool accepts_snapshot(base::MemberId from) override;
 
   base::Status check(const std::optional<Command>& command) const;
-  base::Status apply_for_node(std::string_view command, std::string& answer);
+  base::Status apply_for_node(std::string_view command);
   void resume_if_told(std::string_view level_request);
-  base::Status apply_for_service(const replica::Command& logged, std::string& answer, bool has_client);
+  base::Status apply_for_service(const replica::Command& logged, bool has_client);
   base::Status execute(EntryContext& entry);
 
   State state_;
@@ -121,7 +121,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   base::Term led_term_;
   bool has_applied_command_ = false;  // in this process
   bool checks_invariants_ = false;
-  std::string unwanted_answer_;  // a buffer for entries whose client is at another member
+  Answer answer_;  // of the entry that is being applied; its buffer is reused if the client is at another member
 };
 
 }  // namespace service

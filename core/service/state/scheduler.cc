@@ -31,7 +31,7 @@ bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryCo
   if (reason == kParkedWhileDisabled) return crashes_.is_disabled(parked.table, HandlerRole::uncalled, entry);
   if (reason == kParkedWhileQueued) return pending_hook()->parked != parked;
   if (is_failure(reason)) {
-    const bool blocks_version = is_fill(parked.table) || (is_hook(parked.table) && reason == kParkedAfterCrash);
+    const bool blocks_version = parked.owner == WorkOwner::fill || (parked.owner == WorkOwner::hook && reason == kParkedAfterCrash);
     return !blocks_version || !crashes_.crashes_of(parked.table, HandlerRole::uncalled, entry).crashes.empty();
   }
 
@@ -44,7 +44,7 @@ bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryCo
 // A hook has a command of its own, at which a member without that hook stops.
 std::optional<Deadline> Scheduler::next(bool may_grow, const Deadline* after, const EntryContext* entry) const {
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return std::nullopt;
-  const auto waits = [&](const Deadline& parked) { return is_hook(parked.table) || still_waits(parked, may_grow, entry); };
+  const auto waits = [&](const Deadline& parked) { return parked.owner == WorkOwner::hook || still_waits(parked, may_grow, entry); };
   return first_deadline(state_.schema(), state_.tables(), std::cref(waits), after);
 }
 
@@ -105,7 +105,7 @@ base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
     // That fails like any other handler, so most such timers wait for a build that has it.
     const bool is_disabled = entry.earlier == nullptr && crashes_.is_disabled(timer.table, HandlerRole::uncalled, &entry);
     timer.reason = is_disabled ? kParkedWhileDisabled : kParkedAfterError;
-  } else if (holds_timers() && !is_fill(timer.table)) {
+  } else if (holds_timers() && timer.owner != WorkOwner::fill) {
     timer.reason = kParkedWhileHeld;
   } else {
     // Its own row has made that much space.
@@ -174,7 +174,7 @@ base::Status Scheduler::take_result(EntryContext& entry) {
   if (!reason) return base::fail(reason.error());
   if (is_failure(*reason)) park(entry, work, {{}, name, result.row, *reason});
   else if (*reason == kParkedWhileFull) return entry.refuse(status_of(node::ErrorId::no_space));
-  else if (!reason->empty()) entry.answer = kWaitAnswer;  // the leader proposes the result again
+  else if (!reason->empty()) entry.answer = Answer::wait();  // the leader proposes the result again
   return {};
 }
 
@@ -197,7 +197,7 @@ base::Status Scheduler::retry(EntryContext& entry) {
   if (place->table != entry.command.name) return entry.refuse(no_such_work());
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
   if (state_.is_dropped(place->table)) return entry.refuse(no_such_handler());
-  const bool is_pending_hook = is_hook(place->table) && place->reason != kParkedAfterError;
+  const bool is_pending_hook = place->owner == WorkOwner::hook && place->reason != kParkedAfterError;
   if (is_pending_hook && pending_hook()->parked != place) return entry.refuse(earlier_hook_first());
 
   Work work{state_.schema().kind_of_work(place->table), place->table, place->key};

@@ -17,8 +17,6 @@ std::string key_of(std::uint64_t id) { return lockstep::detail::encode(id); }
 
 }  // namespace
 
-std::string answer_of(const rpc::Status& status) { return static_cast<char>(status.code) + status.message; }
-
 std::optional<Session> Sessions::find(std::uint64_t id) {
   const std::optional<std::string_view> bytes = rows_.get(schema_.sessions(), key_of(id));
   SessionRow row;
@@ -59,20 +57,20 @@ std::optional<std::uint64_t> Sessions::on_timer(std::string_view key) {
   return id;
 }
 
-std::optional<std::string> Sessions::begin_write(const Command& command) {
+std::optional<Answer> Sessions::begin_write(const Command& command) {
   std::optional<Session> session = find(command.session);
-  if (!session || session->owner != caller_) return answer_of(session_expired());
+  if (!session || session->owner != caller_) return Answer::error(session_expired());
   if (command.number > session->sequence) {
     writing_ = std::move(*session);
     return std::nullopt;
   }
   const std::string sequence = std::string(kSequenceHeader) + " " + std::to_string(command.number);
   if (command.number < session->sequence) {
-    return answer_of(failure(rpc::StatusCode::failed_precondition, sequence + " is too old: the session has reached " +
+    return Answer::error(failure(rpc::StatusCode::failed_precondition, sequence + " is too old: the session has reached " +
                                                                        std::to_string(session->sequence) + "; send one write at a time"));
   }
-  if (is_same_request(command, session->request_hash)) return std::move(session->answer);
-  return answer_of(
+  if (is_same_request(command, session->request_hash)) return Answer::decode(std::move(session->answer));
+  return Answer::error(
       failure(rpc::StatusCode::invalid_argument,
               sequence + " was used for a different request; a retry must be unchanged, and a new write needs a higher number"));
 }

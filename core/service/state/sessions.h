@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/rpc/status.h"
+#include "core/service/answer.h"
 #include "core/service/command.h"
 #include "core/service/state/transaction.h"
 
@@ -22,7 +22,7 @@ struct Session {
   // The last write.
   std::uint64_t sequence = 0;
   std::uint64_t request_hash = 0;  // fingerprint.h
-  std::string answer;              // core/node/answer.h
+  std::string answer;              // encoded
 };
 
 // The sessions within one transaction.
@@ -42,7 +42,7 @@ class Sessions {
   std::optional<std::uint64_t> on_timer(std::string_view key);
 
   // Returns the answer if the write must not run: it is a retry, or does not fit the session.
-  std::optional<std::string> begin_write(const Command& command);
+  std::optional<Answer> begin_write(const Command& command);
   // Requires: begin_write() returned nullopt.
   void end_write(const Command& command, std::string_view answer);
 
@@ -62,8 +62,5 @@ class Sessions {
   const lockstep::Time now_;
   Session writing_;  // between begin_write() and end_write()
 };
-
-// The answer (core/node/answer.h) for an error.
-std::string answer_of(const rpc::Status& status);
 
 }  // namespace service

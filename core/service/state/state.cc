@@ -22,9 +22,10 @@ bool State::has_effect(const lockstep::detail::MigrationDefinition& migration) c
 }
 
 void State::set_migration_options() const {
-  for (lockstep::detail::MigrationDefinition& migration : schema_.definition().migrations) {
+  auto agreed = definition().run.agreed.begin();
+  for (const lockstep::detail::MigrationDefinition& migration : definition().migrations) {
     const StoredTable* const stored = binding_schema() != nullptr ? binding_schema()->find(migration.name) : nullptr;
-    migration.agreed = stored != nullptr ? stored->options : migration.declared;
+    *agreed++ = stored != nullptr ? stored->options : migration.declared;
   }
 }
 

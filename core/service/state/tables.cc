@@ -330,4 +330,38 @@ void Tables::delete_obsolete_rows() {
   obsolete_.clear();
 }
 
+// --- invariants ---------------------------------------------------------------------------------------
+
+void Tables::check_invariants() const {
+  std::uint64_t key_count = 0;
+  for (const Table& table : tables_) key_count += table.keys.size();
+  ASSERT(key_count == row_count_);
+  ASSERT(cache_->row_count() <= row_count_);
+  std::uint64_t id = next_row_;
+  for (const Change& change : changes_) check_changed_key(change, id++);
+}
+
+// `id` is the change's. A later change of the same key may have superseded it.
+void Tables::check_changed_key(const Change& change, std::uint64_t id) const {
+  const Table& table = tables_[change.table];
+  const std::optional<std::string_view> encoded = table.keys.find(change.key());
+  const CachedRow* const cached = cache_->peek(change.table, change.key());
+  ASSERT(encoded || cached == nullptr);
+  if (!encoded) return;
+
+  // The key exists, so its newest row is this put or a later one.
+  const RowIds indexed = RowIds::decode(*encoded);
+  const std::uint64_t newest = cached != nullptr ? cached->id : indexed.newest();
+  ASSERT(newest >= id);
+  ASSERT(newest < next_row_ + changes_.size());
+  const Change& put = changes_[newest - next_row_];
+  ASSERT(put.is_put);
+  ASSERT(put.table == change.table);
+  ASSERT(put.key() == change.key());
+  ASSERT(!table.garbage.contains(indexed.newest()));
+  if (cached == nullptr) return;
+  ASSERT(cached->value() == put.value());
+  ASSERT(cached->is_ahead_of_index == (indexed.newest() != newest));
+}
+
 }  // namespace service

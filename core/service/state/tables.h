@@ -96,6 +96,9 @@ class Tables {
   // durable without the entry that caused it.
   void delete_obsolete_rows();
 
+  // Asserts the invariants for the counts, and for each key that the open transaction has changed. It reads no disk.
+  void check_invariants() const;
+
  private:
   struct Table {
     std::string name;
@@ -137,6 +140,7 @@ class Tables {
   void end_transaction();
   void sweep(Table& table);
   void note_size(std::uint64_t row, std::size_t bytes);
+  void check_changed_key(const Change& change, std::uint64_t id) const;
 
   sqlite::Backend& backend_;
   const sqlite::BackendOptions options_;

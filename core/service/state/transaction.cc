@@ -30,13 +30,13 @@ Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budge
       row_check_(row_check),
       observer_(observer),
       watch_(watch) {
-  ASSERT(schema.definition().rows == nullptr);
-  schema.definition().rows = this;
+  ASSERT(schema.definition().run.rows == nullptr);
+  schema.definition().run.rows = this;
 }
 
 Transaction::~Transaction() {
   tables_.roll_back();
-  schema_.definition().rows = nullptr;
+  schema_.definition().run.rows = nullptr;
 }
 
 base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, lockstep::Write& its_at, bool may_write, ReadSet* reads) {

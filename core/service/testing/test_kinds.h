@@ -55,7 +55,7 @@ class Kinds final : public Features {
     total_.set(std::numeric_limits<std::uint64_t>::max());
     alarms_.set(5, lockstep::Time(std::chrono::hours(1000)));
     // The bytes are no message, as after a change of the table's type. No message has a field 0, so a write does not check for one.
-    lockstep::detail::definition_of(*this).rows->put(misfits_id_, lockstep::detail::encode(std::int32_t{1}), std::string(2, '\0'));
+    lockstep::detail::definition_of(*this).run.rows->put(misfits_id_, lockstep::detail::encode(std::int32_t{1}), std::string(2, '\0'));
   }
   void ring(lockstep::Write& /*at*/, const std::uint64_t& /*key*/) {}
 

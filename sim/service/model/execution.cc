@@ -27,14 +27,14 @@ class MemoryTransaction final : public lockstep::detail::Rows {
  public:
   MemoryTransaction(Definition& definition, Tables& tables, const Moment& moment, bool may_write, Execution& execution)
       : definition_(definition), tables_(tables), moment_(moment), may_write_(may_write), execution_(execution) {
-    definition_.rows = this;
+    definition_.run.rows = this;
   }
   MemoryTransaction(const MemoryTransaction&) = delete;
   MemoryTransaction& operator=(const MemoryTransaction&) = delete;
   ~MemoryTransaction() {
     std::reverse(undo_.begin(), undo_.end());
     apply_changes(undo_, tables_);
-    definition_.rows = nullptr;
+    definition_.run.rows = nullptr;
   }
 
  private:
@@ -121,8 +121,9 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
   at.now = moment.now;
   at.index = moment.index;
   at.wall_time += moment.wall_time;
-  for (lockstep::detail::MigrationDefinition& migration : definition.migrations)
-    migration.agreed = moment.agreed.contains(migration.name) ? moment.agreed.at(migration.name) : migration.declared;
+  auto agreed = definition.run.agreed.begin();
+  for (const lockstep::detail::MigrationDefinition& migration : definition.migrations)
+    *agreed++ = moment.agreed.contains(migration.name) ? moment.agreed.at(migration.name) : migration.declared;
   bool has_returned = false;
   MemoryTransaction transaction(definition, tables, moment, may_write, out);
   transaction.at = &at;
@@ -185,7 +186,7 @@ Execution execute(lockstep::Service& service, Tables& tables, const Moment& mome
   const std::unique_ptr<google::protobuf::Message> request(call.request->New());
   request->CopyFrom(*call.request);
   Execution execution = run_handler(definition, tables, moment, call.caller, false, [&](lockstep::Write& at, std::string& response) {
-    definition.rows->tracks_scans = true;
+    definition.run.rows->tracks_scans = true;
     return run_cursor(method, at, *request, response);
   });
   execution.next_request = lockstep::detail::encode(*request);

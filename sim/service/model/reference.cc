@@ -163,9 +163,9 @@ Execution Reference::edit(const Changes& rows) {
           if (table == nullptr || puts != row.value.has_value()) continue;
           const auto id = static_cast<lockstep::detail::TableId>(table - definition.tables.data());
           follow_edit(definition, id, row.key, puts ? std::optional<std::string_view>(*row.value) : std::nullopt);
-          if (puts) definition.rows->put(id, row.key, *row.value);
-          else if (table->on_timer) definition.rows->set_timer(id, row.key, std::nullopt);
-          else definition.rows->erase(id, row.key);
+          if (puts) definition.run.rows->put(id, row.key, *row.value);
+          else if (table->on_timer) definition.run.rows->set_timer(id, row.key, std::nullopt);
+          else definition.run.rows->erase(id, row.key);
         }
       }
     });

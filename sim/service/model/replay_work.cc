@@ -94,7 +94,7 @@ void Replay::resume_fill(const std::string& task) {
 std::optional<Replay::WorkName> Replay::first_parked_hook() const {
   std::optional<WorkName> first;
   for (const auto& [name, parked] : parked_) {
-    if (::service::is_hook(name.first) && (!first || name.second < first->second)) first = name;
+    if (::service::owner_named(name.first) == ::service::WorkOwner::hook && (!first || name.second < first->second)) first = name;
   }
   return first;
 }
@@ -139,7 +139,7 @@ void Replay::retry_parked(std::uint64_t id) {
   if (!work || has_alarm(etcdserverpb::CORRUPT)) return;
   const WorkName& name = work->first;
   const lockstep::Time deadline = work->second;
-  if (::service::is_hook(name.first)) {
+  if (::service::owner_named(name.first) == ::service::WorkOwner::hook) {
     if (first_parked_hook() != name) return;
     const std::optional<std::string> reason = try_hook(name.first, 0);
     if (!reason || *reason == "crash") set_parked(name, reason ? std::optional(Parked{*reason}) : std::nullopt);
@@ -178,7 +178,7 @@ void Replay::discard_parked(std::uint64_t id) {
   const WorkName& name = work->first;
   effect_.work.push_back({WorkEvent::Kind::discarded, name.first});
   set_parked(name, std::nullopt);
-  if (!::service::is_hook(name.first)) change_without_handler({{name.first, name.second, std::nullopt}});
+  if (::service::owner_named(name.first) != ::service::WorkOwner::hook) change_without_handler({{name.first, name.second, std::nullopt}});
 }
 
 }  // namespace sim::service

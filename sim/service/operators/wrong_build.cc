@@ -68,7 +68,7 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
     case Kind::cleaned: definition.oldest_version = definition.version; break;
     case Kind::write: break;
     case Kind::late_hook:
-      definition.hooks.push_back({"on_version(1,of_another_branch)", 1, [](lockstep::Write& /*at*/) {}});
+      definition.hooks.push_back({.name = "on_version(1,of_another_branch)", .version = 1, .run = [](lockstep::Write& /*at*/) {}});
       must_refuse_ = true;
       break;
     case Kind::index:
@@ -77,7 +77,7 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
       for (lockstep::detail::IndexDefinition& index : definition.indexes) {
         if (!definition.migrations.empty()) break;
         index.prefix_of = [this, &definition, right = index.prefix_of](std::string_view value) -> std::optional<std::string> {
-          if (definition.rows != nullptr || (wrong_row_ && value != wrong_row_->value)) return right(value);
+          if (definition.run.rows != nullptr || (wrong_row_ && value != wrong_row_->value)) return right(value);
           must_refuse_ = true;
           if (wrong_row_ && wrong_row_->is_omitted && right(value)) return std::nullopt;
           return "wrong";
@@ -86,7 +86,7 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
       for (lockstep::detail::MigrationDefinition& copy : definition.migrations) {
         copy.functions.front() = [this, &definition, right = copy.functions.front()](std::string_view key, std::string_view value,
                                                                                      auto order, auto& rows) {
-          if (definition.rows != nullptr) return right(key, value, order, rows);
+          if (definition.run.rows != nullptr) return right(key, value, order, rows);
           must_refuse_ = true;
           rows.emplace_back(kWrongBuildKey, "");
           return true;
@@ -145,8 +145,8 @@ void WrongBuild::on_write(const Definition& definition, const lockstep::Write& a
   if (at.version < definition.oldest_version) findings_.safety(kName, "a member runs a call below the oldest version of its build");
   if (hook.verdict(at.index > last_wrong_write_)) return;
   // The state hash covers a row that comes and goes, and no later handler stumbles over it.
-  definition.rows->put(0, kWrongBuildKey, {});
-  definition.rows->erase(0, kWrongBuildKey);
+  definition.run.rows->put(0, kWrongBuildKey, {});
+  definition.run.rows->erase(0, kWrongBuildKey);
 }
 
 bool WrongBuild::on_change(std::string_view key) {

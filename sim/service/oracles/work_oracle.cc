@@ -18,7 +18,8 @@ bool is_failed_work(const std::string& table, std::string_view key) {
   std::tuple<std::string, std::string, lockstep::Time, std::string> parts;
   if (table != "$parked" || !lockstep::detail::decode(key, parts)) return false;
   const auto& [handler, reason, deadline, own_key] = parts;
-  return ::service::is_hook(handler) || (!::service::is_fill(handler) && (reason == "error" || reason == "crash"));
+  const ::service::WorkOwner owner = ::service::owner_named(handler);
+  return owner == ::service::WorkOwner::hook || (owner == ::service::WorkOwner::table && (reason == "error" || reason == "crash"));
 }
 
 WorkOracle::WorkOracle(const Workload& workload, const Replay& replay, Findings& findings)

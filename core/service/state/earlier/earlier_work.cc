@@ -24,7 +24,7 @@ void EarlierWork::put_aside(EntryContext& entry, const Work& work, const Deadlin
   const Header& header = state_.header();
   if (is_failure(place.reason) || work.kind == WorkKind::hook) {
     if (work.kind == WorkKind::result) entry.rows.erase(*state_.tables().find(place.table), place.key);
-    if (!is_fill(work.handler)) keep_failed(entry, work, cause_of(place.reason), header.write_count + 1);
+    if (owner_named(work.handler) != WorkOwner::fill) keep_failed(entry, work, cause_of(place.reason), header.write_count + 1);
   } else if (entry.earlier->keeps_work() || header.is_held) {
     entry.rows.park(place);
   } else {
@@ -63,10 +63,10 @@ base::Status EarlierWork::retry_work(EntryContext& entry) {
   if (!outcome) return base::fail(outcome.error());
   std::optional<FailureCause> cause;
   if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
-    entry.answer = answer_of(failed_again(error->message));
+    entry.answer = Answer::error(failed_again(error->message));
     cause = entry.is_step_skipped() ? FailureCause::crash : FailureCause::error;
   } else if (std::holds_alternative<lockstep::Wait>(*outcome)) {
-    entry.answer = answer_of(work_must_wait());
+    entry.answer = Answer::error(work_must_wait());
     if (!failed->is_pending_hook() || crashes_.is_disabled(failed->handler, HandlerRole::uncalled, &entry)) return {};
     cause = FailureCause::wait;
   }
@@ -80,7 +80,7 @@ void EarlierWork::discard_work(EntryContext& entry) {
   if (id == 0) return list().forget_lost(entry.rows);
   const std::optional<FailedWork> failed = list().find(id);
   if (!failed) {
-    entry.answer = answer_of(no_such_work());
+    entry.answer = Answer::error(no_such_work());
     return;
   }
   list().erase(entry.rows, *failed);
