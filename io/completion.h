@@ -1,7 +1,10 @@
 // io/completion.h: a request in flight.
 #pragma once
 
+#include <utility>
+
 #include "core/base/result.h"
+#include "io/callback.h"
 
 namespace io::inline lockstep_internal {
 
@@ -14,6 +17,16 @@ class Completion {
 
  protected:
   ~Completion() = default;  // owned by the operation, never through this type
+};
+
+// A completion as a member that holds its callback.
+class CompletionTo final : public Completion {
+ public:
+  explicit CompletionTo(CallbackOf<void(base::Status status)> callback) : callback_(callback) {}
+  void complete(base::Status status) override { callback_(std::move(status)); }
+
+ private:
+  const CallbackOf<void(base::Status status)> callback_;
 };
 
 }  // namespace io

@@ -22,10 +22,10 @@ constexpr base::Duration kWarningInterval = std::chrono::seconds(10);
 
 }  // namespace
 
-Archiver::Archiver(const io::World& world, ArchiverOptions options, ArchiverListener& listener)
+Archiver::Archiver(const io::World& world, ArchiverOptions options, OnRefused on_refused)
     : world_(world),
       options_(std::move(options)),
-      listener_(listener),
+      on_refused_(on_refused),
       writer_(world_, options_.files, [this](const base::Error& error) { on_disk_error(error); }) {
   ASSERT(!options_.members.empty());
   continue_after({});
@@ -312,7 +312,7 @@ void Archiver::on_member_error(const std::string& why, bool needs_operator) {
   const std::string error = to_text(member()) + ": " + why;
   ++counts_.member_errors;
   refusal_count_ = needs_operator && !was_served_ ? refusal_count_ + 1 : 0;
-  if (refusal_count_ == options_.members.size()) listener_.on_refused(error);
+  if (refusal_count_ == options_.members.size()) on_refused_(error);
   else if (refusal_count_ == 0) warn("cannot follow the log of a member; trying the next", error);
   // An election interrupts a poll, and must not end a download that may take longer than a leader lasts.
   const bool keeps_member = ++failure_count_ == 1 && download_ != nullptr && !channel_->is_closed();
@@ -328,7 +328,7 @@ void Archiver::on_disk_error(const base::Error& error) {
   if (stopped_ != nullptr) return stopped_->complete(base::fail(error));
   ++counts_.disk_errors;
   is_upkeep_queued_ = false;
-  if (error.code == base::Code::invalid && !was_served_) listener_.on_refused(error.detail);
+  if (error.code == base::Code::invalid && !was_served_) on_refused_(error.detail);
   warn("cannot write the archive; trying again", error.detail);
   disconnect();
   awaited_.reset();

@@ -22,6 +22,7 @@
 #include "core/archive/base_download.h"
 #include "core/archive/writer_queue.h"
 #include "core/rpc/client.h"
+#include "io/callback.h"
 #include "io/completion.h"
 
 namespace archive::inline lockstep_internal {
@@ -39,19 +40,13 @@ struct ArchiverOptions {
   base::Duration base_delay_max = std::chrono::minutes(10);
 };
 
-class ArchiverListener {
- public:
-  // Every member has refused the archiver since its start, for a reason that only the operator can remove. The archiver goes on trying.
-  virtual void on_refused(const std::string& why) = 0;
-
- protected:
-  ~ArchiverListener() = default;
-};
+// Every member has refused the archiver since its start, for a reason that only the operator can remove. The archiver goes on trying.
+using OnRefused = io::CallbackOf<void(const std::string& why)>;
 
 class Archiver final : private rpc::ClientCall, private BaseDownloadListener {
  public:
   // The world's disk is the archive. Requires when destroyed: stop() has completed, or the world is dead.
-  Archiver(const io::World& world, ArchiverOptions options, ArchiverListener& listener);
+  Archiver(const io::World& world, ArchiverOptions options, OnRefused on_refused);
   Archiver(const Archiver&) = delete;
   Archiver& operator=(const Archiver&) = delete;
 
@@ -104,7 +99,7 @@ class Archiver final : private rpc::ClientCall, private BaseDownloadListener {
 
   const io::World world_;
   const ArchiverOptions options_;
-  ArchiverListener& listener_;
+  const OnRefused on_refused_;
   WriterQueue writer_;
   io::Timer ticker_{[this] { tick(); }};
   io::Completion* stopped_ = nullptr;  // from stop() on

@@ -82,11 +82,10 @@ BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity,
     if (member.is_learner && !options.is_joining) learners_.insert(member.id);
   }
   needed_ = options.is_joining ? 1 : configuration.voter_count() / 2 + learners_.count(identity.self);
-  PeerQuestionListener& listener = *this;
   for (const auto& [peer, addresses] : options.members) {
     if (peer == identity.self) continue;
     for (const io::Address& address : addresses) {
-      targets_.push_back({peer, address, std::make_unique<PeerQuestion>(world, std::vector{address}, listener), false, {}});
+      targets_.push_back({peer, address, std::make_unique<PeerQuestion>(world, std::vector{address}, io::call_to<&BootstrapCheck::on_peer_answer>(this)), false, {}});
     }
   }
   world_.clock.arm(timer_, world_.clock.now());

@@ -88,7 +88,7 @@ struct BootstrapOptions {
 // Gets the result of an operator's request to found the cluster. `unavailable`: a member does not respond. `invalid`: one has data.
 using FoundingCallback = std::function<void(const base::Status& result)>;
 
-class BootstrapCheck final : private PeerQuestionListener {
+class BootstrapCheck final {
  public:
   // `done` completes once, on a turn of its own, and may destroy the check. The error is `invalid`.
   // Requires: there are other members, or this one awaits founding.
@@ -113,7 +113,7 @@ class BootstrapCheck final : private PeerQuestionListener {
   };
 
   void on_timer();
-  void on_peer_answer(PeerQuestion& question, std::optional<std::string> response) override;
+  void on_peer_answer(PeerQuestion& question, std::optional<std::string> response);
   void on_failure(Target& target);
   void send_request(Target& target) const;
   void schedule();

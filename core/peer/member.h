@@ -59,6 +59,11 @@ class Member final : private replica::ReplicaListener, private io::Completion {
   // asks other members. Lives as long as the member.
   const io::World& world() const { return network_.world(); }
 
+  // As replica::Replica::check_invariants().
+  void check_invariants() const {
+    if (replica_ != nullptr) replica_->check_invariants();
+  }
+
   // Nothing leaves and nothing arrives any more: for who cannot go on. Not within a call of the listener or of a handler.
   void fall_silent();
 

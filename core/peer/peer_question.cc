@@ -8,8 +8,8 @@
 
 namespace peer::inline lockstep_internal {
 
-PeerQuestion::PeerQuestion(const io::World& world, std::vector<io::Address> addresses, PeerQuestionListener& listener)
-    : world_(world), addresses_(std::move(addresses)), listener_(listener) {}
+PeerQuestion::PeerQuestion(const io::World& world, std::vector<io::Address> addresses, OnPeerAnswer on_answer)
+    : world_(world), addresses_(std::move(addresses)), on_answer_(on_answer) {}
 
 PeerQuestion::~PeerQuestion() { stop(); }
 
@@ -56,7 +56,7 @@ void PeerQuestion::on_end_of_turn() {
   channel_.reset();
   if (!answer_ && next_address_ < addresses_.size()) return try_next();
   is_asking_ = false;
-  listener_.on_peer_answer(*this, std::exchange(answer_, std::nullopt));
+  on_answer_(*this, std::exchange(answer_, std::nullopt));
 }
 
 }  // namespace peer

@@ -10,24 +10,19 @@
 #include <vector>
 
 #include "core/rpc/client.h"
+#include "io/callback.h"
 #include "io/world.h"
 
 namespace peer::inline lockstep_internal {
 
 class PeerQuestion;
 
-class PeerQuestionListener {
- public:
-  // `answer` is the message, or nothing when no address gave one in time. On a turn of its own; may ask the next question.
-  virtual void on_peer_answer(PeerQuestion& question, std::optional<std::string> answer) = 0;
-
- protected:
-  ~PeerQuestionListener() = default;
-};
+// `answer` is the message, or nothing when no address gave one in time. On a turn of its own; may ask the next question.
+using OnPeerAnswer = io::CallbackOf<void(PeerQuestion& question, std::optional<std::string> answer)>;
 
 class PeerQuestion final : private rpc::ClientCall {
  public:
-  PeerQuestion(const io::World& world, std::vector<io::Address> addresses, PeerQuestionListener& listener);
+  PeerQuestion(const io::World& world, std::vector<io::Address> addresses, OnPeerAnswer on_answer);
   ~PeerQuestion();
 
   // Each address has this long. Without a `request` the path says it all. Requires: idle, and there is an address.
@@ -44,7 +39,7 @@ class PeerQuestion final : private rpc::ClientCall {
 
   const io::World& world_;
   const std::vector<io::Address> addresses_;
-  PeerQuestionListener& listener_;
+  const OnPeerAnswer on_answer_;
   std::string path_;
   std::string request_;  // sealed, unless it is empty
   base::Duration timeout_{};

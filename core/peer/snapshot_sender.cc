@@ -20,13 +20,13 @@ base::Code code_of(rpc::StatusCode code) {
 
 SnapshotSender::SnapshotSender(const io::World& world, const Options& options, const Hello& hello, std::vector<io::Address> addresses,
                                const raft::Snapshot& snapshot, std::unique_ptr<replica::SnapshotSource> source,
-                               SnapshotSenderOwner& owner)
+                               OnSenderOver on_over)
     : world_(world),
       options_(options),
       hello_(hello),
       addresses_(std::move(addresses)),
       snapshot_(snapshot),
-      owner_(owner),
+      on_over_(on_over),
       source_(std::move(source)),
       writer_(hello.salt(Lane::snapshots), options.packet_bytes, options.further_fields) {
   ASSERT(!addresses_.empty());
@@ -132,6 +132,6 @@ void SnapshotSender::give_up(base::Code code, const std::string& why) {
 }
 
 // The last thing done: the owner may destroy this.
-void SnapshotSender::over(base::Status status) { owner_.on_sender_over(hello_.to, std::move(status)); }
+void SnapshotSender::over(base::Status status) { on_over_(hello_.to, std::move(status)); }
 
 }  // namespace peer

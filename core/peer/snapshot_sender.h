@@ -21,24 +21,19 @@
 #include "core/peer/packet.h"
 #include "core/replica/snapshot.h"
 #include "core/rpc/client.h"
+#include "io/callback.h"
 #include "io/world.h"
 
 namespace peer::inline lockstep_internal {
 
-class SnapshotSenderOwner {
- public:
-  // As TransportListener::on_snapshot_over() says. Never within the constructor. The sender is done, and may be destroyed.
-  virtual void on_sender_over(base::MemberId peer, base::Status status) = 0;
-
- protected:
-  ~SnapshotSenderOwner() = default;
-};
+// As TransportListener::on_snapshot_over() says. Never within the constructor. The sender is done, and may be destroyed.
+using OnSenderOver = io::CallbackOf<void(base::MemberId peer, base::Status status)>;
 
 class SnapshotSender final : private rpc::ClientCall {
  public:
   // Requires: there are addresses.
   SnapshotSender(const io::World& world, const Options& options, const Hello& hello, std::vector<io::Address> addresses,
-                 const raft::Snapshot& snapshot, std::unique_ptr<replica::SnapshotSource> source, SnapshotSenderOwner& owner);
+                 const raft::Snapshot& snapshot, std::unique_ptr<replica::SnapshotSource> source, OnSenderOver on_over);
 
   std::size_t unsent_bytes() const { return channel_->unsent_bytes(); }
 
@@ -62,7 +57,7 @@ class SnapshotSender final : private rpc::ClientCall {
   const Hello hello_;
   const std::vector<io::Address> addresses_;
   const raft::Snapshot snapshot_;
-  SnapshotSenderOwner& owner_;
+  const OnSenderOver on_over_;
   std::unique_ptr<replica::SnapshotSource> source_;  // null: all is read
   std::size_t next_address_ = 0;
 

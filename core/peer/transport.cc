@@ -151,11 +151,10 @@ void Transport::send_snapshot(base::MemberId to, const raft::Snapshot& snapshot,
     source.reset();
     return on_sender_over(to, base::fail(base::Code::unavailable, "the member has no known peer address"));
   }
-  SnapshotSenderOwner& owner = *this;
   Hello hello = hello_to(to);
   if (is_reversed) hello.reverse = Reverse::used;
   const io::World world = is_reversed ? with_network(world_, *found->second.reverse_network) : world_;
-  found->second.snapshot = std::make_unique<SnapshotSender>(world, options_, hello, std::move(addresses), snapshot, std::move(source), owner);
+  found->second.snapshot = std::make_unique<SnapshotSender>(world, options_, hello, std::move(addresses), snapshot, std::move(source), io::call_to<&Transport::on_sender_over>(this));
 }
 
 void Transport::cancel_snapshot(base::MemberId to) {

@@ -47,11 +47,7 @@ class PeerSightings {
   ~PeerSightings() = default;
 };
 
-class Transport final : public replica::Transport,
-                        private OutgoingOwner,
-                        private SnapshotSenderOwner,
-                        private AcceptorOwner,
-                        private AlternateRoute {
+class Transport final : public replica::Transport, private OutgoingOwner, private AcceptorOwner, private AlternateRoute {
  public:
   // `server` is the one that the other members call (server_options()), before it listens. It may outlive the transport and then turns
   // everybody away, or go first. The transport may be destroyed at any time, also from within a call of its listener.
@@ -116,7 +112,7 @@ class Transport final : public replica::Transport,
   void on_called(base::MemberId from) override;
   void on_called_while_closed(const Hello& hello) override;
   std::unique_ptr<io::Stream> connect_around(const io::Address& address, io::StreamHandler& handler) override;
-  void on_sender_over(base::MemberId peer, base::Status status) override;
+  void on_sender_over(base::MemberId peer, base::Status status);
   void on_end_of_turn();
   void ask_next_turn();
   bool is_snapshot_on_its_way(base::MemberId to) const;

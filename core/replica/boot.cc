@@ -7,7 +7,7 @@
 namespace replica::inline lockstep_internal {
 
 Boot::Boot(const io::World& world, StateMachine& machine, OnBooted on_booted)
-    : world_(world), machine_(machine), on_booted_(std::move(on_booted)) {}
+    : world_(world), machine_(machine), on_booted_(on_booted) {}
 
 void Boot::start(const wal::Options& options, wal::State initial, StateMachineListener& stores, RepairListener* repair) {
   ASSERT(stage_ == Stage::idle);

@@ -3,13 +3,13 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 
 #include "core/base/result.h"
 #include "core/replica/repair.h"
 #include "core/replica/state_machine.h"
+#include "io/callback.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
@@ -20,7 +20,7 @@ using Booted = wal::Recovered;
 
 class Boot final : private io::Job, private io::Completion {
  public:
-  using OnBooted = std::function<void(base::Result<Booted> booted)>;  // called once
+  using OnBooted = io::CallbackOf<void(base::Result<Booted> booted)>;  // called once
   Boot(const io::World& world, StateMachine& machine, OnBooted on_booted);
 
   // `initial` creates the log when there is none. `stores` hears from the state machine from now on. `repair` may be null.

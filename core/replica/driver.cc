@@ -5,7 +5,7 @@
 namespace replica::inline lockstep_internal {
 
 Driver::Driver(const io::World& its_world, Options its_options, StateMachine& its_machine, Transport* its_transport, Callbacks callbacks)
-    : world(its_world), options(std::move(its_options)), machine(its_machine), transport(its_transport), callbacks_(std::move(callbacks)) {
+    : world(its_world), options(std::move(its_options)), machine(its_machine), transport(its_transport), callbacks_(callbacks) {
   ASSERT(options.unapplied_entries_max > 0);
   ASSERT(options.catch_up_entries < options.kept_entries_max);
 }
@@ -53,7 +53,7 @@ void Driver::hurry() {
   if (!std::exchange(is_hurried_, true)) world.loop.on_next_turn(hook_);
 }
 
-void Driver::without_waking(const std::function<void()>& work) {
+void Driver::without_waking(io::Callback work) {
   const bool was_awake = std::exchange(is_awake_, true);
   work();
   is_awake_ = was_awake;

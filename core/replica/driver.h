@@ -10,7 +10,6 @@
 //   - A replica that is fenced or has stopped stays so. Only one with a RepairListener can be fenced.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -33,7 +32,7 @@ class Driver {
   struct Callbacks {
     io::Callback perform;
     io::Callback end_turn;
-    std::function<void(const base::Error& error)> on_store_failed;  // it fences or stops the replica
+    io::CallbackOf<void(const base::Error& error)> on_store_failed;  // it fences or stops the replica
   };
 
   // All references outlive it. `its_transport` may be null for a single member.
@@ -84,7 +83,7 @@ class Driver {
   void request_last_turn() { world.loop.on_next_turn(hook_); }
   bool is_awake() const { return is_awake_; }
   // Runs `work`, and ignores its calls of wake(). The caller runs or requests the end of the turn itself.
-  void without_waking(const std::function<void()>& work);
+  void without_waking(io::Callback work);
 
   void on_store_failed(const base::Error& error) { callbacks_.on_store_failed(error); }
   // Reports a message that no correct member sends.

@@ -31,8 +31,8 @@ Replica::Replica(const io::World& world, Options options, StateMachine& machine,
     : world_(world),
       listener_(listener),
       driver_(world, std::move(options), machine, transport,
-              {[this] { perform(); }, [this] { on_end_of_turn(); }, [this](const base::Error& error) { on_failed(error); }}),
-      boot_(world, machine, [this](base::Result<Booted> booted) { on_booted(std::move(booted)); }) {}
+              {[this] { perform(); }, [this] { on_end_of_turn(); }, io::call_to<&Replica::on_failed>(this)}),
+      boot_(world, machine, io::call_to<&Replica::on_booted>(this)) {}
 
 Replica::~Replica() {
   if (driver_.transport != nullptr) driver_.transport->stop();  // it may hold a snapshot that is coming in

@@ -27,7 +27,7 @@ Snapshots::Snapshots(Driver& driver, Applier& applier)
     : driver_(driver),
       applier_(applier),
       outgoing_(driver.world, driver.machine, driver.transport, driver.options.snapshots_max),
-      recalls_([this](const raft::Recalled& recalled) { on_recalled(recalled); }, kRecalledAppends * driver.options.flow.append_bytes_max),
+      recalls_(io::call_to<&Snapshots::on_recalled>(this), kRecalledAppends * driver.options.flow.append_bytes_max),
       incoming_(driver.world, driver.machine, *this) {}
 
 void Snapshots::check_invariants() const {

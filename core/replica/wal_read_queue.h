@@ -4,22 +4,22 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
 
 #include "core/base/ids.h"
 #include "core/raft/raft.h"
+#include "io/callback.h"
 #include "storage/wal/wal.h"
 
 namespace replica::inline lockstep_internal {
 
 class WalReadQueue final : private wal::EntryReader {
  public:
-  using OnRecalled = std::function<void(const raft::Recalled& recalled)>;  // called on a separate turn
+  using OnRecalled = io::CallbackOf<void(const raft::Recalled& recalled)>;  // called on a separate turn
   // `bytes_max` limits the entries of one read.
-  WalReadQueue(OnRecalled on_recalled, std::uint64_t bytes_max) : on_recalled_(std::move(on_recalled)), bytes_max_(bytes_max) {}
+  WalReadQueue(OnRecalled on_recalled, std::uint64_t bytes_max) : on_recalled_(on_recalled), bytes_max_(bytes_max) {}
 
   // `log` must be the same in each call, and must outlive the read.
   void ask(const raft::Recall& recall, wal::Wal& log) {

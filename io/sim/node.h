@@ -23,6 +23,8 @@ class Node;
 class Program {
  public:
   virtual ~Program() = default;
+  // Called after each of its turns. It must change nothing.
+  virtual void check_invariants() const {}
 };
 class ProgramFactory {
  public:

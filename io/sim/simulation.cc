@@ -81,6 +81,7 @@ bool Simulation::step(VirtualTime limit) {
     universe_.turns.add(universe_.now, 0, TurnKind::action, 0);
   } else {
     node->host().run_next();
+    if (node->program() != nullptr) node->program()->check_invariants();
   }
   return true;
 }

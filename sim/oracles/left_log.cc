@@ -10,8 +10,8 @@ constexpr std::uint64_t kSegmentBytes = 64U << 10U;
 
 }  // namespace
 
-LeftLog::LeftLog(const io::World& world, LeftLogListener& listener)
-    : world_(world), listener_(listener), queue_(world.workers.open_queue("inspection")) {
+LeftLog::LeftLog(const io::World& world, OnLogRead on_read)
+    : world_(world), on_read_(on_read), queue_(world.workers.open_queue("inspection")) {
   queue_->submit(*this);
 }
 
@@ -23,8 +23,8 @@ void LeftLog::run() {
 }
 
 void LeftLog::finished() {
-  if (*recovered_) return listener_.on_log_read(std::move((*recovered_)->state));
-  listener_.on_log_read(base::fail(recovered_->error()));
+  if (*recovered_) return on_read_(std::move((*recovered_)->state));
+  on_read_(base::fail(recovered_->error()));
 }
 
 }  // namespace sim

@@ -5,30 +5,25 @@
 #include <optional>
 
 #include "core/base/result.h"
+#include "io/callback.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
 namespace sim::inline lockstep_internal {
 
-class LeftLogListener {
- public:
-  virtual void on_log_read(base::Result<wal::State> state) = 0;  // once, on a turn of its own
-
- protected:
-  ~LeftLogListener() = default;
-};
+using OnLogRead = io::CallbackOf<void(base::Result<wal::State> state)>;  // once, on a turn of its own
 
 // Reads it as the next incarnation would.
 class LeftLog final : private io::Job {
  public:
-  LeftLog(const io::World& world, LeftLogListener& listener);
+  LeftLog(const io::World& world, OnLogRead on_read);
 
  private:
   void run() override;
   void finished() override;
 
   const io::World& world_;
-  LeftLogListener& listener_;
+  const OnLogRead on_read_;
   std::optional<base::Result<wal::Recovered>> recovered_;  // the job's while it runs
   std::unique_ptr<io::WorkQueue> queue_;
 };

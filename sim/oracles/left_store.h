@@ -3,35 +3,30 @@
 
 #include "core/base/ids.h"
 #include "core/base/result.h"
+#include "io/callback.h"
 #include "sim/oracles/left_log.h"
 #include "storage/sqlite/backend.h"
 
 namespace sim::inline lockstep_internal {
 
-class LeftStoreListener {
- public:
-  virtual void on_store_read(base::Status status) = 0;  // called once, in a later turn
-
- protected:
-  ~LeftStoreListener() = default;
-};
+using OnStoreRead = io::CallbackOf<void(base::Status status)>;  // called once, in a later turn
 
 // Opens the store as a restarting member would.
-class LeftStore final : private io::Completion, private sqlite::BackendListener, private LeftLogListener {
+class LeftStore final : private io::Completion, private sqlite::BackendListener {
  public:
   // `rows` receives every row before the listener is called.
-  LeftStore(const io::World& world, sqlite::RowVisitor& rows, LeftStoreListener& listener);
+  LeftStore(const io::World& world, sqlite::RowVisitor& rows, OnStoreRead on_read);
 
   base::LogIndex applied() const { return backend_.applied(); }  // requires: the store was read
 
  private:
-  void on_log_read(base::Result<wal::State> state) override;
-  void complete(base::Status status) override { listener_.on_store_read(std::move(status)); }  // reports the result of opening
+  void on_log_read(base::Result<wal::State> state);
+  void complete(base::Status status) override { on_read_(std::move(status)); }  // reports the result of opening
   void on_durable(const base::StoreMark&) override {}
   void on_room() override {}
   void on_failed(const base::Error&) override {}
 
-  LeftStoreListener& listener_;
+  const OnStoreRead on_read_;
   sqlite::RowVisitor& rows_;
   sqlite::Backend backend_;
   LeftLog log_;

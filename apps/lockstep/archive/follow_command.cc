@@ -29,10 +29,10 @@ bool has_left(const std::string& path, const io::real::DataDirectory& directory)
   return ::fstat(directory.descriptor(), &opened) == 0 && (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino);
 }
 
-class FollowRun final : private archive::ArchiverListener, private rpc::HttpHandler, private io::Completion {
+class FollowRun final : private rpc::HttpHandler, private io::Completion {
  public:
   FollowRun(BenchWorld& world, const archive::ArchiverOptions& options)
-      : world_(world), started_at_(world.world().clock.wall_now()), archiver_(world.world(), options, *this) {}
+      : world_(world), started_at_(world.world().clock.wall_now()), archiver_(world.world(), options, io::call_to<&FollowRun::on_refused>(this)) {}
   FollowRun(const FollowRun&) = delete;
   FollowRun& operator=(const FollowRun&) = delete;
   ~FollowRun() { world_.real().abandon(); }
@@ -58,7 +58,7 @@ class FollowRun final : private archive::ArchiverListener, private rpc::HttpHand
   }
 
  private:
-  void on_refused(const std::string& why) override { refusal_ = why; }
+  void on_refused(const std::string& why) { refusal_ = why; }
   void complete(base::Status status) override { stopped_ = std::move(status); }
 
   void handle(rpc::HttpCall& call) override {

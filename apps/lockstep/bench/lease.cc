@@ -53,10 +53,10 @@ class GoneStream final : public rpc::ClientCall {
 };
 
 // connecting -> (creating the watcher) -> renewing -> (running out) -> over
-class LeaseRun final : private SessionListener, private TimerHandler {
+class LeaseRun final : private SessionListener {
  public:
   LeaseRun(BenchWorld& world, const Load& load, const LeasePlan& plan)
-      : load_(load), plan_(plan), ledger_(load.key_count()), pacer_(world.real().loop(), *this), gone_(*this),
+      : load_(load), plan_(plan), ledger_(load.key_count()), pacer_(world.real().loop(), io::call_to<&LeaseRun::on_due>(this)), gone_(*this),
         session_(world, plan.address, plan.pid, plan.stall_timeout, *this) {
     std::vector<rpc::Channel*> channels;
     for (unsigned i = 0; i < std::min(plan.connections, plan.streams); ++i) channels.push_back(&session_.connect());
@@ -131,7 +131,7 @@ class LeaseRun final : private SessionListener, private TimerHandler {
     create.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);
     watcher_->send(gone_, request.SerializeAsString());
   }
-  void on_due() override { start_due(); }
+  void on_due() { start_due(); }
   void on_stall() override {
     if (stage_ == Stage::running_out) {  // nothing happens while leases have time left
       if (BenchClock::now() > ledger_.last_stands_until() + plan_.stall_timeout) finish();

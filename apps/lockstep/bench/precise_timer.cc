@@ -10,8 +10,8 @@
 
 namespace lockstep {
 
-PreciseTimer::PreciseTimer(io::real::RealLoop& loop, TimerHandler& handler)
-    : loop_(loop), handler_(handler), id_(loop.enroll(*this)), descriptor_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)) {
+PreciseTimer::PreciseTimer(io::real::RealLoop& loop, OnDue on_due)
+    : loop_(loop), on_due_(on_due), id_(loop.enroll(*this)), descriptor_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)) {
   ASSERT(descriptor_.is_open());
   loop_.watch(id_, descriptor_.get(), EPOLLIN);
 }
@@ -29,7 +29,7 @@ void PreciseTimer::arm(std::chrono::steady_clock::time_point at) {
 
 void PreciseTimer::on_ready(std::uint32_t /*events*/) {
   std::uint64_t count = 0;
-  if (::read(descriptor_.get(), &count, sizeof count) == sizeof count) handler_.on_due();
+  if (::read(descriptor_.get(), &count, sizeof count) == sizeof count) on_due_();
 }
 
 }  // namespace lockstep

@@ -6,22 +6,17 @@
 
 #include <chrono>
 
+#include "io/callback.h"
 #include "io/real/descriptor.h"
 #include "io/real/loop.h"
 
 namespace lockstep {
 
-class TimerHandler {
- public:
-  virtual void on_due() = 0;
-
- protected:
-  ~TimerHandler() = default;
-};
+using OnDue = io::CallbackOf<void()>;
 
 class PreciseTimer final : private io::real::Source {
  public:
-  PreciseTimer(io::real::RealLoop& loop, TimerHandler& handler);
+  PreciseTimer(io::real::RealLoop& loop, OnDue on_due);
   ~PreciseTimer();
   PreciseTimer(const PreciseTimer&) = delete;
   PreciseTimer& operator=(const PreciseTimer&) = delete;
@@ -33,7 +28,7 @@ class PreciseTimer final : private io::real::Source {
   void on_ready(std::uint32_t events) override;
 
   io::real::RealLoop& loop_;
-  TimerHandler& handler_;
+  const OnDue on_due_;
   io::real::SourceId id_;
   io::real::Descriptor descriptor_;
 };

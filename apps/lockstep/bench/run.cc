@@ -49,10 +49,10 @@ class Client final : public rpc::ClientCall {
 };
 
 // connecting -> running -> over
-class Run final : private SessionListener, private TimerHandler {
+class Run final : private SessionListener {
  public:
   Run(BenchWorld& world, Load& load, const RunPlan& plan)
-      : load_(load), plan_(plan), pacer_(world.real().loop(), *this), session_(world, plan.address, plan.pid, kStallTimeout, *this) {
+      : load_(load), plan_(plan), pacer_(world.real().loop(), io::call_to<&Run::on_due>(this)), session_(world, plan.address, plan.pid, kStallTimeout, *this) {
     std::vector<rpc::Channel*> channels;
     for (unsigned i = 0; i < plan.connections; ++i) channels.push_back(&session_.connect());
     for (unsigned i = 0; i < plan.clients; ++i) clients_.push_back(std::make_unique<Client>(*this, *channels[i % plan.connections]));
@@ -91,7 +91,7 @@ class Run final : private SessionListener, private TimerHandler {
   void on_new_token() override {
     for (Client* const client : std::exchange(refused_, {})) client->send(load_, session_.call_options());
   }
-  void on_due() override { start_due(BenchClock::now()); }
+  void on_due() { start_due(BenchClock::now()); }
   void on_stall() override {
     if (ended_ != started_) session_.fail(base::Code::unavailable, to_text(plan_.address) + " has not responded for 30 seconds");
   }

@@ -63,13 +63,13 @@ class WatchersStream final : public rpc::ClientCall {
 };
 
 // connecting -> (writing the past) -> creating -> (quiet) -> (making slow ones slow) -> putting -> settling -> draining -> over
-class WatchRun final : private SessionListener, private TimerHandler {
+class WatchRun final : private SessionListener {
  public:
   WatchRun(BenchWorld& world, const WatchPlan& plan, IdleProbe* probe)
       : world_(world.real()), plan_(plan), probe_(probe), slow_watchers_(plan.slow_streams * watchers_of_stream(0)),
         first_measured_(plan.behind + (plan.slow_streams > 0 ? kUntakenBytes / plan.value_bytes : 0)),
         ledger_({plan.first_number, plan.behind, plan.watchers, slow_watchers_, plan.behind > 0 ? std::size_t{1} : 0}),
-        pacer_(world_.loop(), *this), session_(world, plan.address, plan.pid, plan.stall_timeout, *this), writer_(session_.connect()) {
+        pacer_(world_.loop(), io::call_to<&WatchRun::on_due>(this)), session_(world, plan.address, plan.pid, plan.stall_timeout, *this), writer_(session_.connect()) {
     std::vector<rpc::Channel*> channels;
     for (unsigned i = 0; i < plan.connections; ++i) channels.push_back(&session_.connect());
     std::size_t first = 0;
@@ -172,7 +172,7 @@ class WatchRun final : private SessionListener, private TimerHandler {
     stage_ = Stage::quiet_before;
     wait(kQuietTime);
   }
-  void on_due() override { start_due(); }
+  void on_due() { start_due(); }
   void on_stall() override {
     // Events that never come are what the check is for: it says so at the end.
     if (stage_ >= Stage::slowing && started_ == answered_) return finish();

@@ -65,12 +65,6 @@ LogFacts log_facts_of(const wal::State& state) {
   return facts;
 }
 
-class LogListener final : public sim::LeftLogListener {
- public:
-  void on_log_read(base::Result<wal::State> read) override { state = std::move(read); }
-  std::optional<base::Result<wal::State>> state;
-};
-
 // A transport that neither sends nor receives.
 class NullTransport final : public replica::Transport {
  public:
@@ -167,14 +161,14 @@ LogFacts read_log(const std::vector<io::sim::StoredFile>& files) {
   io::sim::Simulation sim(kReadSeed);
   io::sim::Node& node = sim.add_node(kMachine);
   node.fill_disk(files);
-  LogListener listener;
-  const auto log = std::make_unique<sim::LeftLog>(node.world(), listener);
-  const bool is_read = sim.run_until([&] { return listener.state.has_value(); }, kReadTimeout);
+  std::optional<base::Result<wal::State>> state;
+  const auto log = std::make_unique<sim::LeftLog>(node.world(), [&state](base::Result<wal::State> read) { state = std::move(read); });
+  const bool is_read = sim.run_until([&] { return state.has_value(); }, kReadTimeout);
   static_cast<void>(node.crash(io::sim::CrashKind::process_kill));
   LogFacts facts;
   if (!is_read) facts.failure = "reading the WAL timed out";
-  else if (!*listener.state) facts.failure = listener.state->error().detail;
-  else facts = log_facts_of(**listener.state);
+  else if (!*state) facts.failure = state->error().detail;
+  else facts = log_facts_of(**state);
   return facts;
 }
 

@@ -11,7 +11,7 @@ namespace lockstep {
 
 namespace {
 
-class NameSearch final : private node::AddressSearchListener {
+class NameSearch final {
  public:
   explicit NameSearch(const etcd::ServerConfig& config)
       : own_(node::own_peer_urls(config)), advertised_(config.initial_advertise_peer_urls) {}
@@ -22,8 +22,7 @@ class NameSearch final : private node::AddressSearchListener {
     io::real::RealWorld world(nowhere, {});
     {
       hosting::SystemHostNames names(world.loop());
-      node::AddressSearchListener& listener = *this;
-      node::AddressSearch search(world.world(), names, addresses_, listener);
+      node::AddressSearch search(world.world(), names, addresses_, io::call_to<&NameSearch::on_addresses_learnt>(this));
       node::PeerUrls urls = own_;
       urls.insert(urls.end(), advertised_.begin(), advertised_.end());
       search.start(urls);
@@ -33,7 +32,7 @@ class NameSearch final : private node::AddressSearchListener {
   }
 
  private:
-  void on_addresses_learnt(bool is_over) override { is_over_ = is_over; }
+  void on_addresses_learnt(bool is_over) { is_over_ = is_over; }
 
   const node::PeerUrls& own_;
   const node::PeerUrls& advertised_;

@@ -47,7 +47,7 @@ namespace etcd::inline lockstep_internal {
 // Reads etcd's directory and applies --force-new-cluster to its membership. Changes nothing. In jobs only.
 base::Result<EtcdDirectory> read_for_import(const ImportDisks& disks, const ServerConfig& config);
 
-class Import final : private io::Job, private node::PeerRoundListener, private rpc::UnaryHandler, private rpc::HttpHandler {
+class Import final : private io::Job, private rpc::UnaryHandler, private rpc::HttpHandler {
  public:
   // All references outlive it. A job calls `timeouts`.
   Import(const io::World& world, ImportDisks disks, const ServerConfig& config, node::RestoreTimeouts& timeouts, io::Completion& done);
@@ -78,7 +78,7 @@ class Import final : private io::Job, private node::PeerRoundListener, private r
   void run() override;
   void finished() override;
   void on_timer();
-  void on_round_over(std::vector<node::PeerResponse> responses) override;
+  void on_round_over(std::vector<node::PeerResponse> responses);
   void handle(rpc::UnaryCall& call, std::string_view request) override;
   void handle(rpc::HttpCall& call) override;  // a request of etcd's peer protocol
 
@@ -111,7 +111,7 @@ class Import final : private io::Job, private node::PeerRoundListener, private r
   node::EarlyClientListener metrics_listener_{world_};
   base::Status metrics_status_;
   std::optional<node::StartingProbes> probes_;
-  node::PeerRound round_{world_, *this};
+  node::PeerRound round_{world_, io::call_to<&Import::on_round_over>(this)};
   bool is_asking_ = false;
   std::string sent_report_;  // in the latest round
   std::map<base::MemberId, Heard> heard_;

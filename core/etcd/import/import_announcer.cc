@@ -20,7 +20,7 @@ namespace {
 
 constexpr base::Duration kAnnouncementInterval = std::chrono::seconds(1);
 
-class ImportAnnouncer final : public node::BackgroundTask, private node::PeerRoundListener {
+class ImportAnnouncer final : public node::BackgroundTask {
  public:
   explicit ImportAnnouncer(ServiceContext& context) : world_(context.world), replica_(context.replica) {}
   ImportAnnouncer(const ImportAnnouncer&) = delete;
@@ -53,12 +53,12 @@ class ImportAnnouncer final : public node::BackgroundTask, private node::PeerRou
     round_.ask(kPeerImportPath, report->SerializeAsString(), kAnnouncementInterval);
   }
 
-  void on_round_over(std::vector<node::PeerResponse> /*responses*/) override { repeat_later(); }
+  void on_round_over(std::vector<node::PeerResponse> /*responses*/) { repeat_later(); }
   void repeat_later() { world_.clock.arm(timer_, world_.clock.now() + kAnnouncementInterval); }
 
   const io::World& world_;
   replica::Replica& replica_;
-  node::PeerRound round_{world_, *this};
+  node::PeerRound round_{world_, io::call_to<&ImportAnnouncer::on_round_over>(this)};
   io::Timer timer_{[this] { on_timer(); }};
 };
 

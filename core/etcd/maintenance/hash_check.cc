@@ -14,7 +14,7 @@ HashCheck::HashCheck(ServiceContext& context)
     : node::LeaderCheck(context, context.config.corrupt_check_time),
       context_(context),
       slices_(context.loop),
-      run_(context, slices_, *this),
+      run_(context, slices_, io::call_to<&HashCheck::on_hash>(this)),
       read_index_(context, *this) {}
 
 void HashCheck::begin_check() {

@@ -17,7 +17,7 @@
 
 namespace etcd::inline lockstep_internal {
 
-class HashCheck final : public node::LeaderCheck, private HashRunListener {
+class HashCheck final : public node::LeaderCheck {
  public:
   explicit HashCheck(ServiceContext& context);
 
@@ -39,7 +39,7 @@ class HashCheck final : public node::LeaderCheck, private HashRunListener {
   void begin_check() override;
   void on_answers(const std::vector<node::PeerResponse>& answers) override;
   void break_off() override;
-  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) override;
+  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash);
 
   node::SliceQueue slices_;
   HashRun run_;

@@ -18,16 +18,16 @@ enum class HashRequester : std::uint8_t {
   member,  // the answer is sealed (core/peer/sealed.h)
 };
 
-class HashOperation final : private HashRunListener, private rpc::CallCancelled {
+class HashOperation final : private rpc::CallCancelled {
  public:
   HashOperation(ServiceContext& context, node::SliceQueue& slices, node::Pool<HashOperation>& pool)
-      : context_(context), pool_(pool), run_(context, slices, *this) {}
+      : context_(context), pool_(pool), run_(context, slices, io::call_to<&HashOperation::on_hash>(this)) {}
 
   // Answers the call on a later turn, and returns to the pool.
   void start(rpc::UnaryCall& call, const etcdserverpb::HashKVRequest& request, HashRequester asked_by = HashRequester::client);
 
  private:
-  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) override;
+  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash);
   void on_cancelled() override;
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 

@@ -56,7 +56,7 @@ void HashRun::end(const std::expected<mvcc::KvHash, ErrorId>& hash) {
   scan_.reset();
   quick_.reset();
   if (kept) context_.world.observer.measures().add(measure::kHashAtRevision, context_.world.clock.moment() - began_at_);
-  listener_.on_hash(kept);
+  on_hash_(kept);
 }
 
 }  // namespace etcd

@@ -12,6 +12,7 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/request/service_context.h"
 #include "core/node/request/slice_queue.h"
+#include "io/callback.h"
 #include "storage/mvcc/hash.h"
 #include "storage/mvcc/quick_hash.h"
 
@@ -23,19 +24,13 @@ inline std::int64_t compact_revision_of(const mvcc::KvHash& hash) { return hash.
 // Metadata with which a standby asks for HashRun::start_quick(). etcd ignores it.
 inline constexpr std::string_view kQuickHashMetadata = "lockstep-quick-hash";
 
-class HashRunListener {
- public:
-  // Called on a separate turn; may start the next run.
-  virtual void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) = 0;
-
- protected:
-  ~HashRunListener() = default;
-};
+// Called on a separate turn; may start the next run.
+using OnHash = io::CallbackOf<void(const std::expected<mvcc::KvHash, ErrorId>& hash)>;
 
 class HashRun final : private node::Sliced {
  public:
-  HashRun(ServiceContext& context, node::SliceQueue& slices, HashRunListener& listener)
-      : context_(context), slices_(slices), listener_(listener) {}
+  HashRun(ServiceContext& context, node::SliceQueue& slices, OnHash on_hash)
+      : context_(context), slices_(slices), on_hash_(on_hash) {}
   ~HashRun() { stop(); }
 
   // `revision` is the client's number. Requires: idle.
@@ -50,7 +45,7 @@ class HashRun final : private node::Sliced {
 
   ServiceContext& context_;
   node::SliceQueue& slices_;
-  HashRunListener& listener_;
+  const OnHash on_hash_;
   std::int64_t revision_ = 0;
   base::Instant began_at_;
   base::StoreGeneration generation_;  // the generation of the store that is read

@@ -9,8 +9,8 @@
 
 namespace etcd::inline lockstep_internal {
 
-InitialCheck::InitialCheck(ServiceContext& context, InitialCheckListener& listener)
-    : context_(context), listener_(listener), slices_(context.loop), run_(context, slices_, *this), round_(context.world, *this) {
+InitialCheck::InitialCheck(ServiceContext& context, OnInitiallyChecked on_checked)
+    : context_(context), on_checked_(on_checked), slices_(context.loop), run_(context, slices_, io::call_to<&InitialCheck::on_hash>(this)), round_(context.world, io::call_to<&InitialCheck::on_round_over>(this)) {
   round_.follow(node::peers_of(context.replica.configuration(), context.replica.identity().member));
 }
 
@@ -45,11 +45,11 @@ void InitialCheck::on_round_over(std::vector<node::PeerResponse> answers) {
   }
   if (!differs) {
     context_.world.observer.log(io::Level::info, "initial corruption checking passed; no corruption");
-    return listener_.on_initially_checked({});
+    return on_checked_({});
   }
   const std::string text = self + " found data inconsistency with peers";
   context_.world.observer.log(io::Level::error, "checkInitialHashKV failed", {{"error", std::string_view(text)}});
-  listener_.on_initially_checked(base::fail(base::Code::invalid, text));
+  on_checked_(base::fail(base::Code::invalid, text));
 }
 
 }  // namespace etcd

@@ -13,21 +13,16 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/node/forwarding/peer_round.h"
+#include "io/callback.h"
 
 namespace etcd::inline lockstep_internal {
 
-class InitialCheckListener {
- public:
-  // Called on a separate turn. After an error this member must not serve clients.
-  virtual void on_initially_checked(base::Status status) = 0;
+// Called on a separate turn. After an error this member must not serve clients.
+using OnInitiallyChecked = io::CallbackOf<void(base::Status status)>;
 
- protected:
-  ~InitialCheckListener() = default;
-};
-
-class InitialCheck final : private HashRunListener, private node::PeerRoundListener {
+class InitialCheck final {
  public:
-  InitialCheck(ServiceContext& context, InitialCheckListener& listener);
+  InitialCheck(ServiceContext& context, OnInitiallyChecked on_checked);
 
   void start();  // once
   // Does not notify the listener. May be called from within a step of the check.
@@ -37,11 +32,11 @@ class InitialCheck final : private HashRunListener, private node::PeerRoundListe
   }
 
  private:
-  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) override;
-  void on_round_over(std::vector<node::PeerResponse> answers) override;
+  void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash);
+  void on_round_over(std::vector<node::PeerResponse> answers);
 
   ServiceContext& context_;
-  InitialCheckListener& listener_;
+  const OnInitiallyChecked on_checked_;
   node::SliceQueue slices_;
   HashRun run_;
   node::PeerRound round_;

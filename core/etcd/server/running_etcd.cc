@@ -94,8 +94,7 @@ void RunningEtcd::add_to(node::ClientPort& port) {
 bool RunningEtcd::begin_initial_check(io::Completion& done) {
   if (!context_.config.initial_corrupt_check) return false;
   checked_ = &done;
-  InitialCheckListener& listener = *this;
-  initial_check_.emplace(context_, listener).start();
+  initial_check_.emplace(context_, io::call_to<&RunningEtcd::on_initially_checked>(this)).start();
   return true;
 }
 

@@ -19,7 +19,7 @@ namespace etcd::inline lockstep_internal {
 
 class Follower;
 
-class RunningEtcd final : public node::RunningApplication, private InitialCheckListener {
+class RunningEtcd final : public node::RunningApplication {
  public:
   // All references outlive it.
   RunningEtcd(const node::MemberParts& parts, const ServerConfig& config, StateMachine& machine, PasswordQueue& passwords);
@@ -31,7 +31,7 @@ class RunningEtcd final : public node::RunningApplication, private InitialCheckL
   node::RequestObserver& request_observer() override { return requests_; }
   void add_to(node::ClientPort& port) override;
   bool begin_initial_check(io::Completion& done) override;
-  void on_initially_checked(base::Status status) override { checked_->complete(std::move(status)); }
+  void on_initially_checked(base::Status status) { checked_->complete(std::move(status)); }
   base::Status on_serving() override;
   std::optional<node::ErrorId> refused_command(std::uint8_t kind) const override;
   void on_leader(base::MemberId leader) override { lessor_.on_leader(leader); }

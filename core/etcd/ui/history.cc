@@ -67,8 +67,7 @@ void History::stop() {
 
 void History::on_timer() {
   if (context_.config.process == nullptr) return sample();
-  node::ProcessSampleListener& listener = *this;
-  auto process_sample = std::make_unique<node::ProcessSample>(context_.config.process, listener);
+  auto process_sample = std::make_unique<node::ProcessSample>(context_.config.process, io::call_to<&History::on_sampled>(this));
   pending_ = process_sample.get();
   context_.machine.off_loop().run(std::move(process_sample));
 }

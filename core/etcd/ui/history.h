@@ -51,7 +51,7 @@ struct HistorySample {
   std::int64_t slow_watchers = 0;
 };
 
-class History final : private node::ProcessSampleListener {
+class History final {
  public:
   static constexpr std::size_t kSamplesMax = 360;
   static constexpr base::Duration kInterval = std::chrono::seconds(10);
@@ -74,7 +74,7 @@ class History final : private node::ProcessSampleListener {
     Durations syncs;
   };
   void on_timer();
-  void on_sampled(const node::ProcessStats& stats) override;
+  void on_sampled(const node::ProcessStats& stats);
   void sample();
   Totals totals() const;
 

@@ -20,7 +20,7 @@
 
 namespace node::inline lockstep_internal {
 
-class Agreement : public BackgroundTask, private peer::PeerQuestionListener {
+class Agreement : public BackgroundTask {
  public:
   ~Agreement() override;
 
@@ -42,7 +42,7 @@ class Agreement : public BackgroundTask, private peer::PeerQuestionListener {
 
  private:
   void on_timer();
-  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer);
   void pause();
   void propose_from_poll();
 

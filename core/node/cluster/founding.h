@@ -55,10 +55,10 @@ class FoundingListener {
   ~FoundingListener() = default;
 };
 
-class Founding final : private PeerRoundListener {
+class Founding final {
  public:
   Founding(Context& context, const peer::Member& member, AgreedLevel level, FoundingListener& listener)
-      : context_(context), member_(member), level_(std::move(level)), listener_(listener), round_(context.world, *this) {}
+      : context_(context), member_(member), level_(std::move(level)), listener_(listener), round_(context.world, io::call_to<&Founding::on_round_over>(this)) {}
   ~Founding() { stop(); }
   Founding(const Founding&) = delete;
   Founding& operator=(const Founding&) = delete;
@@ -70,7 +70,7 @@ class Founding final : private PeerRoundListener {
 
  private:
   void on_timer();
-  void on_round_over(std::vector<PeerResponse> responses) override;
+  void on_round_over(std::vector<PeerResponse> responses);
   void on_raised();
   void advance();
   void watch_old_cluster(const replica::Status& status);

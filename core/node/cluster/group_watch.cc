@@ -69,8 +69,7 @@ void GroupWatch::ask_next() {
 }
 
 void GroupWatch::ask(std::string_view path) {
-  peer::PeerQuestionListener& listener = *this;
-  question_ = std::make_unique<peer::PeerQuestion>(world_, to_ask_.back(), listener);
+  question_ = std::make_unique<peer::PeerQuestion>(world_, to_ask_.back(), io::call_to<&GroupWatch::on_peer_answer>(this));
   question_->ask(path, kWatchTimeout);
 }
 

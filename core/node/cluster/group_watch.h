@@ -29,7 +29,7 @@ class GroupWatchListener {
   ~GroupWatchListener() = default;
 };
 
-class GroupWatch final : private peer::PeerQuestionListener {
+class GroupWatch final {
  public:
   GroupWatch(const io::World& world, base::Duration interval, const replica::Replica& replica, const Leadership& leadership,
                const PeerGroup& group, GroupWatchListener& listener);
@@ -42,7 +42,7 @@ class GroupWatch final : private peer::PeerQuestionListener {
 
  private:
   void on_timer();
-  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer);
   void ask_next();
   void ask(std::string_view path);
   bool is_in_group() const;

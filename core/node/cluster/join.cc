@@ -116,8 +116,8 @@ base::Result<Joined> join(const Config& config, const std::vector<etcdserverpb::
                     "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
 }
 
-JoinQuestion::JoinQuestion(const io::World& world, const Config& config, HostNames* names, JoinListener& listener)
-    : world_(world), config_(config), names_(names), listener_(listener) {}
+JoinQuestion::JoinQuestion(const io::World& world, const Config& config, HostNames* names, OnJoined on_joined)
+    : world_(world), config_(config), names_(names), on_joined_(on_joined) {}
 
 void JoinQuestion::start() { ask_next(); }
 
@@ -131,8 +131,7 @@ void JoinQuestion::ask_next() {
     }
   }
   if (addresses.empty()) return end();
-  peer::PeerQuestionListener& answers = *this;
-  question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), answers);
+  question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), io::call_to<&JoinQuestion::on_peer_answer>(this));
   asks_removed_ = false;
   const bool has_joined = std::any_of(lists_.begin(), lists_.end(), [this](const auto& list) { return join(config_, list).has_value(); });
   question_->ask(kPeerMembersPath, has_joined ? kObjectionTimeout : kJoinTimeout);
@@ -155,7 +154,7 @@ void JoinQuestion::end() {
   base::Result<Joined> joined = join(config_, lists_, removed_, addresses_);
   if (!joined && names_ != nullptr && search_ == nullptr && may_be_spelled_otherwise()) return look_up_urls();
   if (!joined && !lists_.empty()) world_.observer.reached(base::Mark::join_list_refused);
-  listener_.on_joined(std::move(joined));
+  on_joined_(std::move(joined));
 }
 
 // A list of as many members as this one was told of, some of them at URLs that it was not told.
@@ -173,8 +172,7 @@ void JoinQuestion::look_up_urls() {
   for (const etcdserverpb::MemberListResponse& list : lists_) {
     for (const etcdserverpb::Member& member : list.members()) urls.insert(urls.end(), member.peerurls().begin(), member.peerurls().end());
   }
-  AddressSearchListener& listener = *this;
-  search_ = std::make_unique<AddressSearch>(world_, *names_, addresses_, listener);
+  search_ = std::make_unique<AddressSearch>(world_, *names_, addresses_, io::call_to<&JoinQuestion::on_addresses_learnt>(this));
   search_->start(urls);
 }
 

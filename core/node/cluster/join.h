@@ -23,6 +23,7 @@
 #include "core/node/config.h"
 #include "core/peer/peer_question.h"
 #include "core/raft/configuration.h"
+#include "io/callback.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
@@ -43,24 +44,18 @@ base::Result<Joined> join(const Config& config, const etcdserverpb::MemberListRe
 base::Result<Joined> join(const Config& config, const std::vector<etcdserverpb::MemberListResponse>& lists,
                           const std::set<base::MemberId>& removed, const UrlAddresses& addresses = {});
 
-class JoinListener {
- public:
-  // Once, perhaps within start(); may destroy the question.
-  virtual void on_joined(base::Result<Joined> joined) = 0;
+// Once, perhaps within start(); may destroy the question.
+using OnJoined = io::CallbackOf<void(base::Result<Joined> joined)>;
 
- protected:
-  ~JoinListener() = default;
-};
-
-class JoinQuestion final : private peer::PeerQuestionListener, private AddressSearchListener {
+class JoinQuestion final {
  public:
   // Without `names` URLs are the same by their text alone. Requires: validate_bootstrap(config) succeeded.
-  JoinQuestion(const io::World& world, const Config& config, HostNames* names, JoinListener& listener);
+  JoinQuestion(const io::World& world, const Config& config, HostNames* names, OnJoined on_joined);
   void start();
 
  private:
-  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
-  void on_addresses_learnt(bool is_over) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer);
+  void on_addresses_learnt(bool is_over);
   void ask_next();
   void end();
   bool may_be_spelled_otherwise() const;
@@ -69,7 +64,7 @@ class JoinQuestion final : private peer::PeerQuestionListener, private AddressSe
   const io::World& world_;
   const Config& config_;
   HostNames* const names_;
-  JoinListener& listener_;
+  const OnJoined on_joined_;
   std::size_t next_ = 0;  // of the initial cluster
   bool asks_removed_ = false;  // after who belongs
   std::vector<etcdserverpb::MemberListResponse> lists_;

@@ -23,9 +23,9 @@ namespace node::inline lockstep_internal {
 // Lets the cluster rise to the build of this process. Has no effect, and returns false, if the request is for another build.
 bool finalize_process(Context& context, const lockstep::FinalizeRequest& request);
 
-class UpgradeOperation final : private PeerRoundListener, private rpc::CallCancelled {
+class UpgradeOperation final : private rpc::CallCancelled {
  public:
-  UpgradeOperation(Context& context, Pool<UpgradeOperation>& pool) : context_(context), pool_(pool), round_(context.world, *this) {}
+  UpgradeOperation(Context& context, Pool<UpgradeOperation>& pool) : context_(context), pool_(pool), round_(context.world, io::call_to<&UpgradeOperation::on_round_over>(this)) {}
 
   // Responds to the call later, and then returns to the pool. Without `finalize` it only lists the members.
   void start(rpc::UnaryCall& call, std::optional<lockstep::FinalizeRequest> finalize);
@@ -33,7 +33,7 @@ class UpgradeOperation final : private PeerRoundListener, private rpc::CallCance
  private:
   enum class Stage : std::uint8_t { idle, polling, finalizing };
 
-  void on_round_over(std::vector<PeerResponse> responses) override;
+  void on_round_over(std::vector<PeerResponse> responses);
   void on_cancelled() override;
   void on_polled(const std::vector<PeerResponse>& responses);
   void on_others_finalized(const std::vector<PeerResponse>& responses);

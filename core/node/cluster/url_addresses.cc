@@ -54,8 +54,8 @@ bool UrlAddresses::have_common_address(const std::string& left, const std::strin
   return std::find_first_of(one->second.begin(), one->second.end(), other->second.begin(), other->second.end()) != one->second.end();
 }
 
-AddressSearch::AddressSearch(const io::World& world, HostNames& names, UrlAddresses& addresses, AddressSearchListener& listener)
-    : world_(world), names_(names), addresses_(addresses), listener_(listener) {}
+AddressSearch::AddressSearch(const io::World& world, HostNames& names, UrlAddresses& addresses, OnAddressesLearnt on_learnt)
+    : world_(world), names_(names), addresses_(addresses), on_learnt_(on_learnt) {}
 
 AddressSearch::~AddressSearch() { drop_all(); }
 
@@ -90,7 +90,7 @@ void AddressSearch::on_answer(Question& question, std::vector<std::string> addre
   std::erase_if(questions_, [&question](const std::unique_ptr<Question>& one) { return one.get() == &question; });
   const bool is_over = questions_.empty();
   if (is_over) drop_all();
-  listener_.on_addresses_learnt(is_over);
+  on_learnt_(is_over);
 }
 
 void AddressSearch::on_timer() {
@@ -100,7 +100,7 @@ void AddressSearch::on_timer() {
     return start_lookups();
   }
   drop_all();
-  listener_.on_addresses_learnt(true);
+  on_learnt_(true);
 }
 
 void AddressSearch::drop_all() {

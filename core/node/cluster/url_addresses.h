@@ -12,6 +12,7 @@
 
 #include "core/base/time.h"
 #include "core/node/cluster/host_names.h"
+#include "io/callback.h"
 #include "io/clock.h"
 #include "io/world.h"
 
@@ -33,14 +34,8 @@ class UrlAddresses {
   std::map<std::string, std::vector<std::string>> addresses_;  // by host
 };
 
-class AddressSearchListener {
- public:
-  // Another host was resolved, or the search has ended (`is_over`). Called on a separate turn; may destroy the search.
-  virtual void on_addresses_learnt(bool is_over) = 0;
-
- protected:
-  ~AddressSearchListener() = default;
-};
+// Another host was resolved, or the search has ended (`is_over`). Called on a separate turn; may destroy the search.
+using OnAddressesLearnt = io::CallbackOf<void(bool is_over)>;
 
 // Resolves the hosts of URLs. It retries a failed lookup every second for 30 s, because the DNS names of new members often appear after the
 // members have started.
@@ -48,7 +43,7 @@ class AddressSearchListener {
 class AddressSearch final {
  public:
   // All references outlive it.
-  AddressSearch(const io::World& world, HostNames& names, UrlAddresses& addresses, AddressSearchListener& listener);
+  AddressSearch(const io::World& world, HostNames& names, UrlAddresses& addresses, OnAddressesLearnt on_learnt);
   AddressSearch(const AddressSearch&) = delete;
   AddressSearch& operator=(const AddressSearch&) = delete;
   ~AddressSearch();
@@ -74,7 +69,7 @@ class AddressSearch final {
   const io::World& world_;
   HostNames& names_;
   UrlAddresses& addresses_;
-  AddressSearchListener& listener_;
+  const OnAddressesLearnt on_learnt_;
   std::vector<std::unique_ptr<Question>> questions_;  // not resolved yet
   base::Instant deadline_;
   io::Timer timer_{[this] { on_timer(); }};

@@ -11,10 +11,9 @@ void PeerRound::follow(PeerAddresses others) {
   if (others == others_) return;
   others_ = std::move(others);
   asked_.clear();
-  peer::PeerQuestionListener& listener = *this;
   for (const auto& [member, addresses] : others_) {
     asked_.push_back(
-        {member, addresses.empty() ? nullptr : std::make_unique<peer::PeerQuestion>(world_, addresses, listener), std::nullopt});
+        {member, addresses.empty() ? nullptr : std::make_unique<peer::PeerQuestion>(world_, addresses, io::call_to<&PeerRound::on_peer_answer>(this)), std::nullopt});
   }
 }
 
@@ -53,7 +52,7 @@ void PeerRound::on_end_of_turn() {
   for (Asked& one : asked_) {
     answers.push_back({one.member, std::exchange(one.answer, std::nullopt)});
   }
-  listener_.on_round_over(std::move(answers));
+  on_over_(std::move(answers));
 }
 
 }  // namespace node

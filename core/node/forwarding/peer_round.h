@@ -11,6 +11,7 @@
 #include "core/base/ids.h"
 #include "core/node/group.h"
 #include "core/peer/peer_question.h"
+#include "io/callback.h"
 #include "io/world.h"
 
 namespace node::inline lockstep_internal {
@@ -20,18 +21,12 @@ struct PeerResponse {
   std::optional<std::string> answer;  // nullopt: the request has failed or timed out
 };
 
-class PeerRoundListener {
- public:
-  // One response per other member, sorted by ID. Called on a separate turn; may start the next round.
-  virtual void on_round_over(std::vector<PeerResponse> answers) = 0;
+// One response per other member, sorted by ID. Called on a separate turn; may start the next round.
+using OnRoundOver = io::CallbackOf<void(std::vector<PeerResponse> answers)>;
 
- protected:
-  ~PeerRoundListener() = default;
-};
-
-class PeerRound final : private peer::PeerQuestionListener {
+class PeerRound final {
  public:
-  PeerRound(const io::World& world, PeerRoundListener& listener) : world_(world), listener_(listener) {}
+  PeerRound(const io::World& world, OnRoundOver on_over) : world_(world), on_over_(on_over) {}
   ~PeerRound() { stop(); }
 
   // Sets the members that later rounds go to. Requires: idle.
@@ -48,11 +43,11 @@ class PeerRound final : private peer::PeerQuestionListener {
     std::unique_ptr<peer::PeerQuestion> question;  // null: it has no address
     std::optional<std::string> answer;
   };
-  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer);
   void on_end_of_turn();
 
   const io::World& world_;
-  PeerRoundListener& listener_;
+  const OnRoundOver on_over_;
   PeerAddresses others_;
   std::vector<Asked> asked_;
   std::size_t open_count_ = 0;

@@ -104,7 +104,7 @@ void Lineage::start(peer::Member& member, Leadership& leadership) {
   // The members that it leaves behind may still run. They must not take it for one of them, even before its new lineage is committed.
   const bool was_forced = writer_->wanted().is_forced && member.replica().configuration().members.size() == 1;
   if (config_.force_new_cluster || was_forced) forced_id_ = draw_descendant(world_.random, id());
-  poll_.emplace(member.world(), member.replica(), [this](const base::Error& why) { listener_.on_foreign_history(why); });
+  poll_.emplace(member.world(), member.replica(), [this](const base::Error& why) { callbacks_.on_foreign_history(why); });
   if (writer_->wanted().stage == LineageStage::unknown) writer_->write(first_record());
   world_.clock.arm(timer_, world_.clock.now() + config_.election_timeout);
 }
@@ -162,7 +162,7 @@ bool Lineage::is_drawing_due() const {
 void Lineage::advance() {
   if (!stranger_.empty()) {
     // Without the record, a supervisor would restart this member and let it accept more writes.
-    if (!writer_->jobs().is_running()) listener_.on_foreign_history(superseded_by(stranger_));
+    if (!writer_->jobs().is_running()) callbacks_.on_foreign_history(superseded_by(stranger_));
     return;
   }
   if (is_drawing_due()) return draw_if_leader();
@@ -184,7 +184,7 @@ void Lineage::advance() {
   ASSERT(!is_new());
   is_publication_due_ = false;
   writer_->jobs().set_awaited(false);
-  listener_.on_publication_allowed();
+  callbacks_.on_publication_allowed();
 }
 
 void Lineage::draw_if_leader() {

@@ -35,25 +35,22 @@
 #include "core/node/state/machine.h"
 #include "core/peer/lineage_guard.h"
 #include "core/peer/member.h"
+#include "io/callback.h"
 
 namespace node::inline lockstep_internal {
 
 // Both are called on a turn of the lineage's own, or from within Lineage::prepare_publication().
-class LineageListener {
- public:
-  virtual void on_publication_allowed() = 0;
+struct LineageCallbacks {
+  io::Callback on_publication_allowed;
   // This member belongs to another history than its peers, and must stop.
-  virtual void on_foreign_history(const base::Error& why) = 0;
-
- protected:
-  ~LineageListener() = default;
+  io::CallbackOf<void(const base::Error& why)> on_foreign_history;
 };
 
 class Lineage final : public peer::LineageGuard {
  public:
   // All references outlive it.
-  Lineage(const io::World& world, const Config& config, const Machine& machine, LineageListener& listener)
-      : world_(world), config_(config), machine_(machine), listener_(listener) {}
+  Lineage(const io::World& world, const Config& config, const Machine& machine, LineageCallbacks callbacks)
+      : world_(world), config_(config), machine_(machine), callbacks_(callbacks) {}
   Lineage(const Lineage&) = delete;
   Lineage& operator=(const Lineage&) = delete;
   // Requires: stop() was called while the member of start() still existed.
@@ -66,7 +63,7 @@ class Lineage final : public peer::LineageGuard {
   void start(peer::Member& member, Leadership& leadership);
   // The member has accepted its data, and the feature level of a new cluster is set (cluster/founding.h).
   void on_level_set() { is_level_set_ = true; }
-  // LineageListener::on_publication_allowed() follows. Requires: on_level_set() was called.
+  // LineageCallbacks::on_publication_allowed follows. Requires: on_level_set() was called.
   void prepare_publication();
 
   // Whether the cluster has begun with data. In doubt it has. Requires: start() was called.
@@ -107,7 +104,7 @@ class Lineage final : public peer::LineageGuard {
   const io::World& world_;
   const Config& config_;
   const Machine& machine_;
-  LineageListener& listener_;
+  const LineageCallbacks callbacks_;
   peer::Member* member_ = nullptr;        // from start() on
   std::optional<LineageWriter> writer_;   // from load() on
   std::optional<VoterPoll> poll_;         // from start() on

@@ -18,13 +18,13 @@ namespace node::inline lockstep_internal {
 // The response to kPeerLineagePath.
 std::string encode_lineage_report(const wal::Identity& identity, std::uint64_t lineage);
 
-class VoterPoll final : private PeerRoundListener {
+class VoterPoll final {
  public:
   using OnOutvoted = std::function<void(const base::Error& why)>;
 
   // `on_outvoted` is called on a turn of its own if a majority of the voters has another lineage.
   VoterPoll(const io::World& world, const replica::Replica& replica, OnOutvoted on_outvoted)
-      : world_(world), replica_(replica), on_outvoted_(std::move(on_outvoted)), round_(world_, *this) {}
+      : world_(world), replica_(replica), on_outvoted_(std::move(on_outvoted)), round_(world_, io::call_to<&VoterPoll::on_round_over>(this)) {}
   VoterPoll(const VoterPoll&) = delete;
   VoterPoll& operator=(const VoterPoll&) = delete;
   ~VoterPoll() = default;
@@ -34,7 +34,7 @@ class VoterPoll final : private PeerRoundListener {
   void stop() { round_.stop(); }
 
  private:
-  void on_round_over(std::vector<PeerResponse> responses) override;
+  void on_round_over(std::vector<PeerResponse> responses);
 
   const io::World world_;
   const replica::Replica& replica_;

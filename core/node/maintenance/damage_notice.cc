@@ -31,8 +31,7 @@ void DamageNotice::begin(std::vector<io::Address> addresses, std::string_view pa
   path_ = path;
   message_ = std::move(message);
   until_ = world_.clock.now() + within;
-  peer::PeerQuestionListener& listener = *this;
-  if (!addresses.empty()) question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), listener);
+  if (!addresses.empty()) question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), io::call_to<&DamageNotice::on_peer_answer>(this));
   send_notice();
 }
 
@@ -58,7 +57,7 @@ void DamageNotice::on_timer() {
 
 void DamageNotice::end(bool is_reported) {
   stop();
-  listener_.on_damage_reported(is_reported);
+  on_reported_(is_reported);
 }
 
 }  // namespace node

@@ -12,24 +12,19 @@
 
 #include "core/node/group.h"
 #include "core/peer/peer_question.h"
+#include "io/callback.h"
 #include "io/clock.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
 namespace node::inline lockstep_internal {
 
-class DamageNoticeListener {
- public:
-  // Called on a separate turn.
-  virtual void on_damage_reported(bool is_confirmed) = 0;
+// Called on a separate turn.
+using OnDamageReported = io::CallbackOf<void(bool is_confirmed)>;
 
- protected:
-  ~DamageNoticeListener() = default;
-};
-
-class DamageNotice final : private peer::PeerQuestionListener {
+class DamageNotice final {
  public:
-  DamageNotice(const io::World& world, DamageNoticeListener& listener) : world_(world), listener_(listener) {}
+  DamageNotice(const io::World& world, OnDamageReported on_reported) : world_(world), on_reported_(on_reported) {}
 
   // Call it only once. `within` is the timeout for all attempts together.
   void begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within);
@@ -38,13 +33,13 @@ class DamageNotice final : private peer::PeerQuestionListener {
   void stop();  // does not notify the listener; no effect when idle
 
  private:
-  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer);
   void on_timer();
   void send_notice();
   void end(bool is_reported);
 
   const io::World& world_;
-  DamageNoticeListener& listener_;
+  const OnDamageReported on_reported_;
   std::string_view path_;
   std::string message_;
   base::Instant until_;

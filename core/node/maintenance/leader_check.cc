@@ -5,7 +5,7 @@
 namespace node::inline lockstep_internal {
 
 LeaderCheck::LeaderCheck(Context& context, base::Duration interval)
-    : context_(context), interval_(interval), round_(context.world, *this) {}
+    : context_(context), interval_(interval), round_(context.world, io::call_to<&LeaderCheck::on_round_over>(this)) {}
 
 void LeaderCheck::start() { on_group(); }
 

@@ -12,7 +12,7 @@
 
 namespace node::inline lockstep_internal {
 
-class LeaderCheck : public BackgroundTask, private PeerRoundListener {
+class LeaderCheck : public BackgroundTask {
  public:
   LeaderCheck(const LeaderCheck&) = delete;
   LeaderCheck& operator=(const LeaderCheck&) = delete;
@@ -41,7 +41,7 @@ class LeaderCheck : public BackgroundTask, private PeerRoundListener {
   CorruptAlarm alarm_{context_};
 
  private:
-  void on_round_over(std::vector<PeerResponse> answers) final { on_answers(answers); }
+  void on_round_over(std::vector<PeerResponse> answers) { on_answers(answers); }
   void on_timer();
   void pause();
 

@@ -24,7 +24,7 @@ namespace node::inline lockstep_internal {
 lockstep::records::StateMarks state_hashes(const Context& context);
 std::map<base::LogIndex, base::Hash128> hashes_of(const lockstep::records::StateMarks& message);
 
-class StateCheck final : public LeaderCheck, private DamageNoticeListener {
+class StateCheck final : public LeaderCheck {
  public:
   explicit StateCheck(Context& context);
 
@@ -32,7 +32,7 @@ class StateCheck final : public LeaderCheck, private DamageNoticeListener {
   void begin_check() override;
   void on_answers(const std::vector<PeerResponse>& answers) override;
   void break_off() override;
-  void on_damage_reported(bool is_confirmed) override;
+  void on_damage_reported(bool is_confirmed);
   void on_end_of_turn();
   using Reports = std::map<base::MemberId, lockstep::records::StateMarks>;
   void hand_over(const MemberStates& states);
@@ -46,7 +46,7 @@ class StateCheck final : public LeaderCheck, private DamageNoticeListener {
   lockstep::records::FenceRequest fence_;  // for `fencing_`
   base::LogIndex agreed_;                  // the last entry after which that member agreed with the others
   bool is_fence_due_ = false;              // at the end of this turn
-  DamageNotice notice_{context_.world, *this};
+  DamageNotice notice_{context_.world, io::call_to<&StateCheck::on_damage_reported>(this)};
   io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 

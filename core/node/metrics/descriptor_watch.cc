@@ -16,7 +16,7 @@ namespace {
 constexpr base::Duration kDescriptorLookInterval = std::chrono::minutes(1);
 constexpr base::Duration kDescriptorWarningInterval = std::chrono::minutes(10);  // as in etcd, while the shortage lasts
 
-class DescriptorWatch final : public BackgroundTask, private ProcessSampleListener {
+class DescriptorWatch final : public BackgroundTask {
  public:
   explicit DescriptorWatch(Context& context) : context_(context) {}
   ~DescriptorWatch() override { stop(); }
@@ -31,13 +31,12 @@ class DescriptorWatch final : public BackgroundTask, private ProcessSampleListen
 
  private:
   void on_timer() {
-    ProcessSampleListener& listener = *this;
-    auto look = std::make_unique<ProcessSample>(context_.config.process, listener);
+    auto look = std::make_unique<ProcessSample>(context_.config.process, io::call_to<&DescriptorWatch::on_sampled>(this));
     look_ = look.get();
     context_.machine.off_loop().run(std::move(look));
   }
 
-  void on_sampled(const ProcessStats& stats) override {
+  void on_sampled(const ProcessStats& stats) {
     look_ = nullptr;
     const base::Instant now = context_.world.clock.now();
     context_.world.clock.arm(timer_, now + kDescriptorLookInterval);

@@ -41,8 +41,7 @@ void MetricsEndpoint::handle(rpc::HttpCall& call) {
 
 void MetricsEndpoint::sample_process() {
   if (context_.config.process == nullptr) return make(nullptr);
-  ProcessSampleListener& listener = *this;
-  auto look = std::make_unique<ProcessSample>(context_.config.process, listener);
+  auto look = std::make_unique<ProcessSample>(context_.config.process, io::call_to<&MetricsEndpoint::on_sampled>(this));
   look_ = look.get();
   context_.machine.off_loop().run(std::move(look));
 }

@@ -18,7 +18,7 @@
 
 namespace node::inline lockstep_internal {
 
-class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleListener {
+class MetricsEndpoint final : public rpc::HttpHandler {
  public:
   // `server` is the client-facing server. It must stay alive while this endpoint serves requests.
   MetricsEndpoint(Context& context, const rpc::Server& server);
@@ -41,7 +41,7 @@ class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleList
   };
 
   void sample_process();
-  void on_sampled(const ProcessStats& stats) override;
+  void on_sampled(const ProcessStats& stats);
   void make(const ProcessStats* stats);
   void answer_some();
   void on_end_of_turn() { answer_some(); }

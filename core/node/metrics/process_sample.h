@@ -2,36 +2,32 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/node/metrics/process_stats.h"
 #include "core/node/state/off_loop.h"
+#include "io/callback.h"
 
 namespace node::inline lockstep_internal {
 
-class ProcessSampleListener {
- public:
-  // Called on a separate turn.
-  virtual void on_sampled(const ProcessStats& stats) = 0;
-
- protected:
-  ~ProcessSampleListener() = default;
-};
+// Called on a separate turn.
+using OnSampled = io::CallbackOf<void(const ProcessStats& stats)>;
 
 class ProcessSample final : public WorkerTask {
  public:
-  ProcessSample(std::shared_ptr<ProcessMonitor> watch, ProcessSampleListener& listener) : watch_(std::move(watch)), listener_(&listener) {}
+  ProcessSample(std::shared_ptr<ProcessMonitor> watch, OnSampled on_sampled) : watch_(std::move(watch)), on_sampled_(on_sampled) {}
 
   void run() override { stats_ = watch_->read_stats(); }
   void finished() override {
-    if (listener_ != nullptr) listener_->on_sampled(stats_);
+    if (on_sampled_) (*on_sampled_)(stats_);
   }
-  // Discards the result instead of notifying the listener.
-  void forget() { listener_ = nullptr; }
+  // Discards the result instead of passing it on.
+  void forget() { on_sampled_.reset(); }
 
  private:
   const std::shared_ptr<ProcessMonitor> watch_;
-  ProcessSampleListener* listener_;
+  std::optional<OnSampled> on_sampled_;
   ProcessStats stats_;
 };
 

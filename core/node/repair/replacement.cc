@@ -49,7 +49,7 @@ Replacement::Replacement(RepairContext& context, wal::Options log, RepairCause c
       old_id_(self.member),
       listed_id_(self.member),
       failure_(std::move(failure)),
-      survey_(context.world, std::move(self), peers, *this) {}
+      survey_(context.world, std::move(self), peers, io::call_to<&Replacement::on_survey>(this)) {}
 
 Replacement::Replacement(RepairContext& context, wal::Options log, const RepairRecord& pending, const PeerAddresses& peers)
     : Replacement(context, std::move(log), pending.cause, {{}, pending.member}, peers, std::nullopt) {

@@ -14,7 +14,7 @@
 
 namespace node::inline lockstep_internal {
 
-class Replacement final : private SurveyListener {
+class Replacement final {
  public:
   // Looks up the old ID. Without `failure` the member may just be new, and starts as such meanwhile.
   Replacement(RepairContext& context, wal::Options log, RepairCause cause, DamagedMember self, const PeerAddresses& peers,
@@ -30,7 +30,7 @@ class Replacement final : private SurveyListener {
   void stop() { survey_.stop(); }
 
  private:
-  void on_survey(const SurveyResult& result) override;
+  void on_survey(const SurveyResult& result);
   void look_up(const SurveyResult& result);
   void draw_id(const SurveyResult& result);
   void request(const SurveyResult& result, const RepairRecord& record);

@@ -22,9 +22,8 @@ StoreRepair::StoreRepair(RepairContext& context, peer::Member& member, sqlite::B
   ASSERT(replica_.is_fenced());
   peers_->begin(false);
   const wal::Identity& self = replica_.identity();
-  SurveyListener& listener = *this;
   survey_ = std::make_unique<Survey>(member.world(), DamagedMember{self.cluster, self.member, {}, true},
-                                     peers_of(replica_.configuration(), self.member), listener);
+                                     peers_of(replica_.configuration(), self.member), io::call_to<&StoreRepair::on_survey>(this));
 }
 
 void StoreRepair::on_survey(const SurveyResult& result) {

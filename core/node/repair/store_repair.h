@@ -16,7 +16,7 @@
 
 namespace node::inline lockstep_internal {
 
-class StoreRepair final : private SurveyListener, private io::Workers {
+class StoreRepair final : private io::Workers {
  public:
   // `damage` is the member's error if the repair is refused. Requires: the replica has started fenced.
   StoreRepair(RepairContext& context, peer::Member& member, sqlite::BackendOptions options, base::Error damage);
@@ -38,7 +38,7 @@ class StoreRepair final : private SurveyListener, private io::Workers {
  private:
   enum class Stage : std::uint8_t { waiting, quarantining, requesting, stopped };
 
-  void on_survey(const SurveyResult& result) override;
+  void on_survey(const SurveyResult& result);
   bool is_log_full() const;
   void quarantine();
   // Opens the work queue of the snapshot receiver. The state machine has one too, and the names of queues must be unique.

@@ -12,7 +12,7 @@
 
 namespace node::inline lockstep_internal {
 
-class Successors final : private peer::PeerQuestionListener, private PeerRoundListener {
+class Successors final {
  public:
   explicit Successors(Context& context) : context_(context) {}
   Successors(const Successors&) = delete;
@@ -34,9 +34,9 @@ class Successors final : private peer::PeerQuestionListener, private PeerRoundLi
 
   bool is_silent(base::MemberId member);
   bool may_change() const;
-  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> response) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> response);
   void on_timer();
-  void on_round_over(std::vector<PeerResponse> responses) override;
+  void on_round_over(std::vector<PeerResponse> responses);
   PeerAddresses to_promote() const;
 
   Context& context_;
@@ -46,7 +46,7 @@ class Successors final : private peer::PeerQuestionListener, private PeerRoundLi
   std::unique_ptr<peer::PeerQuestion> confirmation_;
   base::LogIndex goal_;  // the commit index when the round began
   bool is_looking_ = false;
-  PeerRound round_{context_.world, *this};
+  PeerRound round_{context_.world, io::call_to<&Successors::on_round_over>(this)};
   io::Timer timer_{[this] { on_timer(); }};
 };
 

@@ -47,8 +47,8 @@ void add_unknown_peer(PeerAddresses& peers, const std::vector<io::Address>& addr
   if (!addresses.empty() && std::none_of(peers.begin(), peers.end(), is_known)) peers[base::MemberId(peers.size() + 1)] = addresses;
 }
 
-Survey::Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, SurveyListener& listener)
-    : world_(world), self_(std::move(self)), listener_(listener), logged_at_(world.clock.now()) {
+Survey::Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, OnSurvey on_survey)
+    : world_(world), self_(std::move(self)), on_survey_(on_survey), logged_at_(world.clock.now()) {
   for (const auto& [member, addresses] : peers) add_unknown_peer(peers_, addresses);
   world_.clock.arm(timer_, world_.clock.now());
 }
@@ -87,7 +87,7 @@ void Survey::on_round_over(std::vector<PeerResponse> responses) {
   refusal_count_ = result.refusal.empty() ? 0 : refusal_count_ + 1;
   if (refusal_count_ < kRefusalRounds) result.refusal.clear();
   for (const auto& [member, addresses] : peers_of(configuration_of(result.members), result.listed_id)) add_unknown_peer(peers_, addresses);
-  listener_.on_survey(result);
+  on_survey_(result);
 }
 
 void Survey::request(const SurveyResult& result, base::MemberId member, base::MemberId new_id) {
@@ -97,8 +97,7 @@ void Survey::request(const SurveyResult& result, base::MemberId member, base::Me
   message.set_cluster_id(result.members.header().cluster_id());
   message.set_member_id(member.value());
   message.set_new_id(new_id.value());
-  peer::PeerQuestionListener& listener = *this;
-  request_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), listener);
+  request_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), io::call_to<&Survey::on_peer_answer>(this));
   request_->ask(kPeerRepairPath, kSurveyTimeout, message.SerializeAsString());
 }
 

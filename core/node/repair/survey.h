@@ -11,6 +11,7 @@
 #include "core/node/group.h"
 #include "core/node/repair/judgement.h"
 #include "core/node/request/context.h"
+#include "io/callback.h"
 
 namespace node::inline lockstep_internal {
 
@@ -24,19 +25,13 @@ RepairReport sound_report(const Context& context);
 // Adds a peer whose ID is unknown or may change, with its position in the list as the key. Known addresses are not added again.
 void add_unknown_peer(PeerAddresses& peers, const std::vector<io::Address>& addresses);
 
-class SurveyListener {
- public:
-  // Called about five times a second, on a separate turn. A refusal is reported only after it has held for several rounds.
-  virtual void on_survey(const SurveyResult& result) = 0;
+// Called about five times a second, on a separate turn. A refusal is reported only after it has held for several rounds.
+using OnSurvey = io::CallbackOf<void(const SurveyResult& result)>;
 
- protected:
-  ~SurveyListener() = default;
-};
-
-class Survey final : private PeerRoundListener, private peer::PeerQuestionListener {
+class Survey final {
  public:
   // Starts with `peers`, and follows the member lists in their reports.
-  Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, SurveyListener& listener);
+  Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, OnSurvey on_survey);
   Survey(const Survey&) = delete;
   Survey& operator=(const Survey&) = delete;
   ~Survey() { stop(); }
@@ -54,12 +49,12 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
 
  private:
   void on_timer();
-  void on_round_over(std::vector<PeerResponse> responses) override;
-  void on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> /*response*/) override {}
+  void on_round_over(std::vector<PeerResponse> responses);
+  void on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> /*response*/) {}
 
   const io::World& world_;
   DamagedMember self_;
-  SurveyListener& listener_;
+  const OnSurvey on_survey_;
   // Indexed by position, because the IDs in a member's flags may be outdated.
   PeerAddresses peers_;
   std::map<base::MemberId, RepairReport> damaged_;  // the last report of a damaged peer counts after it has stopped
@@ -67,7 +62,7 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
   Confirmation confirmation_;
   base::Instant logged_at_;
   std::string logged_reason_;
-  PeerRound round_{world_, *this};
+  PeerRound round_{world_, io::call_to<&Survey::on_round_over>(this)};
   std::unique_ptr<peer::PeerQuestion> request_;
   io::Timer timer_{[this] { on_timer(); }};
 };

@@ -22,8 +22,8 @@ bool lags_behind(base::LogIndex reached, base::LogIndex committed, const Tuning&
 
 }  // namespace
 
-PlannedRestart::PlannedRestart(Context& context, Listener& listener)
-    : context_(context), listener_(listener), serves_since_(context.world.clock.now()), round_(context.world, *this) {}
+PlannedRestart::PlannedRestart(Context& context, Callbacks callbacks)
+    : context_(context), callbacks_(callbacks), serves_since_(context.world.clock.now()), round_(context.world, io::call_to<&PlannedRestart::on_round_over>(this)) {}
 
 // A member that has just started refuses the others for one election timeout. It gives them as long again, or they might never get a turn.
 void PlannedRestart::begin() {
@@ -51,7 +51,7 @@ void PlannedRestart::wait(Stage stage, base::Duration time) {
 void PlannedRestart::on_timer() {
   ASSERT(stage_ == Stage::waiting || stage_ == Stage::handing_over || stage_ == Stage::permitted);
   ASSERT(!context_.replica.is_fenced());  // a repair stops this object, and restarts the member without permission
-  if (const std::string_view obstacle = listener_.restart_obstacle(); !obstacle.empty()) return retry(std::string(obstacle));
+  if (const std::string_view obstacle = callbacks_.obstacle(); !obstacle.empty()) return retry(std::string(obstacle));
   if (stage_ == Stage::waiting) return request_permission();
   // The voters' health may have changed since they responded.
   if (context_.world.clock.now() - asked_at_ > 2 * context_.config.election_timeout) {
@@ -59,7 +59,7 @@ void PlannedRestart::on_timer() {
     return retry("the permission has expired");
   }
   if (stage_ == Stage::handing_over) return check_handover();
-  listener_.on_restart_permitted();
+  callbacks_.on_permitted();
   ASSERT(stage_ == Stage::stopped);  // a permission is used once
 }
 
@@ -78,7 +78,7 @@ void PlannedRestart::request_permission() {
   }
   stage_ = Stage::asking;
   asked_at_ = context_.world.clock.now();
-  listener_.on_restart_asked();
+  callbacks_.on_asked();
   round_.follow(std::move(voters));
   round_.ask(kPeerRestartPath, request_.SerializeAsString(), context_.config.election_timeout / 2);
 }

@@ -32,22 +32,18 @@
 
 namespace node::inline lockstep_internal {
 
-class PlannedRestart final : private PeerRoundListener {
+class PlannedRestart final {
  public:
-  class Listener {
-   public:
+  struct Callbacks {
     // Why the member should not restart now, or an empty string. It is checked before the request, and again after the permission.
-    virtual std::string_view restart_obstacle() = 0;
-    virtual void on_restart_asked() = 0;
+    io::CallbackOf<std::string_view()> obstacle;
+    io::Callback on_asked;
     // Called once, on a separate turn. It must call stop().
-    virtual void on_restart_permitted() = 0;
-
-   protected:
-    ~Listener() = default;
+    io::Callback on_permitted;
   };
 
-  // Construct it when the member begins to serve clients. Both references outlive it.
-  PlannedRestart(Context& context, Listener& listener);
+  // Construct it when the member begins to serve clients. `context` outlives it.
+  PlannedRestart(Context& context, Callbacks callbacks);
   PlannedRestart(const PlannedRestart&) = delete;
   PlannedRestart& operator=(const PlannedRestart&) = delete;
   ~PlannedRestart() { stop(); }
@@ -63,7 +59,7 @@ class PlannedRestart final : private PeerRoundListener {
   using Request = lockstep::records::RestartRequest;
 
   void on_timer();
-  void on_round_over(std::vector<PeerResponse> responses) override;
+  void on_round_over(std::vector<PeerResponse> responses);
   void request_permission();
   void check_handover();
   void retry(const std::string& reason);
@@ -74,7 +70,7 @@ class PlannedRestart final : private PeerRoundListener {
   std::string leader_refusal(const Request& request) const;
 
   Context& context_;
-  Listener& listener_;
+  const Callbacks callbacks_;
   const base::Instant serves_since_;
   Stage stage_ = Stage::idle;
   PeerRound round_;

@@ -16,17 +16,17 @@ void MembershipNotifier::note() {
 }
 
 void MembershipNotifier::note_removal() {
-  if (!timer_.is_armed()) world_.clock.arm(timer_, world_.clock.now() + kRemovedDelay);
+  if (!removal_timer_.is_armed()) world_.clock.arm(removal_timer_, world_.clock.now() + kRemovedDelay);
 }
 
 void MembershipNotifier::forget() {
   hook_.cancel();
-  timer_.disarm();
+  removal_timer_.disarm();
 }
 
-void MembershipNotifier::on_end_of_turn() {
+void MembershipNotifier::notify() {
   is_due_ = false;
-  listener_.on_membership_changed();
+  on_changed_();
 }
 
 }  // namespace node

@@ -9,38 +9,26 @@
 
 namespace node::inline lockstep_internal {
 
-class MembershipListener {
- public:
-  virtual void on_membership_changed() = 0;
-  // note_removal() was called a while ago.
-  virtual void on_removal_due() = 0;
-
- protected:
-  ~MembershipListener() = default;
-};
-
 class MembershipNotifier final {
  public:
-  // Both references outlive it.
-  MembershipNotifier(const io::World& world, MembershipListener& listener) : world_(world), listener_(listener) {}
-  MembershipNotifier(const MembershipNotifier&) = delete;
-  MembershipNotifier& operator=(const MembershipNotifier&) = delete;
+  // `world` outlives it. `on_changed` follows note(), and `on_removal_due` follows note_removal().
+  MembershipNotifier(const io::World& world, io::Callback on_changed, io::Callback on_removal_due)
+      : world_(world), on_changed_(on_changed), removal_timer_(on_removal_due) {}
 
-  // Notifies the listener once, however often it is called in a turn.
+  // Several calls before the notification count once.
   void note();
   // This member was removed. It keeps running briefly, so that the client that removed it gets its response.
   void note_removal();
   void forget();
 
  private:
-  void on_end_of_turn();
-  void on_timer() { listener_.on_removal_due(); }
+  void notify();
 
   const io::World& world_;
-  MembershipListener& listener_;
+  const io::Callback on_changed_;
   bool is_due_ = false;
-  io::Timer timer_{[this] { on_timer(); }};
-  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
+  io::Timer removal_timer_;
+  io::EndOfTurn hook_{[this] { notify(); }};
 };
 
 }  // namespace node

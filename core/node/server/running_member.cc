@@ -20,9 +20,9 @@ bool is_learner(const raft::Configuration& configuration, base::MemberId id) {
 
 }  // namespace
 
-RunningMember::RunningMember(const MemberParts& parts, Application& application, peer::Member& member, Listener& listener)
+RunningMember::RunningMember(const MemberParts& parts, Application& application, peer::Member& member, io::Callback on_removed)
     : replica_(parts.replica),
-      listener_(listener),
+      on_removed_(on_removed),
       peer_group_(parts.world, member, &parts.machine, kRemovedGracePeriod),
       membership_(parts.world, parts.config, replica_, parts.machine, parts.links),
       group_watch_(parts.world, parts.config.election_timeout, replica_, parts.leadership, peer_group_, *this),

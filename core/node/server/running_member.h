@@ -21,17 +21,9 @@ namespace node::inline lockstep_internal {
 
 class RunningMember final : private GroupWatchListener {
  public:
-  class Listener : public ReadFailure {
-   public:
-    // Other members report that this member was removed. Called once.
-    virtual void on_removed_elsewhere() = 0;
-
-   protected:
-    ~Listener() = default;
-  };
-
-  // All references outlive it. Requires: the member's replica has started.
-  RunningMember(const MemberParts& parts, Application& application, peer::Member& member, Listener& listener);
+  // All references outlive it. `on_removed` runs once, if other members report that this one was removed. Requires: the member's replica
+  // has started.
+  RunningMember(const MemberParts& parts, Application& application, peer::Member& member, io::Callback on_removed);
   RunningMember(const RunningMember&) = delete;
   RunningMember& operator=(const RunningMember&) = delete;
 
@@ -48,11 +40,11 @@ class RunningMember final : private GroupWatchListener {
   CorruptAlarm& alarm_for_others() { return alarm_for_others_; }
 
  private:
-  void on_removed_elsewhere() override { listener_.on_removed_elsewhere(); }
+  void on_removed_elsewhere() override { on_removed_(); }
   void on_group_told(const etcdserverpb::MemberListResponse& list) override { peer_group_.hear(list); }
 
   replica::Replica& replica_;
-  Listener& listener_;
+  const io::Callback on_removed_;
   PeerGroup peer_group_;
   Membership membership_;
   GroupWatch group_watch_;

@@ -79,6 +79,8 @@ class Server {
   // Returns the text of /metrics without the metrics of the process and those that need the disk, or an empty string while the member does
   // not serve. Call it between turns.
   std::string metrics() const;
+  // Asserts the invariants of the server, its replica and its store. Call it between turns, at any stage.
+  void check_invariants() const;
 
  private:
   class Impl;

@@ -49,20 +49,20 @@ void Startup::finished() {
   ASSERT(has_log_.has_value());
   is_looking_ = false;
   if (stopped_ != nullptr) return stopped_->complete({});
-  if (!*has_log_) return listener_.on_startup_over(base::fail(has_log_->error()));
+  if (!*has_log_) return callbacks_.on_over(base::fail(has_log_->error()));
   const bool has_log = **has_log_;
   // The member might join a cluster, drop its members, and serve an empty state under that cluster's ID.
   if (!has_log && config_.force_new_cluster && config_.awaits_founding) {
-    return listener_.on_startup_over(base::fail(
+    return callbacks_.on_over(base::fail(
         base::Code::invalid, "--force-new-cluster continues from a member's data, but this data directory has none; remove the flag"));
   }
   if (!has_log && finder_ == nullptr) {
-    if (base::Status bootstrap = validate_bootstrap(config_); !bootstrap) return listener_.on_startup_over(base::fail(bootstrap.error()));
+    if (base::Status bootstrap = validate_bootstrap(config_); !bootstrap) return callbacks_.on_over(base::fail(bootstrap.error()));
   }
-  if (base::Status checked = listener_.on_flags_checked(); !checked) return listener_.on_startup_over(base::fail(checked.error()));
+  if (base::Status checked = callbacks_.on_flags_checked(); !checked) return callbacks_.on_over(base::fail(checked.error()));
   if (has_log) {
     if (finder_ != nullptr) finder_->pass_over();
-    return listener_.on_startup_over(Joined());
+    return callbacks_.on_over(Joined());
   }
   if (finder_ == nullptr) return begin_without_log();
   FoundClusterListener& found = *this;
@@ -70,26 +70,24 @@ void Startup::finished() {
 }
 
 void Startup::on_cluster_found(base::Result<FoundCluster> found) {
-  if (!found) return listener_.on_startup_over(base::fail(found.error()));
+  if (!found) return callbacks_.on_over(base::fail(found.error()));
   config_.initial_cluster = std::move(found->members);
   config_.initial_cluster_token = std::move(found->token);
-  if (base::Status bootstrap = validate_bootstrap(config_); !bootstrap) return listener_.on_startup_over(base::fail(bootstrap.error()));
+  if (base::Status bootstrap = validate_bootstrap(config_); !bootstrap) return callbacks_.on_over(base::fail(bootstrap.error()));
   begin_without_log();
 }
 
 void Startup::begin_without_log() {
   if (config_.is_joining) {
     has_asked_to_join_ = true;
-    JoinListener& listener = *this;
-    question_ = std::make_unique<JoinQuestion>(world_, config_, names_, listener);
+    question_ = std::make_unique<JoinQuestion>(world_, config_, names_, io::call_to<&Startup::on_joined>(this));
     return question_->start();
   }
   if (is_advertised_as_listed()) return begin_new_cluster();
   if (names_ == nullptr || own_peer_urls(config_).size() != config_.initial_advertise_peer_urls.size()) return on_addresses_learnt(true);
   PeerUrls urls = own_peer_urls(config_);
   urls.insert(urls.end(), config_.initial_advertise_peer_urls.begin(), config_.initial_advertise_peer_urls.end());
-  AddressSearchListener& listener = *this;
-  search_ = std::make_unique<AddressSearch>(world_, *names_, addresses_, listener);
+  search_ = std::make_unique<AddressSearch>(world_, *names_, addresses_, io::call_to<&Startup::on_addresses_learnt>(this));
   search_->start(urls);
 }
 
@@ -100,19 +98,19 @@ void Startup::on_addresses_learnt(bool is_over) {
   if (!is_same && !is_over) return;
   search_.reset();
   if (is_same) return begin_new_cluster();
-  listener_.on_startup_over(base::fail(
+  callbacks_.on_over(base::fail(
       base::Code::invalid, "--initial-cluster has other URLs for \"" + config_.name + "\" (" + base::joined(own_peer_urls(config_), ",") +
                                ") than --initial-advertise-peer-urls (" + base::joined(config_.initial_advertise_peer_urls, ",") + ")"));
 }
 
 void Startup::begin_new_cluster() {
   const InitialIds ids = initial_ids(config_);
-  listener_.on_startup_over(Joined{{ids.cluster, ids.self}, initial_configuration(ids)});
+  callbacks_.on_over(Joined{{ids.cluster, ids.self}, initial_configuration(ids)});
 }
 
 void Startup::on_joined(base::Result<Joined> joined) {
   question_.reset();
-  listener_.on_startup_over(std::move(joined));
+  callbacks_.on_over(std::move(joined));
 }
 
 }  // namespace node

@@ -16,32 +16,29 @@
 #include "core/node/config.h"
 #include "core/node/discovery/cluster_finder.h"
 #include "core/node/lineage/record.h"
+#include "io/callback.h"
 #include "io/completion.h"
 #include "io/world.h"
 
 namespace node::inline lockstep_internal {
 
-class StartupListener {
- public:
+struct StartupCallbacks {
   // The flags are valid, and nothing has been written or sent yet. Returning an error ends the startup.
-  virtual base::Status on_flags_checked() = 0;
+  io::CallbackOf<base::Status()> on_flags_checked;
   // Called once. `beginning` has the member's identity and initial configuration. It has no identity if a WAL exists, which takes
   // precedence.
-  virtual void on_startup_over(base::Result<Joined> beginning) = 0;
-
- protected:
-  ~StartupListener() = default;
+  io::CallbackOf<void(base::Result<Joined> beginning)> on_over;
 };
 
-class Startup final : private io::Job, private JoinListener, private AddressSearchListener, private FoundClusterListener {
+class Startup final : private io::Job, private FoundClusterListener {
  public:
   // All references and pointers must outlive it. Without `names`, URLs are compared as text. Without `finder`, the flags list the members.
-  Startup(const io::World& world, Config config, wal::Options log, HostNames* names, ClusterFinder* finder, StartupListener& listener)
-      : world_(world), config_(std::move(config)), log_(std::move(log)), names_(names), finder_(finder), listener_(listener) {}
+  Startup(const io::World& world, Config config, wal::Options log, HostNames* names, ClusterFinder* finder, StartupCallbacks callbacks)
+      : world_(world), config_(std::move(config)), log_(std::move(log)), names_(names), finder_(finder), callbacks_(callbacks) {}
 
   // Call it only once.
   void start();
-  // Stops notifying the listener. Returns false if a job is running, which cannot be cancelled; `done` then completes when it ends.
+  // No callback follows. Returns false if a job is running, which cannot be cancelled; `done` then completes when it ends.
   bool stop(io::Completion& done);
   bool has_asked_to_join() const { return has_asked_to_join_; }
   // The record is empty for a member without a WAL. Requires: the startup is over.
@@ -51,8 +48,8 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   void run() override;       // checks for a WAL
   void finished() override;  // that check has ended
   base::Result<bool> read_directory();
-  void on_joined(base::Result<Joined> joined) override;
-  void on_addresses_learnt(bool is_over) override;
+  void on_joined(base::Result<Joined> joined);
+  void on_addresses_learnt(bool is_over);
   void on_cluster_found(base::Result<FoundCluster> found) override;
   void begin_without_log();
   bool is_advertised_as_listed() const;
@@ -63,7 +60,7 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   const wal::Options log_;
   HostNames* const names_;
   ClusterFinder* const finder_;
-  StartupListener& listener_;
+  const StartupCallbacks callbacks_;
   std::unique_ptr<io::WorkQueue> queue_;
   bool is_looking_ = false;
   bool has_asked_to_join_ = false;

@@ -111,7 +111,7 @@ std::unique_ptr<replica::SnapshotSink> Machine::sink_for(sqlite::Receiver::Attem
 void Machine::on_store_replaced() {
   marks_.forget();
   copied_at_ = applied();
-  if (group_listener_ != nullptr) group_listener_->on_group_applied();
+  on_group_applied_();
   while (!committing_.is_empty()) committing_.pop_front().on_committed();
 }
 
@@ -129,7 +129,7 @@ replica::Effect Machine::apply_configuration(base::EntryId id, const raft::Confi
   stores_.current().members().follow(configuration);
   changes.log_members();
   const replica::Effect effect = finish_entry(id);
-  if (group_listener_ != nullptr) group_listener_->on_group_applied();
+  on_group_applied_();
   return effect;
 }
 

@@ -23,15 +23,6 @@
 
 namespace node::inline lockstep_internal {
 
-class AppliedGroupListener {
- public:
-  // A configuration was applied, or a snapshot installed. Called from within the state machine, which is not reentrant.
-  virtual void on_group_applied() = 0;
-
- protected:
-  ~AppliedGroupListener() = default;
-};
-
 // Embedded in an operation that waits for the store's files. CommitWait::unlink() cancels the wait.
 class CommitWait : public base::ListNode<CommitWait> {
  public:
@@ -56,7 +47,8 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   void set_identity(base::ClusterId cluster, base::MemberId member);
   base::ClusterId cluster() const { return cluster_; }
   base::MemberId member() const { return member_; }
-  void set_group_listener(AppliedGroupListener& listener) { group_listener_ = &listener; }
+  // It runs when a configuration was applied, or a snapshot installed, from within the state machine, which is not reentrant.
+  void set_on_group_applied(io::Callback callback) { on_group_applied_ = callback; }
 
   // The store's files are open, and close() is due before this is destroyed.
   bool is_open() const { return stores_.is_open(); }
@@ -143,7 +135,7 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   void note_repair(std::string_view alarm);
 
   replica::StateMachineListener* listener_ = nullptr;
-  AppliedGroupListener* group_listener_ = nullptr;
+  io::Callback on_group_applied_ = [] {};
   base::ClusterId cluster_;
   base::MemberId member_;
   base::IntrusiveList<CommitWait> committing_;  // in the order of their batches

@@ -15,9 +15,9 @@ namespace service::inline lockstep_internal {
 inline constexpr std::string_view kPeerChangesPath = "/lockstep.service.Peers/Changes";
 void serve_changes(const Machine& machine, rpc::UnaryCall& call, std::string_view request);
 
-class DivergenceSearch final : private node::PeerRoundListener {
+class DivergenceSearch final {
  public:
-  explicit DivergenceSearch(CallContext& context) : context_(context), round_(context.world, *this) {}
+  explicit DivergenceSearch(CallContext& context) : context_(context), round_(context.world, io::call_to<&DivergenceSearch::on_round_over>(this)) {}
 
   // `member` is the one in the minority, or none.
   void start(base::MemberId member, base::LogIndex last_equal);
@@ -25,7 +25,7 @@ class DivergenceSearch final : private node::PeerRoundListener {
 
  private:
   void request_changes();
-  void on_round_over(std::vector<node::PeerResponse> responses) override;
+  void on_round_over(std::vector<node::PeerResponse> responses);
 
   CallContext& context_;
   node::PeerRound round_;

@@ -17,7 +17,7 @@
 
 namespace service::inline lockstep_internal {
 
-class OldStateRecovery final : private node::PeerRoundListener {
+class OldStateRecovery final {
  public:
   explicit OldStateRecovery(CallContext& context);
   ~OldStateRecovery() { stop(); }
@@ -28,11 +28,11 @@ class OldStateRecovery final : private node::PeerRoundListener {
 
  private:
   void on_timer();
-  void on_round_over(std::vector<node::PeerResponse> responses) override;
+  void on_round_over(std::vector<node::PeerResponse> responses);
   void wait_one_heartbeat();
 
   CallContext& context_;
-  node::PeerRound round_{context_.world, *this};
+  node::PeerRound round_{context_.world, io::call_to<&OldStateRecovery::on_round_over>(this)};
   std::optional<base::Instant> refuses_at_;  // unless a peer reports a newer state; nullopt: idle
   base::Instant hands_over_at_;
   std::size_t handover_count_ = 0;

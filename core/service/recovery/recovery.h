@@ -34,7 +34,7 @@ namespace service::inline lockstep_internal {
 // lockstep.CrashReport, or nothing -> lockstep.CrashReport
 inline constexpr std::string_view kPeerCrashPath = "/lockstep.service.Peers/Crash";
 
-class CrashRecovery final : private node::PeerRoundListener {
+class CrashRecovery final {
  public:
   CrashRecovery(CallContext& context, bool skips_automatically);
   CrashRecovery(const CrashRecovery&) = delete;
@@ -64,7 +64,7 @@ class CrashRecovery final : private node::PeerRoundListener {
 
  private:
   void on_timer();
-  void on_round_over(std::vector<node::PeerResponse> responses) override;
+  void on_round_over(std::vector<node::PeerResponse> responses);
 
   CrashGate& gate() const { return context_.machine.crash_gate(); }
   bool is_leader() const { return context_.replica.status().role == raft::Role::leader; }
@@ -88,7 +88,7 @@ class CrashRecovery final : private node::PeerRoundListener {
   bool is_stopped_ = false;
   bool is_over_ = false;  // nothing blocks this member, and its crashes are counted; final
 
-  node::PeerRound round_{context_.world, *this};
+  node::PeerRound round_{context_.world, io::call_to<&CrashRecovery::on_round_over>(this)};
   std::optional<base::Term> round_term_;  // that this member has led since the round began, without appending a `retry`
   std::optional<std::pair<base::LogIndex, CrashJudgement>> judged_;  // the last round's entry and result
   std::pair<base::LogIndex, base::Instant> operator_skips_until_;

@@ -13,7 +13,7 @@
 
 namespace service::inline lockstep_internal {
 
-class StatePoll final : private node::PeerRoundListener {
+class StatePoll final {
  public:
   explicit StatePoll(CallContext& context) : context_(context) {}
 
@@ -24,10 +24,10 @@ class StatePoll final : private node::PeerRoundListener {
   void stop() { round_.stop(); }
 
  private:
-  void on_round_over(std::vector<node::PeerResponse> responses) override;
+  void on_round_over(std::vector<node::PeerResponse> responses);
 
   CallContext& context_;
-  node::PeerRound round_{context_.world, *this};
+  node::PeerRound round_{context_.world, io::call_to<&StatePoll::on_round_over>(this)};
   std::optional<base::LogIndex> polling_for_;
   base::LogIndex polled_for_;
   std::set<base::MemberId> confirmed_;

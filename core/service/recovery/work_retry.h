@@ -13,7 +13,7 @@
 
 namespace service::inline lockstep_internal {
 
-class WorkRetry final : private node::PeerRoundListener, private rpc::CallCancelled {
+class WorkRetry final : private rpc::CallCancelled {
  public:
   // Both outlive it.
   WorkRetry(CallContext& context, node::Pool<node::WriteOperation>& writes) : context_(context), writes_(writes) {}
@@ -22,12 +22,12 @@ class WorkRetry final : private node::PeerRoundListener, private rpc::CallCancel
   void start(rpc::UnaryCall& call, std::string command);
 
  private:
-  void on_round_over(std::vector<node::PeerResponse> responses) override;
+  void on_round_over(std::vector<node::PeerResponse> responses);
   void on_cancelled() override;
 
   CallContext& context_;
   node::Pool<node::WriteOperation>& writes_;
-  node::PeerRound round_{context_.world, *this};
+  node::PeerRound round_{context_.world, io::call_to<&WorkRetry::on_round_over>(this)};
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   std::string command_;
 };

@@ -14,8 +14,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Heard final : node::AddressSearchListener {
-  void on_addresses_learnt(bool is_over) override {
+struct Heard {
+  void on_addresses_learnt(bool is_over) {
     ++count;
     if (is_over) is_done = true;
   }
@@ -70,7 +70,7 @@ TEST_CASE("a name that does not resolve is retried for 30 s") {
   names.addresses["a"] = {"10.0.0.1"};
   node::UrlAddresses addresses;
   Heard heard;
-  node::AddressSearchListener& listener = heard;
+  const node::OnAddressesLearnt listener = io::call_to<&Heard::on_addresses_learnt>(&heard);
 
   node::AddressSearch late(node.world(), names, addresses, listener);
   late.start({"http://a:1", "http://late:1", "http://localhost:1", "http://a:2"});

@@ -11,13 +11,13 @@
 namespace sim::etcd::inline lockstep_internal {
 
 // Reports ready to the host once the oracle has checked the rows.
-class Inspection final : public io::sim::Program, private LeftStoreListener {
+class Inspection final : public io::sim::Program {
  public:
   // `removal`: whether compacted rows must already be removed.
   Inspection(io::sim::Node& node, const KvOracle& oracle, StoredRows::Removal removal, Findings& findings, MemberHost& host);
 
  private:
-  void on_store_read(base::Status status) override;
+  void on_store_read(base::Status status);
   void check_stored_rows();
 
   const KvOracle& oracle_;

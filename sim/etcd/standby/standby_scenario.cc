@@ -104,6 +104,9 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::Completio
   ~CutoverMember() override { cutover_.running_sources -= is_source_ && server_ ? 1 : 0; }
 
   void stop() { world_.loop.on_next_turn(hook_); }
+  void check_invariants() const override {
+    if (server_) server_->check_invariants();
+  }
 
  private:
   void on_end_of_turn() { server_ ? server_->stop(*this) : host_.on_ended(); }

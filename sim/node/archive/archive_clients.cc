@@ -28,7 +28,7 @@ std::map<std::string, std::string> files_on(io::Disk& disk) {
   return files;
 }
 
-class ArchiveClients::Process final : public io::sim::Program, private archive::ArchiverListener, private io::Completion {
+class ArchiveClients::Process final : public io::sim::Program, private io::Completion {
  public:
   Process(ArchiveClients& kind, io::sim::Node& node, ClientSetting setting)
       : kind_(kind), node_(node), setting_(std::move(setting)), alarms_(node.world().clock) {
@@ -87,8 +87,7 @@ class ArchiveClients::Process final : public io::sim::Program, private archive::
     options.timeout = std::chrono::seconds(2);
     options.files.file_bytes = std::uint64_t{1} << (9 + kind_.plan_.seed % 12);
     options.files.step_bytes = std::uint64_t{1} << (8 + kind_.plan_.seed % 13);
-    archive::ArchiverListener& listener = *this;
-    archiver_.emplace(node_.world(), std::move(options), listener);
+    archiver_.emplace(node_.world(), std::move(options), io::call_to<&Process::on_refused>(this));
     watch();
   }
 
@@ -101,7 +100,7 @@ class ArchiveClients::Process final : public io::sim::Program, private archive::
   }
 
   // It goes on trying, and must catch up in the end.
-  void on_refused(const std::string& /*why*/) override {}
+  void on_refused(const std::string& /*why*/) {}
   void complete(base::Status status) override { kind_.is_finished_ = status.has_value(); }
 
   ArchiveClients& kind_;

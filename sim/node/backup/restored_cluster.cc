@@ -35,10 +35,7 @@ struct OperatorCall final : rpc::ClientCall {
 
 }  // namespace
 
-class RestoredMember final : private node::ServerListener,
-                             private io::sim::ObserverListener,
-                             private io::Completion,
-                             private LeftStoreListener {
+class RestoredMember final : private node::ServerListener, private io::sim::ObserverListener, private io::Completion {
  public:
   RestoredMember(io::sim::Node& node, node::Config config, const Restoration& backup, RestoredCluster::Log& log)
       : node_(node), config_(std::move(config)), backup_(backup), log_(log), rows_(backup.make_rows()) {
@@ -74,8 +71,7 @@ class RestoredMember final : private node::ServerListener,
   void inspect() {
     end_process(io::sim::CrashKind::process_kill);
     node_.restart();
-    LeftStoreListener& listener = *this;
-    store_ = std::make_unique<LeftStore>(node_.world(), *rows_, listener);
+    store_ = std::make_unique<LeftStore>(node_.world(), *rows_, io::call_to<&RestoredMember::on_store_read>(this));
   }
 
   bool is_ready() const { return is_ready_; }
@@ -101,7 +97,7 @@ class RestoredMember final : private node::ServerListener,
   void on_ready() override { is_ready_ = true; }
   void on_failed(const base::Error& error) override { failure_ = error.detail; }
   void complete(base::Status) override { has_stopped_ = true; }
-  void on_store_read(base::Status status) override { read_ = std::move(status); }
+  void on_store_read(base::Status status) { read_ = std::move(status); }
 
   io::sim::Node& node_;
   const node::Config config_;

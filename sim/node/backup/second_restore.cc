@@ -13,13 +13,12 @@ namespace sim::inline lockstep_internal {
 
 namespace {
 
-class RunningArchiver final : private archive::ArchiverListener {
+class RunningArchiver final {
  public:
   explicit RunningArchiver(RestoredCluster& cluster) : cluster_(cluster), node_(cluster.simulation().add_node("archiver")) {
     archive::ArchiverOptions options;
     options.members = cluster.addresses();
-    archive::ArchiverListener& listener = *this;
-    archiver_.emplace(node_.world(), std::move(options), listener);
+    archiver_.emplace(node_.world(), std::move(options), io::call_to<&RunningArchiver::on_refused>(this));
   }
   ~RunningArchiver() { static_cast<void>(node_.crash(io::sim::CrashKind::process_kill)); }
 
@@ -45,7 +44,7 @@ class RunningArchiver final : private archive::ArchiverListener {
   bool is_refused = false;
 
  private:
-  void on_refused(const std::string& /*why*/) override { is_refused = true; }
+  void on_refused(const std::string& /*why*/) { is_refused = true; }
 
   RestoredCluster& cluster_;
   io::sim::Node& node_;

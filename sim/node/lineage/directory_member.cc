@@ -84,6 +84,9 @@ class DirectoryMember final : public io::sim::Program, io::Observer, io::Job, no
     tuning_.state_check_interval = std::chrono::seconds(1);
     queue_->submit(*this);
   }
+  void check_invariants() const override {
+    if (server_) server_->check_invariants();
+  }
 
  private:
   void run() override {

@@ -201,8 +201,7 @@ void Operator::ask_peers() {
   }
   asking_ = Asking::peers;
   asked_at_ = roster_.moment();
-  ::peer::PeerQuestionListener& listener = *this;
-  peers_ = std::make_unique<::peer::PeerQuestion>(world_, std::move(addresses), listener);
+  peers_ = std::make_unique<::peer::PeerQuestion>(world_, std::move(addresses), io::call_to<&Operator::on_peer_answer>(this));
   peers_->ask(node::kPeerMembersPath, kPeerTimeout);
 }
 

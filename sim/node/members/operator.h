@@ -60,7 +60,7 @@ struct OperatorOptions {
   WaitReporter waits;
 };
 
-class Operator final : private rpc::ClientCall, private ::peer::PeerQuestionListener {
+class Operator final : private rpc::ClientCall {
  public:
   // `is_finished` is true while nothing is left to do: every change is over, and everybody whom the last list named has served and shows
   // the same group.
@@ -86,7 +86,7 @@ class Operator final : private rpc::ClientCall, private ::peer::PeerQuestionList
   void on_end_of_turn();
   void on_message(std::string_view message) override { answer_ = message; }
   void on_status(const rpc::Status& status) override;
-  void on_peer_answer(::peer::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(::peer::PeerQuestion& question, std::optional<std::string> answer);
 
   void go_on();
   bool is_overdue(const ScheduledChange& change) const;

@@ -35,6 +35,7 @@ class MemberProgram final : public io::sim::Program, private node::ServerListene
 
   void stop() { world_.loop.on_next_turn(hook_); }
   std::string metrics() const { return server_.metrics(); }
+  void check_invariants() const override { server_.check_invariants(); }
 
  private:
   void on_end_of_turn();

@@ -19,8 +19,7 @@ CopyTaker::CopyTaker(io::sim::Node& node, CopyPlan plan) : world_(node.world()),
     options.files.file_time = std::chrono::seconds(3);
     options.base_delay_max = std::chrono::seconds(2);
     if (plan_.base_interval != base::Duration()) options.base_interval = plan_.base_interval;
-    archive::ArchiverListener& listener = *this;
-    archiver_.emplace(world_, std::move(options), listener);
+    archiver_.emplace(world_, std::move(options), io::call_to<&CopyTaker::on_refused>(this));
   });
   alarms_.after(plan_.end, [this] { archiver_->stop(*this); });
   save_backup();

@@ -26,7 +26,7 @@ struct CopyPlan {
   std::function<void(std::map<std::string, std::string> files)> on_archive;
 };
 
-class CopyTaker final : public io::sim::Program, private archive::ArchiverListener, private io::Completion, private rpc::ClientCall {
+class CopyTaker final : public io::sim::Program, private io::Completion, private rpc::ClientCall {
  public:
   CopyTaker(io::sim::Node& node, CopyPlan plan);
   CopyTaker(const CopyTaker&) = delete;
@@ -38,7 +38,7 @@ class CopyTaker final : public io::sim::Program, private archive::ArchiverListen
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
 
-  void on_refused(const std::string& /*why*/) override {}
+  void on_refused(const std::string& /*why*/) {}
   void complete(base::Status status) override;
 
   const io::World& world_;

@@ -36,15 +36,15 @@ class StoredTables final : public sqlite::RowVisitor {
 };
 
 // Reports ready to the host once it has checked the rows.
-class Inspection final : public io::sim::Program, private LeftStoreListener {
+class Inspection final : public io::sim::Program {
  public:
   static constexpr std::string_view kName = "store";
 
   Inspection(io::sim::Node& node, const ServiceOracle& oracle, Findings& findings, MemberHost& host)
-      : member_(node.name()), oracle_(oracle), findings_(findings), host_(host), store_(node.world(), tables_, *this) {}
+      : member_(node.name()), oracle_(oracle), findings_(findings), host_(host), store_(node.world(), tables_, io::call_to<&Inspection::on_store_read>(this)) {}
 
  private:
-  void on_store_read(base::Status status) override;
+  void on_store_read(base::Status status);
   // Returns an empty string if the rows equal those of the reference.
   std::string difference() const;
 

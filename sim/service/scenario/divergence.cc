@@ -139,6 +139,7 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
         server_(world_, make_application(), *this) {
     server_.start();
   }
+  void check_invariants() const override { server_.check_invariants(); }
 
  private:
   bool is_sound() const { return member_ >= run_.size(kDivergedCount); }
