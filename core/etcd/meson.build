@@ -33,7 +33,7 @@ etcd_sources = files(
   'standby/change_stream.cc', 'standby/connection.cc', 'standby/follower.cc', 'standby/lease_copy.cc', 'standby/own_rows.cc',
   'standby/promotion.cc', 'standby/session.cc', 'standby/silence_check.cc', 'standby/snapshot_copy.cc', 'standby/snapshot_file.cc',
   'standby/source_link.cc', 'standby/status.cc', 'standby/endpoint_probe.cc', 'standby/majority_check.cc', 'standby/shared_history.cc',
-  'standby/source_member.cc',
+  'standby/followed_member.cc', 'standby/key_comparison.cc', 'standby/source_alarms.cc', 'standby/source_member.cc',
   'import/import_announcer.cc', 'import/import_record.cc',
   'import/commands.cc', 'import/conversion.cc', 'import/database_digest.cc', 'import/directory_switch.cc', 'import/etcd_directory.cc',
   'import/etcd_members.cc', 'import/import.cc', 'import/source_choice.cc', 'import/wal_reader.cc',
