@@ -7,6 +7,6 @@ elif not is_subproject
   subdir('lockstepd')
   subdir('lockstep')
   subdir('examples')
-  subdir('lib/dump/testing')
+  subdir('lib/hosting/dump/testing')
   subdir('packages')
 endif

@@ -1,10 +1,13 @@
-# The public API of a service. core/service implements it, and apps/lib/daemon has serve() and the client.
+# The public API of a service. core/service implements it, and apps/lib/hosting/daemon has serve() and the client.
 sessions_proto = custom_target('sessions_proto', input: 'sessions.proto', output: ['sessions.pb.cc', 'sessions.pb.h'],
   command: api_generate + [protoc, meson.project_source_root(), meson.project_build_root(), 'lockstep/sessions.proto'],
   depend_files: files('sessions.proto', '../core/api/generate.py'))
 sessions_lib = static_library('lockstep_sessions', sessions_proto, kwargs: library_settings, cpp_args: ['-w'], dependencies: protobuf_dep)
-public_lib = static_library('lockstep_public', 'authentication.cc', 'canonical.cc', 'cursor.cc', 'encoding.cc', 'field_order.cc', 'fill.cc',
-  'index.cc', 'metrics.cc', 'migration.cc', 'outbox.cc', 'scan.cc', 'service.cc', 'table.cc', 'text.cc',
+# The tables and their engine call each other, so they are one library.
+engine_sources = files('../core/service/engine/cursor.cc', '../core/service/engine/fill.cc', '../core/service/engine/index.cc',
+  '../core/service/engine/migration.cc')
+public_lib = static_library('lockstep_public', 'authentication.cc', 'canonical.cc', 'encoding.cc', 'field_order.cc', 'metrics.cc', 'outbox.cc',
+  'scan.cc', 'service.cc', 'table.cc', 'text.cc', engine_sources,
   kwargs: library_settings, dependencies: [protobuf_dep, base_dep])
 public_dep = declare_dependency(link_with: [public_lib, sessions_lib], sources: sessions_proto[1], include_directories: root_inc,
   dependencies: protobuf_dep)

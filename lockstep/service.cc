@@ -49,8 +49,9 @@ std::vector<const detail::Hook*> detail::hooks_in_order(const Definition& defini
   std::vector<const Hook*> hooks;
   hooks.reserve(definition.hooks.size());
   for (const Hook& hook : definition.hooks) hooks.push_back(&hook);
-  std::sort(hooks.begin(), hooks.end(),
-            [](const Hook* a, const Hook* b) { return std::tie(a->version, a->origin, a->name) < std::tie(b->version, b->origin, b->name); });
+  std::sort(hooks.begin(), hooks.end(), [](const Hook* a, const Hook* b) {
+    return std::tie(a->version, a->origin, a->name) < std::tie(b->version, b->origin, b->name);
+  });
   return hooks;
 }
 

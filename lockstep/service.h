@@ -150,7 +150,8 @@ class Service {
     if constexpr (!std::is_void_v<Owner>) {
       const auto run = [this, handler](Write& at) { (static_cast<Owner&>(*this).*handler)(at); };
       const std::string arguments = std::to_string(version) + (name.empty() ? "" : "," + name);
-      definition_.hooks.push_back({detail::Hook::Origin::author, "on_version(" + arguments + ")", version, run, detail::address_of(handler)});
+      definition_.hooks.push_back(
+          {detail::Hook::Origin::author, "on_version(" + arguments + ")", version, run, detail::address_of(handler)});
     }
   }
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "apps/lib/runs/arguments.h"
-#include "apps/lib/settings/release.h"
+#include "apps/lib/hosting/settings/release.h"
 #include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/commands.h"

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/commands.h"

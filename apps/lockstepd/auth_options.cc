@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/lib/settings/small_file.h"
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/small_file.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "core/etcd/auth/jwt.h"
 #include "core/etcd/auth/no_tokens.h"
 #include "core/etcd/auth/passwords.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lib/settings/command_line.h"
+#include "apps/lib/hosting/settings/command_line.h"
 #include "apps/lockstepd/program.h"
 #include "core/etcd/config.h"
 

@@ -1,4 +1,4 @@
-#include "apps/lib/settings/command_line.h"
+#include "apps/lib/hosting/settings/command_line.h"
 
 #include <doctest/doctest.h>
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "core/base/number.h"
 
 namespace lockstepd {

@@ -1,6 +1,6 @@
 // Configuration files as people write and save them. Each yields the settings of the clean file, or one error that names file, line and
 // cause.
-#include "apps/lib/settings/config_file.h"
+#include "apps/lib/hosting/settings/config_file.h"
 
 #include <doctest/doctest.h>
 

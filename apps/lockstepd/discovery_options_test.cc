@@ -1,4 +1,4 @@
-#include "apps/lib/settings/discovery_options.h"
+#include "apps/lib/hosting/settings/discovery_options.h"
 
 #include <doctest/doctest.h>
 

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "apps/lib/directory/paths.h"
+#include "apps/lib/hosting/directory/paths.h"
 #include "apps/lockstepd/program.h"
 
 namespace lockstepd {

@@ -7,8 +7,8 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/lib/directory/paths.h"
-#include "apps/lib/directory/volume_names.h"
+#include "apps/lib/hosting/directory/paths.h"
+#include "apps/lib/hosting/directory/volume_names.h"
 #include "core/etcd/import/import_record.h"
 #include "storage/bbolt/page.h"
 

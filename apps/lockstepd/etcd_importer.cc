@@ -13,10 +13,10 @@
 #include <utility>
 #include <vector>
 
-#include "apps/lib/daemon/daemon.h"
-#include "apps/lib/daemon/process/supervisor.h"
-#include "apps/lib/directory/paths.h"
-#include "apps/lib/directory/volume_names.h"
+#include "apps/lib/hosting/daemon/daemon.h"
+#include "apps/lib/hosting/daemon/process/supervisor.h"
+#include "apps/lib/hosting/directory/paths.h"
+#include "apps/lib/hosting/directory/volume_names.h"
 #include "apps/lockstepd/etcd_disks.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/options.h"

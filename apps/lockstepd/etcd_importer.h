@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "apps/lib/directory/importer.h"
+#include "apps/lib/hosting/directory/importer.h"
 #include "apps/lockstepd/program.h"
 
 namespace lockstepd {

@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "apps/lib/settings/flags.h"
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/flags.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
 

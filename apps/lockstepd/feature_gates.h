@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/lib/settings/refusal.h"
+#include "apps/lib/hosting/settings/refusal.h"
 #include "apps/lockstepd/program.h"
 #include "core/etcd/config.h"
 

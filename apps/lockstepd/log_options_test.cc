@@ -1,4 +1,4 @@
-#include "apps/lib/settings/log_options.h"
+#include "apps/lib/hosting/settings/log_options.h"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lib/daemon/run.h"
+#include "apps/lib/hosting/daemon/run.h"
 #include "apps/lockstepd/etcd_importer.h"
 #include "apps/lockstepd/program.h"
 

@@ -1,4 +1,4 @@
-# What lockstepd adds to apps/lib/daemon. The tool `lockstep` uses it too.
+# What lockstepd adds to apps/lib/hosting/daemon. The tool `lockstep` uses it too.
 flags_deps = [settings_dep, etcd_dep]
 flags_lib = static_library('lockstepd_flags', 'auth_options.cc', 'compaction_options.cc', 'etcd_files.cc', 'feature_gates.cc', 'options.cc',
   'program.cc', 'renamed_flags.cc', 'standby_options.cc', kwargs: judge_settings, dependencies: flags_deps)

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/lib/flight/recorded_flags.h"
+#include "apps/lib/hosting/recording/recorded_flags.h"
 #include "apps/lockstepd/auth_options.h"
 #include "apps/lockstepd/compaction_options.h"
 #include "apps/lockstepd/feature_gates.h"

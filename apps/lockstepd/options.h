@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "apps/lib/settings/options.h"
+#include "apps/lib/hosting/settings/options.h"
 #include "apps/lib/flight/recording.h"
 #include "apps/lockstepd/program.h"
 #include "core/base/result.h"

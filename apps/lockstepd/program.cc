@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "apps/lib/settings/open_administration.h"
-#include "apps/lib/settings/release.h"
+#include "apps/lib/hosting/settings/open_administration.h"
+#include "apps/lib/hosting/settings/release.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/feature_gates.h"
 #include "apps/lockstepd/options.h"

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "apps/lib/settings/flags.h"
+#include "apps/lib/hosting/settings/flags.h"
 #include "apps/lockstepd/program.h"
 
 namespace lockstepd {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "apps/lib/flight/recorded_flags.h"
-#include "apps/lib/settings/config_file.h"
+#include "apps/lib/hosting/recording/recorded_flags.h"
+#include "apps/lib/hosting/settings/config_file.h"
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/program.h"
 

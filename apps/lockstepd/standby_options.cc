@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/lib/settings/discovery_options.h"
+#include "apps/lib/hosting/settings/discovery_options.h"
 #include "core/base/utf8.h"
 
 namespace lockstepd {

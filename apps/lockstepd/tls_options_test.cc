@@ -1,4 +1,4 @@
-#include "apps/lib/settings/tls_options.h"
+#include "apps/lib/hosting/settings/tls_options.h"
 
 #include <doctest/doctest.h>
 

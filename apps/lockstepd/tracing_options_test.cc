@@ -1,4 +1,4 @@
-#include "apps/lib/settings/tracing_options.h"
+#include "apps/lib/hosting/settings/tracing_options.h"
 
 #include <doctest/doctest.h>
 

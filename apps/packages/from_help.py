@@ -6,7 +6,8 @@ usage: from_help.py PROGRAM man VERSION TEMPLATE OUTPUT
        from_help.py PROGRAM reference OUTPUT
 
 In a man page template, the line `@flags@` becomes the flags of lockstepd, the line `@commands@` becomes the commands of lockstep, and
-`@version@` becomes VERSION. apps/lib/runs/command_table.cc and apps/lib/settings/usage.cc define the layouts that this script reads.
+`@version@` becomes VERSION. apps/lib/runs/command_table.cc and apps/lib/hosting/settings/usage.cc define the layouts that this script
+reads.
 """
 import re
 import subprocess

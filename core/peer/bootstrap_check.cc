@@ -85,7 +85,11 @@ BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity,
   for (const auto& [peer, addresses] : options.members) {
     if (peer == identity.self) continue;
     for (const io::Address& address : addresses) {
-      targets_.push_back({peer, address, std::make_unique<PeerQuestion>(world, std::vector{address}, io::call_to<&BootstrapCheck::on_peer_answer>(this)), false, {}});
+      targets_.push_back({peer,
+                          address,
+                          std::make_unique<PeerQuestion>(world, std::vector{address}, io::call_to<&BootstrapCheck::on_peer_answer>(this)),
+                          false,
+                          {}});
     }
   }
   world_.clock.arm(timer_, world_.clock.now());

@@ -44,13 +44,16 @@ service_lib = static_library('lockstep_service',
   service_ui_assets, kwargs: library_settings + {'override_options': library_options + small_units}, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
 
-features_proto = custom_target('features_proto', input: 'features.proto', output: ['features.pb.cc', 'features.pb.h'],
-  command: api_generate + [protoc, meson.current_source_dir(), '@OUTDIR@', 'features.proto'])
+test_protos = meson.current_source_dir() / 'testing'
+test_code = generator(api_generate[0], output: ['@BASENAME@.pb.cc', '@BASENAME@.pb.h'],
+  arguments: [meson.project_source_root() / 'core/api/generate.py', protoc.full_path(), test_protos, '@BUILD_DIR@', '@PLAINNAME@'])
+features_proto = custom_target('features_proto', input: 'testing/features.proto', output: ['features.pb.cc', 'features.pb.h'],
+  command: api_generate + [protoc, test_protos, '@OUTDIR@', 'features.proto'])
 features_dep = declare_dependency(sources: features_proto[1], include_directories: '.',
   link_with: static_library('features', features_proto, dependencies: protobuf_dep, build_by_default: false))
 
-kinds_proto = custom_target('kinds_proto', input: 'kinds.proto', output: ['kinds.pb.cc', 'kinds.pb.h'],
-  command: api_generate + [protoc, meson.current_source_dir(), '@OUTDIR@', 'kinds.proto'])
+kinds_proto = custom_target('kinds_proto', input: 'testing/kinds.proto', output: ['kinds.pb.cc', 'kinds.pb.h'],
+  command: api_generate + [protoc, test_protos, '@OUTDIR@', 'kinds.proto'])
 kinds_dep = declare_dependency(sources: kinds_proto[1], dependencies: features_dep,
   link_with: static_library('kinds', kinds_proto, dependencies: protobuf_dep, build_by_default: false))
 
@@ -60,7 +63,7 @@ test('service', executable('service_test',
   'state/drops_test.cc', 'state/garbage_test.cc', 'state/idempotency_keys_test.cc',
   'state/growth_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
   'state/timers_test.cc', 'state/work_test.cc',
-  proto_code.process('script.proto', 'releases.proto'),
+  test_code.process('testing/script.proto', 'testing/releases.proto'),
   implicit_include_directories: false, dependencies: [features_dep, service_dep, io_sim_dep, test_dep]), timeout: 180)
 test('service_member', executable('service_member_test',
   'backup/backup_file_test.cc',
@@ -74,7 +77,7 @@ test('service_member', executable('service_member_test',
   'request/callers_test.cc', 'request/read_call_test.cc', 'request/stream_test.cc', 'request/write_call_test.cc',
   'server/health_test.cc', 'server/resumption_test.cc',
   'ui/rows_endpoint_test.cc',
-  proto_code.process('script.proto', 'tokens.proto'),
+  test_code.process('testing/script.proto', 'testing/tokens.proto'),
   implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]), timeout: 180)
 test('service_migrations', executable('service_migrations_test', 'evolution/release_histories_test.cc', 'state/migrations_test.cc',
   implicit_include_directories: false, dependencies: [features_dep, service_dep, io_sim_dep, test_dep]), timeout: 300)

@@ -9,7 +9,7 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include "lockstep/cursor.h"
+#include "core/service/engine/cursor.h"
 
 namespace service::inline lockstep_internal {
 

@@ -52,7 +52,8 @@ TABLE = {
                          'core/node/jwt', 'core/node/redaction', 'core/node/ui', 'core/node/log'],
     'core/archive': ['core/node/server'],
     'lockstep': ['core/api', 'core/base'],
-    'core/service': ['core/node/server', 'lockstep'],
+    'core/service/engine': ['lockstep'],
+    'core/service': ['core/node/server', 'core/service/engine'],
     'core/service/client': ['core/service'],
     'core/service/reflection': ['core/service'],
     'core/service/inspect': ['core/service'],
@@ -118,25 +119,26 @@ TABLE = {
     'sim/etcd/disaster': ['sim/etcd'],
     'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/quota', 'sim/etcd/metrics', 'sim/etcd/spans', 'sim/etcd/application', 'io/recording',
                           'core/etcd/redaction'],
-    'apps/lib/settings/dns': ['io/real', 'core/node/server'],
-    'apps/lib/settings': ['apps/lib/settings/dns'],
-    'apps/lib/flight': ['apps/lib/settings', 'io/recording'],
-    'apps/lib/directory': ['apps/lib/settings'],
-    'apps/lib/daemon/process': ['apps/lib/flight'],
-    'apps/lib/flight/replay': ['apps/lib/flight', 'apps/lib/runs'],  # of apps/lib/runs, only the command table and the child's stderr
-    'apps/lib/flight/incident': ['apps/lib/flight/replay', 'sim/node'],
-    'apps/lib/daemon/handlers': ['apps/lib/flight', 'core/service/server'],
-    'apps/lib/daemon/dev': ['apps/lib/settings', 'apps/lib/runs'],  # of apps/lib/runs, only the command table
-    'apps/lib/daemon': ['apps/lib/daemon/dev', 'apps/lib/directory', 'apps/lib/daemon/handlers', 'apps/lib/daemon/process', 'apps/lib/flight/replay', 'apps/lib/evolution'],
-    'apps/lib/daemon/embedded': ['apps/lib/daemon'],
-    'apps/lib/evolution': ['apps/lib/archive', 'apps/lib/dump'],
-    'apps/lib/archive': ['apps/lib/client', 'apps/lib/settings', 'apps/lib/runs', 'core/archive', 'core/service/server'],
-    'apps/lib/dump': ['apps/lib/client', 'apps/lib/directory', 'apps/lib/runs', 'core/service/server'],  # of apps/lib/runs, only the command table
-    'apps/lib/dump/testing': ['core/service/testing'],
-    'apps': ['apps/lib/client', 'apps/lib/daemon', 'apps/lib/flight/incident', 'apps/lib/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
+    'apps/lib/hosting/settings/dns': ['io/real', 'core/node/server'],
+    'apps/lib/hosting/settings': ['apps/lib/hosting/settings/dns'],
+    'apps/lib/flight': ['apps/lib/hosting/settings', 'io/recording'],
+    'apps/lib/hosting/directory': ['apps/lib/hosting/settings'],
+    'apps/lib/hosting/recording': ['apps/lib/flight'],
+    'apps/lib/hosting/daemon/process': ['apps/lib/flight'],
+    'apps/lib/hosting/replay': ['apps/lib/hosting/recording', 'apps/lib/runs'],  # of apps/lib/runs, only the command table and the child's stderr
+    'apps/lib/flight/incident': ['apps/lib/hosting/replay', 'sim/node'],
+    'apps/lib/hosting/daemon/handlers': ['apps/lib/flight', 'core/service/server'],
+    'apps/lib/hosting/daemon/dev': ['apps/lib/hosting/settings', 'apps/lib/runs'],  # of apps/lib/runs, only the command table
+    'apps/lib/hosting/daemon': ['apps/lib/hosting/daemon/dev', 'apps/lib/hosting/directory', 'apps/lib/hosting/daemon/handlers', 'apps/lib/hosting/daemon/process', 'apps/lib/hosting/replay', 'apps/lib/hosting/evolution'],
+    'apps/lib/hosting/daemon/embedded': ['apps/lib/hosting/daemon'],
+    'apps/lib/hosting/evolution': ['apps/lib/archive', 'apps/lib/hosting/dump'],
+    'apps/lib/archive': ['apps/lib/client', 'apps/lib/hosting/settings', 'apps/lib/runs', 'core/archive', 'core/service/server'],
+    'apps/lib/hosting/dump': ['apps/lib/client', 'apps/lib/hosting/directory', 'apps/lib/runs', 'core/service/server'],  # of apps/lib/runs, only the command table
+    'apps/lib/hosting/dump/testing': ['core/service/testing'],
+    'apps': ['apps/lib/client', 'apps/lib/hosting/daemon', 'apps/lib/flight/incident', 'apps/lib/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
     'apps/lib/runs': ['sim', 'io/real'],
     'apps/lib/client': ['core/service/client', 'io/real'],
-    'apps/lib/simulation': ['apps/lib/client', 'apps/lib/daemon', 'apps/lib/flight/incident', 'sim/service'],
+    'apps/lib/simulation': ['apps/lib/client', 'apps/lib/hosting/daemon', 'apps/lib/flight/incident', 'sim/service'],
     'apps/examples': ['apps/lib/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
     'apps/examples/embedded': ['lockstep'],
     'apps/examples/workloads': ['apps/lib/runs', 'sim/etcd/application'],  # and workloads of others on ours
@@ -145,7 +147,7 @@ TABLE = {
 }
 
 # What a test beside its code may reach besides.
-TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'sim/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps/lib/daemon': ['apps/lib/daemon'], 'apps': ['core/etcd/testing', 'core/service/testing']}
+TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'sim/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps/lib/hosting/daemon': ['apps/lib/hosting/daemon'], 'apps': ['core/etcd/testing', 'core/service/testing']}
 TEST_HEADERS = ['property_tests/property.h']
 
 # Outside headers by prefix, and the folders (with everything under them) where they may stand.
@@ -153,25 +155,25 @@ TEST_HEADERS = ['property_tests/property.h']
 OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
     'rapidcheck': ['test', 'property_tests', 'apps/lib/simulation'],
-    'cxxopts': ['apps', 'apps/lib/settings'],
+    'cxxopts': ['apps', 'apps/lib/hosting/settings'],
     'nghttp2/': ['core/rpc', 'core/node', 'core/etcd/redaction', 'property_tests'],
     'curl/': ['apps/examples'],
     'zlib.h': ['core/rpc', 'io/real'],
-    'sqlite3.h': ['storage/sqlite', 'apps/lib/dump', 'property_tests'],
+    'sqlite3.h': ['storage/sqlite', 'apps/lib/hosting/dump', 'property_tests'],
     'xxhash.h': ['core/base'],
-    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/lib/client', 'apps/lib/daemon/embedded', 'property_tests'],
+    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/lib/client', 'apps/lib/hosting/daemon/embedded', 'property_tests'],
     'crypt.h': ['core/etcd'],
-    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/lib/daemon', 'apps/lib/flight', 'apps/lib/runs',
-                  'core/service', 'apps/lib/archive', 'apps/lib/dump', 'apps/lib/evolution', 'apps/lib/settings', 'apps/lib/simulation', 'property_tests', 'test'],
+    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/lib/hosting/daemon', 'apps/lib/flight', 'apps/lib/runs',
+                  'apps/lib/hosting/replay', 'core/service', 'apps/lib/archive', 'apps/lib/hosting/dump', 'apps/lib/hosting/evolution', 'apps/lib/hosting/settings', 'apps/lib/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'apps/lib/archive', 'apps/lib/client', 'apps/lib/dump', 'apps/lib/evolution', 'apps/lib/simulation', 'property_tests',
-                         'apps/lib/daemon/embedded'],
+                         'sim/service', 'apps/lib/archive', 'apps/lib/client', 'apps/lib/hosting/dump', 'apps/lib/hosting/evolution', 'apps/lib/simulation', 'property_tests',
+                         'apps/lib/hosting/daemon/embedded'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
-SYSTEM_ROOMS = ['io/real', 'apps', 'apps/lib/archive', 'apps/lib/client', 'apps/lib/daemon', 'apps/lib/dump', 'apps/lib/flight', 'apps/lib/runs',
-                'apps/lib/directory', 'apps/lib/evolution', 'apps/examples/embedded', 'apps/lib/settings', 'apps/lib/simulation', 'property_tests']
+SYSTEM_ROOMS = ['io/real', 'apps', 'apps/lib/archive', 'apps/lib/client', 'apps/lib/hosting/daemon', 'apps/lib/hosting/dump', 'apps/lib/flight', 'apps/lib/runs',
+                'apps/lib/hosting/recording', 'apps/lib/hosting/replay', 'apps/lib/hosting/directory', 'apps/lib/hosting/evolution', 'apps/examples/embedded', 'apps/lib/hosting/settings', 'apps/lib/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']
@@ -199,7 +201,7 @@ def room_of(path):
 
 def house_of(room):
     """Outside libraries belong to a folder with all its rooms."""
-    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'sim/service', 'apps/lib/daemon', 'apps/lib/flight', 'apps/lib/settings') if room.startswith(house + '/')), room)
+    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'sim/service', 'apps/lib/hosting/daemon', 'apps/lib/flight', 'apps/lib/hosting/settings') if room.startswith(house + '/')), room)
 
 
 def reachable(room):

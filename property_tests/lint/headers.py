@@ -37,9 +37,9 @@ class Compiler:
     def generate_messages(self, header: Source) -> None:
         """The build generates a service's messages only with its programs.
 
-        Their .proto file is in the header's folder or above it, or it belongs to the framework's test service in core/service.
+        Their .proto file is in the header's folder or above it, or it belongs to the framework's test service in core/service/testing.
         """
-        folders = [*Path(header.path).parents, Path('core/service')]
+        folders = [*Path(header.path).parents, Path('core/service/testing')]
         for name in map(Path, MESSAGES.findall(header.text)):
             candidates = (self.root / folder / name.with_suffix('').with_suffix('.proto') for folder in folders)
             proto = next(filter(Path.exists, candidates), None)

@@ -7,6 +7,7 @@ Include arrows (arrows.py), banned names (names.py), the shape of files (shape.p
 that each header compiles alone (headers.py); that every mark stands somewhere (marks.py), and
 that files can be compiled together (unity.py). Prints one line per finding; the exit code says whether there were any.
 Each section of etcd's contract that is cited exists (citations.py). Text uses the standard terms (words.py).
+A folder has the name of its namespace (namespaces.py).
 Recordings keep the query parameters that endpoints read (parameters.py). Seeds vary every limit (limits.py).
 """
 import sys
@@ -17,6 +18,7 @@ import headers
 import limits
 import marks
 import names
+import namespaces
 import parameters
 import shape
 import unity
@@ -29,6 +31,7 @@ def findings_of(sources, new=()):
     for source in sources:
         yield from arrows.check(source)
         yield from names.check(source)
+        yield from namespaces.check(source)
         yield from shape.check(source, paths)
         yield from words.check(source, new)
     yield from limits.check(sources)

@@ -32,6 +32,16 @@ class Samples(unittest.TestCase):
         self.assertEqual(findings(path, text), [], f'{path}: {text!r}')
 
 
+class Namespaces(Samples):
+    def test_a_namespace_without_its_folder_is_found(self):
+        self.assert_found('apps/lib/flight/a.cc', 'namespace hosting {\n}  // namespace hosting\n', 'no folder of this file is named `hosting`')
+        self.assert_found('core/node/a.cc', 'namespace lockstep {\n}  // namespace lockstep\n', 'no folder of this file is named `lockstep`')
+
+    def test_subfolders_and_forward_declarations_are_clean(self):
+        self.assert_clean('core/node/server/a.cc', 'namespace rpc {\n}  // namespace rpc\nnamespace node {\n}  // namespace node\n')
+        self.assert_clean('apps/lib/client/a.cc', 'namespace lockstep {\n}  // namespace lockstep\n')
+
+
 class Arrows(Samples):
     def test_a_wrong_arrow_is_found(self):
         for path, include in (('core/raft/a.cc', 'io/clock.h'), ('core/replica/a.cc', 'core/etcd/server.h'), ('core/etcd/a.cc', 'io/real/loop.h'),

@@ -20,7 +20,8 @@ PROGRAM = re.compile(r'^int main\(', re.MULTILINE)
 NAMESPACE = re.compile(r'namespace ([\w:]+)')
 DEFINITION = re.compile(r'(?:struct|class|enum class) (\w+)(?: final)?(?: :.*)? \{')
 # Folders that are compiled with the files of another, beyond those that house_of() knows.
-LIBRARIES = {'apps/lockstep/': 'apps/lockstep', 'apps/lib/directory/': 'apps/lib/settings', 'sim/node/': 'sim/node',
+LIBRARIES = {'apps/lockstep/': 'apps/lockstep', 'apps/lib/hosting/directory/': 'apps/lib/hosting/settings',
+             'core/service/engine/': 'lockstep', 'sim/node/': 'sim/node',
              'sim/oracles/': 'sim', 'sim/plan/': 'sim', 'sim/report/': 'sim'}
 
 

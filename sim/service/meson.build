@@ -16,8 +16,5 @@ sim_service_lib = static_library('lockstep_sim_service',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: [sim_service_lib, reference_lib], include_directories: root_inc, dependencies: sim_service_deps)
 
-script_code = generator(api_generate[0], output: ['@BASENAME@.pb.cc', '@BASENAME@.pb.h'],
-  arguments: [meson.project_source_root() / 'core/api/generate.py', protoc.full_path(), meson.project_source_root() / 'core/service',
-    '@BUILD_DIR@', '@PLAINNAME@'])
-test('sim_service', executable('sim_service_test', 'scenario/scenario_test.cc', script_code.process('../../core/service/script.proto'),
+test('sim_service', executable('sim_service_test', 'scenario/scenario_test.cc', test_code.process('../../core/service/testing/script.proto'),
   implicit_include_directories: false, dependencies: [sim_service_dep, test_dep]))

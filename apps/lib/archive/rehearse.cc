@@ -200,10 +200,10 @@ base::Result<int> rehearse(const Application& application, const runs::Flags& fl
   if (flags.text("against").empty()) return runs::usage_error("name the build that the members ran with --against PROGRAM");
   return Session::run(application, flags, [&](Session& session) {
     std::string command =
-        lockstep::shell_word(flags.text("against")) + " archive changes --history " + std::to_string(session.history().number);
+        runs::shell_word(flags.text("against")) + " archive changes --history " + std::to_string(session.history().number);
     if (flags.is_given(kFromFlag.name)) command += " --from " + flags.text(kFromFlag.name);
     if (flags.has(kSkipHashFlag.name)) command += " --skip-hash-check";
-    return Rehearsal(application, session).run(command + " -- " + lockstep::shell_word(flags.words().front()));
+    return Rehearsal(application, session).run(command + " -- " + runs::shell_word(flags.words().front()));
   });
 }
 

@@ -83,8 +83,7 @@ base::Result<std::string> confirm_output(const Application& application, Session
 std::string next_step(const Application& application, const std::string& output) {
   const std::string hold = "After a restore, timers, tasks and outboxes wait for `lockstep snapshot release`. Never release a side copy.\n";
   return (application.has_keys ? "" : hold) + "Create each member's data directory with: lockstep snapshot restore " +
-         lockstep::shell_word(output) + (application.has_keys ? " --bump-revision 1000000000 --mark-compacted" : "") +
-         " --data-dir DIR ...";
+         runs::shell_word(output) + (application.has_keys ? " --bump-revision 1000000000 --mark-compacted" : "") + " --data-dir DIR ...";
 }
 
 base::Result<int> restore(const Application& application, const RestoreOptions& options, Session& session) {

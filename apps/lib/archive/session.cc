@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "apps/lib/client/temporary_directory.h"
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "core/base/format.h"
 #include "core/base/number.h"
 #include "core/base/text.h"

@@ -28,7 +28,7 @@ runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc',
 runs_dep = declare_dependency(link_with: runs_lib, include_directories: root_inc, dependencies: runs_deps + [cli_dep])
 
 libraries_text = 'sqlite @0@, nghttp2 @1@'.format(sqlite_dep.version(), nghttp2_dep.version())
-# For the examples that name their own build. Other programs use apps/lib/settings/release.h, which adds the commit.
+# For the examples that name their own build. Other programs use apps/lib/hosting/settings/release.h, which adds the commit.
 build_text = 'lockstep @0@, @1@'.format(meson.project_version(), libraries_text)
 
 test('runs', executable('runs_test', 'command_table_test.cc', 'flags_test.cc', 'marks_test.cc', 'progress_line_test.cc', 'report_data_test.cc', 'stderr_tap_test.cc', 'up_to_crash_test.cc',

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep {
+namespace runs::inline lockstep_internal {
 
 inline std::string shell_word(std::string_view word) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:,=@%+";
@@ -19,4 +19,4 @@ inline std::string shell_word(std::string_view word) {
   return out + "'";
 }
 
-}  // namespace lockstep
+}  // namespace runs

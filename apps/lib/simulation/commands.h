@@ -1,8 +1,8 @@
 // apps/lib/simulation/commands.h: the commands of a service's simulator that other simulators lack.
 #pragma once
 
+#include "apps/lib/hosting/settings/program.h"
 #include "apps/lib/runs/command_table.h"
-#include "apps/lib/settings/program.h"
 #include "apps/runs/program.h"
 #include "sim/service/model/workload.h"
 

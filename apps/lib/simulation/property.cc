@@ -15,7 +15,7 @@
 #include <rapidcheck/detail/TestListenerAdapter.h>
 #include <rapidcheck/state.h>
 
-#include "apps/lib/daemon/handlers/handler_monitor.h"
+#include "apps/lib/hosting/daemon/handlers/handler_monitor.h"
 #include "apps/lib/simulation/system_watch.h"
 #include "core/base/format.h"
 #include "io/sim/decisions.h"

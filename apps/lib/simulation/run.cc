@@ -4,12 +4,12 @@
 #include <string>
 
 #include "apps/lib/archive/service_archive.h"
-#include "apps/lib/daemon/handlers/handler_monitor.h"
-#include "apps/lib/daemon/service_program.h"
-#include "apps/lib/evolution/commands.h"
+#include "apps/lib/hosting/daemon/handlers/handler_monitor.h"
+#include "apps/lib/hosting/daemon/service_program.h"
+#include "apps/lib/hosting/evolution/commands.h"
+#include "apps/lib/hosting/settings/release.h"
 #include "apps/lib/runs/arguments.h"
 #include "apps/lib/runs/command_table.h"
-#include "apps/lib/settings/release.h"
 #include "apps/lib/simulation/commands.h"
 #include "apps/lib/simulation/system_watch.h"
 #include "apps/runs/program.h"

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "apps/lib/flight/incident/stage_command.h"
-#include "apps/lib/flight/recorded_flags.h"
-#include "apps/lib/settings/options.h"
+#include "apps/lib/hosting/recording/recorded_flags.h"
+#include "apps/lib/hosting/settings/options.h"
 #include "apps/lib/simulation/commands.h"
 #include "core/rpc/status.h"
 #include "sim/node/sizes/sizes.h"
@@ -22,8 +22,8 @@ namespace simulation::inline lockstep_internal {
 
 namespace {
 
-using lockstep::IncidentLog;
-using lockstep::Note;
+using flight::IncidentLog;
+using flight::Note;
 
 constexpr std::size_t kStagedClientsMax = 32;                     // a simulated client has one call in flight
 constexpr base::Duration kStagedSlack = std::chrono::seconds(2);  // simulated members may be slower than the recorded ones
@@ -71,9 +71,9 @@ std::string call_line(const sim::service::Definition& definition, const std::str
 }
 
 // Calls that overlapped go to different clients, and those that followed each other to the same one.
-lockstep::StagedRequests stage_calls(const sim::service::Definition& definition, const std::vector<IncidentLog>& incident_logs,
-                                     std::int64_t from, base::Duration begin) {
-  lockstep::StagedRequests staged;
+flight::StagedRequests stage_calls(const sim::service::Definition& definition, const std::vector<IncidentLog>& incident_logs,
+                                   std::int64_t from, base::Duration begin) {
+  flight::StagedRequests staged;
   std::vector<std::int64_t> busy_until;  // by client
   for (const RecordedCall& call : recorded_calls(incident_logs, from)) {
     const Note& request = *call.request;
@@ -117,7 +117,7 @@ runs::Command stage_command(const sim::service::Workload& workload, const runs::
   const auto stage_requests = [&workload](const std::vector<IncidentLog>& incident_logs, std::int64_t from, base::Duration begin) {
     return stage_calls(workload.definition(), incident_logs, from, begin);
   };
-  return lockstep::stage_command(program, {daemon, {}, config_of, stage_requests, draw_member_sizes});
+  return flight::stage_command(program, {daemon, {}, config_of, stage_requests, draw_member_sizes});
 }
 
 }  // namespace simulation

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "apps/lib/archive/session.h"
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "apps/lockstep/archive/commands.h"
 #include "core/archive/expiry.h"
 #include "core/base/format.h"

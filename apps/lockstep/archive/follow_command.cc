@@ -8,7 +8,7 @@
 #include <string>
 
 #include "apps/lib/client/endpoint.h"
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
@@ -32,7 +32,9 @@ bool has_left(const std::string& path, const io::real::DataDirectory& directory)
 class FollowRun final : private rpc::HttpHandler, private io::Completion {
  public:
   FollowRun(BenchWorld& world, const archive::ArchiverOptions& options)
-      : world_(world), started_at_(world.world().clock.wall_now()), archiver_(world.world(), options, io::call_to<&FollowRun::on_refused>(this)) {}
+      : world_(world),
+        started_at_(world.world().clock.wall_now()),
+        archiver_(world.world(), options, io::call_to<&FollowRun::on_refused>(this)) {}
   FollowRun(const FollowRun&) = delete;
   FollowRun& operator=(const FollowRun&) = delete;
   ~FollowRun() { world_.real().abandon(); }

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "apps/lib/client/token.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "apps/lib/runs/shell_word.h"
-#include "apps/lib/settings/values.h"
 #include "apps/lockstep/bench/options.h"
 #include "core/base/text.h"
 
@@ -138,14 +138,14 @@ std::string named_endpoints(const runs::Flags& flags) {
 std::string repeated_flags(const Flags& flags, bool is_for_lockstep) {
   std::string out;
   for (const std::string_view name : {"cacert", "cert", "key"}) {
-    if (flags.has(name)) out.append(" --").append(name).append("=").append(shell_word(flags.text(name)));
+    if (flags.has(name)) out.append(" --").append(name).append("=").append(runs::shell_word(flags.text(name)));
   }
   if (flags.has("insecure-skip-tls-verify")) out += " --insecure-skip-tls-verify";
   if (flags.is_given("insecure-transport") && !flags.has("insecure-transport")) out += " --insecure-transport=false";
   if (is_for_lockstep && flags.has("auth-jwt-token")) return out + " --auth-jwt-token=\"$TOKEN\"";
   const std::string user = flags.text("user");
   const std::size_t name_end = flags.has("password") ? std::string::npos : user.find(':');
-  if (!user.empty()) out += " --user=" + shell_word(user.substr(0, name_end));
+  if (!user.empty()) out += " --user=" + runs::shell_word(user.substr(0, name_end));
   if (is_for_lockstep && (flags.has("password") || name_end != std::string::npos)) out += " --password=\"$PASSWORD\"";
   return out;
 }

@@ -80,7 +80,7 @@ base::Result<NewMember> new_member_of(const runs::Flags& flags) {
 
 std::string after_join_text(const runs::Flags& flags, const MemberChange& change) {
   if (change.member.is_learner) {
-    const std::string endpoints = flags.is_given("endpoints") ? " --endpoints=" + shell_word(flags.text("endpoints")) : "";
+    const std::string endpoints = flags.is_given("endpoints") ? " --endpoints=" + runs::shell_word(flags.text("endpoints")) : "";
     return "\nThen make it a voter:\n\nlockstep member promote " + base::hex(change.member.id) + endpoints + repeated_flags(flags, true) +
            "\n";
   }

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "apps/lib/hosting/settings/urls.h"
 #include "apps/lib/runs/shell_word.h"
-#include "apps/lib/settings/urls.h"
 #include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/report.h"
 #include "core/base/assert.h"
@@ -141,7 +141,7 @@ JoinSettings join_settings(const MemberList& list, std::uint64_t id, const NewMe
 
 std::string join_command(const JoinSettings& settings, const MemberProgram& program) {
   std::string out;
-  for (const auto& [variable, value] : settings) out += variable + "=" + printable(shell_word(value)) + " \\\n";
+  for (const auto& [variable, value] : settings) out += variable + "=" + printable(runs::shell_word(value)) + " \\\n";
   return out + printable(program.command) + "\n";
 }
 

@@ -64,7 +64,7 @@ void judge_downgrade(const ClusterFacts& facts, Findings& findings) {
 // etcdctl has no such commands.
 std::string upgrade_command(const ClusterFacts& facts, const std::string& verb) {
   if (service_of(facts) != nullptr) return command(facts, "upgrade " + verb);
-  return "lockstep upgrade " + verb + " --endpoints=" + shell_word(all_endpoints(facts)) + facts.tool_flags;
+  return "lockstep upgrade " + verb + " --endpoints=" + runs::shell_word(all_endpoints(facts)) + facts.tool_flags;
 }
 
 void judge_level(const ClusterFacts& facts, Findings& findings) {

@@ -54,7 +54,7 @@ void judge_crashes(const ClusterFacts& facts, Findings& findings) {
          .what = "The handler " + name + " is disabled, because it has crashed twice, or two of its timers, tasks or results have failed",
          .seen = "its calls are refused, and its timers and outbox requests wait",
          .todo = "Run a fixed build of " + unit_of(facts) + " on all members, which enables it. If the cause is gone, enable it now",
-         .commands = {command(facts, "crashes enable " + shell_word(name))}});
+         .commands = {command(facts, "crashes enable " + runs::shell_word(name))}});
   }
   for (const Metrics::Sample& sample : newest->metrics.all("lockstep_service_refused_requests")) {
     if (sample.value == 0) continue;
@@ -64,7 +64,7 @@ void judge_crashes(const ClusterFacts& facts, Findings& findings) {
          .what = "The handler " + name + " refuses requests that have crashed it twice (" + integer_text(sample.value) + " so far)",
          .seen = "such a call fails, and such an outbox request waits",
          .todo = "Run a fixed build of " + unit_of(facts) + " on all members. If the cause is gone, allow the requests now",
-         .commands = {command(facts, "crashes enable " + shell_word(name))}});
+         .commands = {command(facts, "crashes enable " + runs::shell_word(name))}});
   }
   for (const Metrics::Sample& last : newest->metrics.all("lockstep_service_last_skipped_entry")) {
     const std::string count = integer_text(newest->metrics.sum("lockstep_service_skipped_entries_total"));

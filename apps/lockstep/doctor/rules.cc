@@ -39,12 +39,13 @@ Findings judge(const ClusterFacts& facts) {
 std::string command(const ClusterFacts& facts, std::string_view words, std::string_view endpoints) {
   std::string url(endpoints);
   if (service_of(facts) != nullptr) {
-    return "lockstep " + std::string(words) + " --endpoints=" + shell_word(url.empty() ? admin_endpoints(facts) : url) + facts.tool_flags;
+    return "lockstep " + std::string(words) + " --endpoints=" + runs::shell_word(url.empty() ? admin_endpoints(facts) : url) +
+           facts.tool_flags;
   }
   for (const MemberFacts& member : facts.members) {
     if (url.empty() && member.answer) url = member.answer->url;
   }
-  return "etcdctl" + facts.tool_flags + " --endpoints=" + shell_word(url) + " " + std::string(words);
+  return "etcdctl" + facts.tool_flags + " --endpoints=" + runs::shell_word(url) + " " + std::string(words);
 }
 
 std::string show_status(const ClusterFacts& facts) {
@@ -73,7 +74,7 @@ std::string unit_of(const ClusterFacts& facts) {
     for (const MemberFacts& member : facts.members) {
       if (!member.answer || member.answer->command_line.empty()) continue;
       const std::string& path = member.answer->command_line[0];
-      return shell_word(path.substr(path.rfind('/') + 1));
+      return runs::shell_word(path.substr(path.rfind('/') + 1));
     }
     return "PROGRAM";
   }

@@ -369,10 +369,10 @@ TEST_CASE("a service is recognised by its metrics") {
 }
 
 TEST_CASE("text from a server is quoted as one shell word") {
-  CHECK_EQ(shell_word("http://127.0.0.1:2379"), "http://127.0.0.1:2379");
-  CHECK_EQ(shell_word("a b"), "'a b'");
-  CHECK_EQ(shell_word("x'; rm -rf ~ #"), "'x'\\''; rm -rf ~ #'");
-  CHECK_EQ(shell_word(""), "''");
+  CHECK_EQ(runs::shell_word("http://127.0.0.1:2379"), "http://127.0.0.1:2379");
+  CHECK_EQ(runs::shell_word("a b"), "'a b'");
+  CHECK_EQ(runs::shell_word("x'; rm -rf ~ #"), "'x'\\''; rm -rf ~ #'");
+  CHECK_EQ(runs::shell_word(""), "''");
 }
 
 TEST_CASE("each kind of unfinished work gives one finding") {

@@ -140,10 +140,11 @@ void judge_corrupt(const ClusterFacts& facts, const ActiveAlarm& alarm, Findings
       finding.todo =
           "Remove the member, move its data directory away, add the member again, "
           "start it, and disarm the alarm";
-      std::string add = "member add " + shell_word(name) + " --peer-urls=" + shell_word(base::joined(member->listed.peer_urls, ","));
+      std::string add =
+          "member add " + runs::shell_word(name) + " --peer-urls=" + runs::shell_word(base::joined(member->listed.peer_urls, ","));
       std::vector<std::string> client_urls = member->listed.client_urls;
       std::erase_if(client_urls, [](const std::string& url) { return !url.starts_with("http"); });
-      if (is_service && !client_urls.empty()) add += " --client-urls=" + shell_word(base::joined(client_urls, ","));
+      if (is_service && !client_urls.empty()) add += " --client-urls=" + runs::shell_word(base::joined(client_urls, ","));
       finding.commands = {command(facts, "member remove " + base::hex(alarm.member)), command(facts, add), command(facts, "alarm disarm")};
     }
   }

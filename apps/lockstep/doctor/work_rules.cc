@@ -27,7 +27,7 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
         .what = "The service's next version waits for the tasks " + name,
         .todo =
             "Let them finish, which during a hold needs `lockstep snapshot release`. If they never end, and that version does not need their result, run `lockstep upgrade ignore-tasks " +
-            shell_word(name) + " --accept-data-loss`"};
+            runs::shell_word(name) + " --accept-data-loss`"};
   }
   if (kind == "drop" || kind == "migrating") {
     return Finding{
@@ -102,7 +102,7 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
     return {.cause = Cause::work_stuck,
             .what = "The index " + name + " is incomplete, and nothing fills it",
             .todo = deploy + ", which resumes the filling. If the cause is gone, resume it now",
-            .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
+            .commands = {command(facts, "crashes enable " + runs::shell_word("$" + name + ".fill"))}};
   }
   if (kind == "converting") {
     return {.cause = Cause::work_in_progress,
@@ -115,7 +115,7 @@ Finding work_finding(const ClusterFacts& facts, const std::string& kind, const s
             .todo =
                 "If its function throws, keep that, add or_else() for such rows, and deploy the build. Or change "
                 "that row with `edit`, and resume it",
-            .commands = {command(facts, "crashes enable " + shell_word("$" + name + ".fill"))}};
+            .commands = {command(facts, "crashes enable " + runs::shell_word("$" + name + ".fill"))}};
   }
   if (kind == "hook") {
     return {.cause = Cause::work_stuck,

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "apps/lib/flight/blocks.h"
-#include "apps/lib/flight/replay/player.h"
+#include "apps/lib/hosting/replay/player.h"
 #include "apps/lib/runs/arguments.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/redact_files.h"

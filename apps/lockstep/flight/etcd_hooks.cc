@@ -35,10 +35,10 @@ base::Result<node::Config> node_config_of(const flight::Head& head) {
 
 }  // namespace
 
-Wording etcd_wording() { return {sim::etcd::request_words, sim::etcd::answer_words, etcd_command_words}; }
+flight::Wording etcd_wording() { return {sim::etcd::request_words, sim::etcd::answer_words, etcd_command_words}; }
 
 runs::Command stage_command(const runs::Program& program) {
-  return stage_command(program, {lockstepd::program(), etcd_wording(), node_config_of, stage_requests, sim::etcd::draw_sizes});
+  return flight::stage_command(program, {lockstepd::program(), etcd_wording(), node_config_of, stage_requests, sim::etcd::draw_sizes});
 }
 
 }  // namespace lockstep

@@ -5,6 +5,6 @@
 
 namespace lockstep {
 
-Wording etcd_wording();
+flight::Wording etcd_wording();
 
 }  // namespace lockstep

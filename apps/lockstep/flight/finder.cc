@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "apps/lib/flight/incident/command_line.h"
-#include "apps/lib/flight/replay/replay_command.h"
+#include "apps/lib/hosting/replay/replay_command.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstepd/program.h"
 #include "core/base/format.h"
@@ -68,7 +68,7 @@ runs::Command replay_recording_command() {
     Finder finder(flags.text("find"));
     return hosting::replay(lockstepd::program(), flags, flags.has("find") ? &finder : nullptr);
   };
-  command.accepts = is_about_recording;
+  command.accepts = flight::is_about_recording;
   return command;
 }
 

@@ -12,7 +12,7 @@
 
 namespace lockstep {
 
-class Finder final : public ReplayObserver {
+class Finder final : public flight::ReplayObserver {
  public:
   explicit Finder(std::string wanted) : ReplayObserver(etcd_wording()), wanted_(std::move(wanted)) {}
 

@@ -47,7 +47,7 @@ base::Result<int> list_with(const runs::Flags& flags) {
 
 base::Result<int> save_with(const runs::Flags& flags) {
   const base::Result<flight::Recording> recording = hosting::recording_named(flags);
-  const base::Result<std::string> to = output_flag(flags);
+  const base::Result<std::string> to = flight::output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
   if (const base::Status saved = save_recording(*recording, *to); !saved) return base::fail(saved.error());
   base::println("{}: saved. The copy is as sensitive as the data directory{}", *to,
@@ -58,7 +58,7 @@ base::Result<int> save_with(const runs::Flags& flags) {
 base::Result<int> export_with(const runs::Flags& flags) {
   using etcd::redaction::Scope;
   const base::Result<flight::Recording> recording = hosting::recording_named(flags);
-  const base::Result<std::string> to = output_flag(flags);
+  const base::Result<std::string> to = flight::output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
   if (!recording->head.service.empty()) {
     return base::fail(base::Code::not_found,

@@ -7,12 +7,14 @@ namespace lockstep {
 TEST_CASE("messages reveal the clock offsets, even of a member that never exchanged one with the first") {
   constexpr std::int64_t kMillisecond = 1'000'000;
   const std::int64_t clocks[] = {5000 * kMillisecond, 5300 * kMillisecond, 4200 * kMillisecond};
-  std::vector<IncidentLog> all(3);
+  std::vector<flight::IncidentLog> all(3);
   std::int64_t now = 0;
   const auto send = [&](std::size_t from, std::size_t to, std::uint64_t ordinal) {
-    all[from].notes.push_back({.kind = Note::Kind::sent, .index = ordinal, .other = to + 1, .turn = ordinal, .at = clocks[from] + now});
+    all[from].notes.push_back(
+        {.kind = flight::Note::Kind::sent, .index = ordinal, .other = to + 1, .turn = ordinal, .at = clocks[from] + now});
     now += kMillisecond;
-    all[to].notes.push_back({.kind = Note::Kind::read, .index = ordinal, .other = from + 1, .turn = ordinal, .at = clocks[to] + now});
+    all[to].notes.push_back(
+        {.kind = flight::Note::Kind::read, .index = ordinal, .other = from + 1, .turn = ordinal, .at = clocks[to] + now});
   };
   for (std::uint64_t ordinal = 1; ordinal <= 5; ++ordinal) {
     for (const std::size_t follower : {0U, 1U}) {
@@ -24,8 +26,8 @@ TEST_CASE("messages reveal the clock offsets, even of a member that never exchan
   all[0].end = clocks[0] + now;
   send(2, 1, 6);  // it is read after the incident
 
-  align_clocks(all);
-  sim::Story story = story_of(all);
+  flight::align_clocks(all);
+  sim::Story story = flight::story_of(all);
   REQUIRE_EQ(story.messages.size(), 21);
   CHECK(story.messages.back().fate == sim::MessageFate::under_way);
   story.messages.pop_back();

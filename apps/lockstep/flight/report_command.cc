@@ -3,9 +3,9 @@
 
 #include "apps/lib/flight/incident/command_line.h"
 #include "apps/lib/flight/incident/incident.h"
+#include "apps/lib/hosting/settings/release.h"
 #include "apps/lib/runs/report_data.h"
 #include "apps/lib/runs/report_page.h"
-#include "apps/lib/settings/release.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/etcd_hooks.h"
 #include "apps/lockstepd/program.h"
@@ -18,20 +18,20 @@ namespace lockstep {
 namespace {
 
 base::Result<int> report_with(const runs::Flags& flags) {
-  const base::Result<std::string> to = output_flag(flags);
+  const base::Result<std::string> to = flight::output_flag(flags);
   if (!to) return base::fail(to.error());
-  const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(lockstepd::program(), etcd_wording(), flags);
+  const base::Result<std::vector<flight::IncidentLog>> incident_logs = flight::incident_named(lockstepd::program(), etcd_wording(), flags);
   if (!incident_logs) return base::fail(incident_logs.error());
-  const IncidentLog& first = incident_logs->front();
+  const flight::IncidentLog& first = incident_logs->front();
   std::string about;
   std::vector<std::string> paths;
   bool are_faithful = true;
-  for (const IncidentLog& one : *incident_logs) {
+  for (const flight::IncidentLog& one : *incident_logs) {
     about += one.recording.head.member + ", " + one.recording.path + ": " + one.played.words + "\n";
     paths.push_back(one.recording.path);
     are_faithful = are_faithful && one.played.is_faithful();
   }
-  const sim::Story story = story_of(*incident_logs);
+  const sim::Story story = flight::story_of(*incident_logs);
   const sim::Trace no_trace;
   sim::Outcome outcome;
   const bool has_crashed = first.played.end == hosting::Played::End::recorded && first.recording.end.kind == flight::EndKind::crashed;
@@ -65,7 +65,7 @@ runs::Command report_recording_command() {
           .example = "report incident-m1 incident-m2 -o incident.html",
           .exit_codes = "0 every replay matches its recording; 1 one does not, and the page shows it up to that point; 2 any other error.",
           .run = report_with,
-          .accepts = is_about_recording};
+          .accepts = flight::is_about_recording};
 }
 
 }  // namespace lockstep

@@ -29,7 +29,7 @@ constexpr std::int64_t kStagedTtlMax = 30;  // seconds: a run is not much longer
 
 // Parses as much as the bytes contain, since they may be truncated.
 template <typename Message>
-Message parsed_as(const Note& note) {
+Message parsed_as(const flight::Note& note) {
   Message message;
   static_cast<void>(message.ParsePartialFromString(note.bytes));
   return message;
@@ -39,14 +39,14 @@ class RequestStager {
  public:
   explicit RequestStager(bool spells_keys_in_hex) : spells_keys_in_hex_(spells_keys_in_hex) {}
 
-  void on_answer(std::uint64_t member, const Note& note) {
+  void on_answer(std::uint64_t member, const flight::Note& note) {
     revision_ = std::max(revision_, parsed_as<pb::CompactionResponse>(note).header().revision());  // every response starts with its header
     if (const auto grant = grants_.extract({member, note.other, note.index}))
       leases_[parsed_as<pb::LeaseGrantResponse>(note).id()] = grant.mapped();
     if (const auto call = busy_.extract({member, note.other, note.index})) is_busy_[call.mapped()] = false;
   }
 
-  void on_request(std::uint64_t member, const Note& note, base::Duration at) {
+  void on_request(std::uint64_t member, const flight::Note& note, base::Duration at) {
     at_ = at;
     call_ = {member, note.other, note.index};
     const std::string method = note.path.substr(note.path.rfind('/') + 1);
@@ -54,7 +54,7 @@ class RequestStager {
   }
 
   bool has_met_odd_key() const { return has_met_odd_key_; }
-  StagedRequests take() {
+  flight::StagedRequests take() {
     std::stable_sort(staged_.operations.begin(), staged_.operations.end(),
                      [](const auto& a, const auto& b) { return a.client < b.client; });
     return std::move(staged_);
@@ -144,7 +144,7 @@ class RequestStager {
   }
 
   // Calls that overlapped go to different clients, and those that followed each other to the same one.
-  bool stage_kv(const std::string& method, const Note& note) {
+  bool stage_kv(const std::string& method, const flight::Note& note) {
     std::string line;
     if (method == "Put") line = to_text(staged(parsed_as<pb::PutRequest>(note)));
     if (method == "Range") line = to_text(staged(parsed_as<pb::RangeRequest>(note)));
@@ -161,7 +161,7 @@ class RequestStager {
     return true;
   }
 
-  bool stage_watch(const Note& note) {
+  bool stage_watch(const flight::Note& note) {
     const auto request = parsed_as<pb::WatchRequest>(note);
     if (request.has_cancel_request()) return false;
     sim::etcd::WatchLine line;
@@ -186,7 +186,7 @@ class RequestStager {
     if (!leases_.contains(id)) leases_[id] = add_lease({.kind = LeaseLineKind::grant, .ttl = kStagedTtlMax});
     return leases_[id];
   }
-  bool stage_lease(const std::string& method, const Note& note) {
+  bool stage_lease(const std::string& method, const flight::Note& note) {
     const auto named = [&] { return lease_of(parsed_as<pb::LeaseRevokeRequest>(note).id()); };  // all three begin with the id
     if (method == "LeaseGrant") {
       grants_[call_] = add_lease(
@@ -208,7 +208,7 @@ class RequestStager {
 
   const bool spells_keys_in_hex_;
   bool has_met_odd_key_ = false;
-  StagedRequests staged_;
+  flight::StagedRequests staged_;
   base::Duration at_{};                                                   // the time of the request that is being staged
   CallName call_;                                                         // the name of the same request
   std::int64_t revision_ = 1;                                             // the newest that a client received
@@ -221,17 +221,18 @@ class RequestStager {
 
 }  // namespace
 
-StagedRequests stage_requests(const std::vector<IncidentLog>& incident_logs, std::int64_t from, base::Duration begin) {
-  std::vector<std::pair<std::uint64_t, const Note*>> notes;
-  for (const IncidentLog& one : incident_logs) {
-    for (const Note& note : one.notes) notes.emplace_back(one.self, &note);
+flight::StagedRequests stage_requests(const std::vector<flight::IncidentLog>& incident_logs, std::int64_t from, base::Duration begin) {
+  std::vector<std::pair<std::uint64_t, const flight::Note*>> notes;
+  for (const flight::IncidentLog& one : incident_logs) {
+    for (const flight::Note& note : one.notes) notes.emplace_back(one.self, &note);
   }
   std::stable_sort(notes.begin(), notes.end(), [](const auto& a, const auto& b) { return a.second->at < b.second->at; });
   const auto stage = [&](bool spells_keys_in_hex) {
     RequestStager stager(spells_keys_in_hex);
     for (const auto& [member, note] : notes) {
-      if (note->kind == Note::Kind::answer || note->kind == Note::Kind::status) stager.on_answer(member, *note);
-      if (note->kind == Note::Kind::request && note->at >= from) stager.on_request(member, *note, begin + base::Duration(note->at - from));
+      if (note->kind == flight::Note::Kind::answer || note->kind == flight::Note::Kind::status) stager.on_answer(member, *note);
+      if (note->kind == flight::Note::Kind::request && note->at >= from)
+        stager.on_request(member, *note, begin + base::Duration(note->at - from));
     }
     return stager;
   };

@@ -12,6 +12,6 @@ namespace lockstep {
 
 // Converts the requests from time `from`, which becomes `begin` in the plan. Values keep only their lengths. Keys keep their order, and
 // also their names if every key is a plain word.
-StagedRequests stage_requests(const std::vector<IncidentLog>& incident_logs, std::int64_t from, base::Duration begin);
+flight::StagedRequests stage_requests(const std::vector<flight::IncidentLog>& incident_logs, std::int64_t from, base::Duration begin);
 
 }  // namespace lockstep

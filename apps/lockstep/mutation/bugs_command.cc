@@ -132,8 +132,8 @@ bool check_traces(const std::vector<Bug>& bugs, const SourceCopy& copy) {
   bool is_good = true;
   for (std::size_t i = 0; i < bugs.size(); ++i) {
     if (bugs[i].trace.empty()) continue;
-    const std::string simulator = bugs[i].variable + " " + shell_word((copy.build() / bugs[i].simulator).string());
-    const std::string replay = simulator + " replay " + shell_word((copy.tree() / bugs[i].trace).string());
+    const std::string simulator = bugs[i].variable + " " + runs::shell_word((copy.build() / bugs[i].simulator).string());
+    const std::string replay = simulator + " replay " + runs::shell_word((copy.tree() / bugs[i].trace).string());
     if (shell(replay, copy.log()) && !shell("LOCKSTEP_MUTANT=" + std::to_string(i + 1) + " " + replay, copy.log())) continue;
     base::println(stderr, "lockstep: {} must pass without {}, and fail with it", bugs[i].trace, bugs[i].name);
     is_good = false;

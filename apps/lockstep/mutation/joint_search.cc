@@ -118,7 +118,7 @@ void JointSearch::execute(Job& job, const Isolation::Switches& on, const std::st
   std::string switches;
   for (const unsigned number : on) switches.append(switches.empty() ? "" : ",").append(std::to_string(number));
   const std::filesystem::path output = scratch_ / ("output-" + std::to_string(job.number));
-  pool_.add("export LOCKSTEP_MUTANT=" + switches + "; " + command + " >" + shell_word(output.string()) + " 2>/dev/null",
+  pool_.add("export LOCKSTEP_MUTANT=" + switches + "; " + command + " >" + runs::shell_word(output.string()) + " 2>/dev/null",
             [this, &job, output, next = std::move(then)](const ProcessPool::Result& result) {
               cpu_seconds_ += result.cpu_seconds;
               // A scenario with many bugs must not be starved by their isolation. That of a test program costs more than its batch.
@@ -148,7 +148,7 @@ void JointSearch::start_batch(Job& job) {
   const std::uint64_t count = std::min(strategy.name == "sweep" ? kSweepBatchSeeds : kJointBatchSeeds, all_seeds - progress.used_seeds);
   progress.used_seeds += count;
 
-  const std::string program = shell_word((build_ / strategy.program).string());
+  const std::string program = runs::shell_word((build_ / strategy.program).string());
   std::string command;
   if (strategy.scenario.empty()) {
     command = "ulimit -t 10; program=" + program + " seed=" + std::to_string(job.seed) + " seconds=1; " + std::string(strategy.command);
@@ -156,7 +156,7 @@ void JointSearch::start_batch(Job& job) {
   } else {
     command = program + " sim " + std::string(strategy.command) + std::string(kShortHangLimit) + " --stop-at-failure --json --seeds " +
               std::to_string(job.seed) + ".." + std::to_string(job.seed + count - 1) + " --traces " +
-              shell_word((scratch_ / std::to_string(job.number)).string());
+              runs::shell_word((scratch_ / std::to_string(job.number)).string());
   }
   execute(job, job.on, command,
           [this, &job](const ProcessPool::Result& result, const std::string& output) { on_batch_end(job, result, output); });
@@ -182,7 +182,7 @@ void JointSearch::on_batch_end(Job& job, const ProcessPool::Result& result, cons
   const nlohmann::json& failure = summary["failures"].front();
   job.seed = failure.value("seed", job.seed);
   job.trace = failure.value("trace", "");
-  job.replay = shell_word((build_ / job.strategy->program).string()) + " replay --json " + shell_word(job.trace.string()) +
+  job.replay = runs::shell_word((build_ / job.strategy->program).string()) + " replay --json " + runs::shell_word(job.trace.string()) +
                std::string(kShortHangLimit);
   begin_isolation(job, failure.value("oracle", ""));
 }

@@ -179,8 +179,8 @@ class MutationRun {
     std::error_code ignored;
     fs::create_directories(directory, ignored);
     const char* const flags = program.ends_with("_test") ? " --abort-after=1" : "";  // others are not doctest's
-    return base::format("cd {} && ulimit -t {} && LOCKSTEP_MUTANT={} {}{} >output 2>&1", shell_word(directory.string()), kUnitTestSeconds,
-                        mutant, shell_word((copy_.build() / program).string()), flags);
+    return base::format("cd {} && ulimit -t {} && LOCKSTEP_MUTANT={} {}{} >output 2>&1", runs::shell_word(directory.string()),
+                        kUnitTestSeconds, mutant, runs::shell_word((copy_.build() / program).string()), flags);
   }
 
   bool examine_all() {

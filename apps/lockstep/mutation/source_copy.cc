@@ -9,7 +9,7 @@
 namespace lockstep {
 
 bool shell(const std::string& command, const std::filesystem::path& log) {
-  return std::system(("{ " + command + "; } >>" + shell_word(log.string()) + " 2>&1").c_str()) == 0;
+  return std::system(("{ " + command + "; } >>" + runs::shell_word(log.string()) + " 2>&1").c_str()) == 0;
 }
 
 SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work, std::string options)
@@ -25,14 +25,14 @@ SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesyste
 // would look older than its object file, and the patch would stay in the build.
 bool SourceCopy::refresh() const {
   const std::string copy = "for f; do cmp -s \"$f\" \"$0/$f\" || cp --parents \"$f\" \"$0\" || exit 1; done";
-  if (!shell("cd " + shell_word(source_.string()) + " && git ls-files -z | xargs -0 sh -c " + shell_word(copy) + " " +
-                 shell_word(tree_.string()),
+  if (!shell("cd " + runs::shell_word(source_.string()) + " && git ls-files -z | xargs -0 sh -c " + runs::shell_word(copy) + " " +
+                 runs::shell_word(tree_.string()),
              log_))
     return false;
   if (std::filesystem::exists(build_ / "build.ninja")) return true;
   std::filesystem::remove_all(build_);  // an interrupted setup would pass for a finished one
-  return shell("CXX=${CXX:-\"$(command -v ccache) g++\"} meson setup " + options_ + " " + shell_word(build_.string()) + " " +
-                   shell_word(tree_.string()),
+  return shell("CXX=${CXX:-\"$(command -v ccache) g++\"} meson setup " + options_ + " " + runs::shell_word(build_.string()) + " " +
+                   runs::shell_word(tree_.string()),
                log_);
 }
 
@@ -43,7 +43,8 @@ base::Status SourceCopy::write(const std::string& path, std::string_view text) c
 
 // With these variables and the compiler of ./test, ccache finds the unchanged files that another checkout has compiled.
 bool SourceCopy::compile(const std::set<std::string>& targets, const std::filesystem::path& output) const {
-  std::string command = "CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=" + shell_word(tree_.string()) + " ninja -k 0 -C " + shell_word(build_.string());
+  std::string command =
+      "CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=" + runs::shell_word(tree_.string()) + " ninja -k 0 -C " + runs::shell_word(build_.string());
   for (const std::string& target : targets) command += " " + target;
   std::filesystem::remove(output);
   return shell(command, output);

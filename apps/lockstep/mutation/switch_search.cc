@@ -33,7 +33,7 @@ std::set<unsigned> switches_in(const std::string& line) {
   return {std::istream_iterator<unsigned>(words), {}};
 }
 
-std::string word_of(const fs::path& path) { return shell_word(path.string()); }
+std::string word_of(const fs::path& path) { return runs::shell_word(path.string()); }
 
 }  // namespace
 
@@ -141,7 +141,7 @@ void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seco
               for (const auto& run : summary["passed"]) {
                 std::string line;
                 std::getline(lines, line);
-                const std::string command = program + " replay --json " + shell_word(run["trace"].get<std::string>());
+                const std::string command = program + " replay --json " + runs::shell_word(run["trace"].get<std::string>());
                 candidates_.push_back({&strategy, command, run["seed"], run["digest"], place, switches_in(line), run["trace"]});
                 place += run["cpu_seconds"].get<double>() / strategy.weight;
                 ++used_seeds_[&strategy];

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "apps/lib/client/part_file.h"
-#include "apps/lib/directory/paths.h"
+#include "apps/lib/hosting/directory/paths.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/raw_export/raw_directory.h"
 #include "core/base/format.h"

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "apps/lib/directory/markers.h"
-#include "apps/lib/dump/read_only_disk.h"
+#include "apps/lib/hosting/directory/markers.h"
+#include "apps/lib/hosting/dump/read_only_disk.h"
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
 #include "core/base/format.h"

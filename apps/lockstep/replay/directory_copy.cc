@@ -14,7 +14,7 @@
 #include <thread>
 #include <utility>
 
-#include "apps/lib/directory/volume_names.h"
+#include "apps/lib/hosting/directory/volume_names.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/replay/directory_kind.h"
 #include "io/real/descriptor.h"

@@ -6,8 +6,8 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/lib/directory/markers.h"
-#include "apps/lib/directory/volume_names.h"
+#include "apps/lib/hosting/directory/markers.h"
+#include "apps/lib/hosting/directory/volume_names.h"
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "core/etcd/restore/restore.h"
@@ -69,7 +69,7 @@ base::Status check_data_directory(const std::string& given) {
   const base::Result<EntryNames> names = names_in(path);
   if (!names) return base::fail(names.error());
   if (const std::string database = database_of_etcd(path, *names); !database.empty()) {
-    return is_not(name + " belongs to etcd, not lockstepd: `lockstep snapshot status " + shell_word(database) +
+    return is_not(name + " belongs to etcd, not lockstepd: `lockstep snapshot status " + runs::shell_word(database) +
                   "` describes its data, and `lockstep snapshot restore` creates a lockstepd member from that file");
   }
   if (has(*names, node::kUnfinishedRestore)) {
@@ -80,7 +80,7 @@ base::Status check_data_directory(const std::string& given) {
                       name + " is a data directory of the service " + service +
                           ", whose code this tool does not contain; to replay its flight recording, run the service's "
                           "own program with `replay " +
-                          shell_word(name) + "`");
+                          runs::shell_word(name) + "`");
   }
   const bool is_part =
       has_ending(*names, ".log") || has_ending(*names, ".spare") || (has(*names, "db") && path.filename().string().starts_with("store-"));

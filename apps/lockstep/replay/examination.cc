@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/lib/flight/replay/child_text.h"
+#include "apps/lib/hosting/replay/child_text.h"
 #include "core/etcd/config.h"
 #include "core/etcd/server/options.h"
 #include "core/etcd/state/state_machine.h"

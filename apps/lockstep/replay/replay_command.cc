@@ -9,9 +9,9 @@
 #include <system_error>
 #include <vector>
 
+#include "apps/lib/hosting/settings/machine_memory.h"
 #include "apps/lib/runs/arguments.h"
 #include "apps/lib/runs/up_to_crash.h"
-#include "apps/lib/settings/machine_memory.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/replay/directory_copy.h"
 #include "apps/lockstep/replay/replay_page.h"

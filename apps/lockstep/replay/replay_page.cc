@@ -1,9 +1,9 @@
 #include "apps/lockstep/replay/replay_page.h"
 
+#include "apps/lib/hosting/settings/release.h"
 #include "apps/lib/runs/commands.h"
 #include "apps/lib/runs/report_data.h"
 #include "apps/lib/runs/report_page.h"
-#include "apps/lib/settings/release.h"
 #include "io/real/whole_file.h"
 
 namespace lockstep {

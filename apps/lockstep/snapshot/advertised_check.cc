@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "apps/lib/settings/dns/host_names.h"
+#include "apps/lib/hosting/settings/dns/host_names.h"
 #include "core/base/text.h"
 #include "core/node/cluster/url_addresses.h"
 #include "io/real/world.h"

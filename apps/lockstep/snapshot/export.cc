@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "apps/lib/client/part_file.h"
-#include "apps/lib/directory/markers.h"
+#include "apps/lib/hosting/directory/markers.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/member_copy.h"
 #include "apps/lockstep/snapshot/skipping_rows.h"

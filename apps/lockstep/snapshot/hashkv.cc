@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "apps/lib/client/backup_source.h"
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/commands.h"

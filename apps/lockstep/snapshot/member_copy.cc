@@ -9,8 +9,8 @@
 #include <span>
 #include <utility>
 
-#include "apps/lib/directory/paths.h"
-#include "apps/lib/directory/volume_names.h"
+#include "apps/lib/hosting/directory/paths.h"
+#include "apps/lib/hosting/directory/volume_names.h"
 #include "core/node/repair/files.h"
 #include "io/confirmed_read.h"
 #include "io/real/data_directory.h"

@@ -5,10 +5,10 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/lib/directory/log_directory.h"
-#include "apps/lib/directory/markers.h"
-#include "apps/lib/directory/paths.h"
-#include "apps/lib/directory/volume_names.h"
+#include "apps/lib/hosting/directory/log_directory.h"
+#include "apps/lib/hosting/directory/markers.h"
+#include "apps/lib/hosting/directory/paths.h"
+#include "apps/lib/hosting/directory/volume_names.h"
 #include "core/node/restore/restore.h"
 
 namespace lockstep {

@@ -18,7 +18,8 @@ base::Status PendingWork::take(const sqlite::RowView& row) {
 
   // The timers of sessions and indexes have no effect outside the cluster.
   const std::string table = service::scheduled_table(*parts);
-  if (!table.empty() && !table.starts_with('$') && service::owner_named(table) != service::WorkOwner::hook) key_hashes_[table].push_back(base::hash64(parts->key));
+  if (!table.empty() && !table.starts_with('$') && service::owner_named(table) != service::WorkOwner::hook)
+    key_hashes_[table].push_back(base::hash64(parts->key));
   return next_.take(row);
 }
 

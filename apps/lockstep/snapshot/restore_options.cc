@@ -3,7 +3,7 @@
 #include <optional>
 #include <vector>
 
-#include "apps/lib/settings/values.h"
+#include "apps/lib/hosting/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstepd/options.h"

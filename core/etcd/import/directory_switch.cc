@@ -20,7 +20,7 @@ namespace etcd::inline lockstep_internal {
 
 namespace {
 
-// etcd does not start a member on a data directory that has this name (apps/lib/directory/markers.h).
+// etcd does not start a member on a data directory that has this name (apps/lib/hosting/directory/markers.h).
 constexpr std::string_view kGuard = "proxy";
 constexpr std::string_view kGuardText =
     "lockstepd is importing etcd's data, or was interrupted. Start lockstepd: it first undoes an interrupted import.\n";

@@ -29,8 +29,7 @@ using OnHash = io::CallbackOf<void(const std::expected<mvcc::KvHash, ErrorId>& h
 
 class HashRun final : private node::Sliced {
  public:
-  HashRun(ServiceContext& context, node::SliceQueue& slices, OnHash on_hash)
-      : context_(context), slices_(slices), on_hash_(on_hash) {}
+  HashRun(ServiceContext& context, node::SliceQueue& slices, OnHash on_hash) : context_(context), slices_(slices), on_hash_(on_hash) {}
   ~HashRun() { stop(); }
 
   // `revision` is the client's number. Requires: idle.

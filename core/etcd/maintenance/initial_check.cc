@@ -10,7 +10,11 @@
 namespace etcd::inline lockstep_internal {
 
 InitialCheck::InitialCheck(ServiceContext& context, OnInitiallyChecked on_checked)
-    : context_(context), on_checked_(on_checked), slices_(context.loop), run_(context, slices_, io::call_to<&InitialCheck::on_hash>(this)), round_(context.world, io::call_to<&InitialCheck::on_round_over>(this)) {
+    : context_(context),
+      on_checked_(on_checked),
+      slices_(context.loop),
+      run_(context, slices_, io::call_to<&InitialCheck::on_hash>(this)),
+      round_(context.world, io::call_to<&InitialCheck::on_round_over>(this)) {
   round_.follow(node::peers_of(context.replica.configuration(), context.replica.identity().member));
 }
 

@@ -49,9 +49,7 @@ void SourceLink::continue_after(Step done) {
     case Step::changes:
       if (round_.is_fenced) return leases_.run(true, then(Step::leases));
       return is_fencing ? fence() : keys_->follow_compaction(then(Step::compaction));
-    case Step::trusted_member:
-      confirmed_fence_ = round_.fence;
-      return fence();
+    case Step::trusted_member: confirmed_fence_ = round_.fence; return fence();
     case Step::raised_alarm: return read_fences();
     case Step::compaction: return leases_.run(false, then(Step::leases));
     case Step::leases: return round_.is_fenced || session_.now() >= memory_.next_hash_at ? compare_hashes() : read_users();
@@ -216,7 +214,8 @@ void SourceLink::read_members() {
 void SourceLink::read_users() {
   const auto on_status = [this](const etcdserverpb::AuthStatusResponse& status) {
     const Users& users = session_.context.machine.users();
-    round_.has_other_users = status.enabled() != users.is_enabled() || std::max<std::uint64_t>(status.authrevision(), 1) != users.revision();
+    round_.has_other_users =
+        status.enabled() != users.is_enabled() || std::max<std::uint64_t>(status.authrevision(), 1) != users.revision();
     continue_after(Step::users);
   };
   source_.call<etcdserverpb::AuthStatusResponse>("/etcdserverpb.Auth/AuthStatus", etcdserverpb::AuthStatusRequest(), on_status);
@@ -281,7 +280,8 @@ void SourceLink::on_error(const rpc::Status& status) {
     problem += "; --standby-user and --standby-password must be those of a user with the role root";
   }
   if (status.code == rpc::StatusCode::unimplemented) problem += "; the source must be etcd 3.5 or later";
-  if (is_error(status, ErrorId::standby)) problem = member_.url() + " is a standby itself; --standby-source must name the cluster that takes writes";
+  if (is_error(status, ErrorId::standby))
+    problem = member_.url() + " is a standby itself; --standby-source must name the cluster that takes writes";
   session_.end(problem);
 }
 

@@ -38,7 +38,8 @@ void Agreement::on_group() {
   others_ = std::move(others);
   questions_.clear();
   for (const auto& other : others_) {
-    if (!other.second.empty()) questions_.push_back(std::make_unique<peer::PeerQuestion>(world_, other.second, io::call_to<&Agreement::on_peer_answer>(this)));
+    if (!other.second.empty())
+      questions_.push_back(std::make_unique<peer::PeerQuestion>(world_, other.second, io::call_to<&Agreement::on_peer_answer>(this)));
   }
   if (is_leading_) world_.clock.arm(timer_, world_.clock.now());
 }

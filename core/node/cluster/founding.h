@@ -58,7 +58,11 @@ class FoundingListener {
 class Founding final {
  public:
   Founding(Context& context, const peer::Member& member, AgreedLevel level, FoundingListener& listener)
-      : context_(context), member_(member), level_(std::move(level)), listener_(listener), round_(context.world, io::call_to<&Founding::on_round_over>(this)) {}
+      : context_(context),
+        member_(member),
+        level_(std::move(level)),
+        listener_(listener),
+        round_(context.world, io::call_to<&Founding::on_round_over>(this)) {}
   ~Founding() { stop(); }
   Founding(const Founding&) = delete;
   Founding& operator=(const Founding&) = delete;

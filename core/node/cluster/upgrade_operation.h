@@ -25,7 +25,8 @@ bool finalize_process(Context& context, const lockstep::FinalizeRequest& request
 
 class UpgradeOperation final : private rpc::CallCancelled {
  public:
-  UpgradeOperation(Context& context, Pool<UpgradeOperation>& pool) : context_(context), pool_(pool), round_(context.world, io::call_to<&UpgradeOperation::on_round_over>(this)) {}
+  UpgradeOperation(Context& context, Pool<UpgradeOperation>& pool)
+      : context_(context), pool_(pool), round_(context.world, io::call_to<&UpgradeOperation::on_round_over>(this)) {}
 
   // Responds to the call later, and then returns to the pool. Without `finalize` it only lists the members.
   void start(rpc::UnaryCall& call, std::optional<lockstep::FinalizeRequest> finalize);

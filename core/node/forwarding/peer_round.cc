@@ -12,8 +12,11 @@ void PeerRound::follow(PeerAddresses others) {
   others_ = std::move(others);
   asked_.clear();
   for (const auto& [member, addresses] : others_) {
-    asked_.push_back(
-        {member, addresses.empty() ? nullptr : std::make_unique<peer::PeerQuestion>(world_, addresses, io::call_to<&PeerRound::on_peer_answer>(this)), std::nullopt});
+    asked_.push_back({member,
+                      addresses.empty()
+                          ? nullptr
+                          : std::make_unique<peer::PeerQuestion>(world_, addresses, io::call_to<&PeerRound::on_peer_answer>(this)),
+                      std::nullopt});
   }
 }
 

@@ -24,7 +24,10 @@ class VoterPoll final {
 
   // `on_outvoted` is called on a turn of its own if a majority of the voters has another lineage.
   VoterPoll(const io::World& world, const replica::Replica& replica, OnOutvoted on_outvoted)
-      : world_(world), replica_(replica), on_outvoted_(std::move(on_outvoted)), round_(world_, io::call_to<&VoterPoll::on_round_over>(this)) {}
+      : world_(world),
+        replica_(replica),
+        on_outvoted_(std::move(on_outvoted)),
+        round_(world_, io::call_to<&VoterPoll::on_round_over>(this)) {}
   VoterPoll(const VoterPoll&) = delete;
   VoterPoll& operator=(const VoterPoll&) = delete;
   ~VoterPoll() = default;

@@ -31,7 +31,8 @@ void DamageNotice::begin(std::vector<io::Address> addresses, std::string_view pa
   path_ = path;
   message_ = std::move(message);
   until_ = world_.clock.now() + within;
-  if (!addresses.empty()) question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), io::call_to<&DamageNotice::on_peer_answer>(this));
+  if (!addresses.empty())
+    question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), io::call_to<&DamageNotice::on_peer_answer>(this));
   send_notice();
 }
 

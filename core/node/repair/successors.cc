@@ -48,7 +48,8 @@ void Successors::on_request(base::MemberId old_id, base::MemberId new_id) {
   if (addresses.empty()) return;
   old_id_ = old_id;
   new_id_ = new_id;
-  confirmation_ = std::make_unique<peer::PeerQuestion>(context_.world, std::move(addresses), io::call_to<&Successors::on_peer_answer>(this));
+  confirmation_ =
+      std::make_unique<peer::PeerQuestion>(context_.world, std::move(addresses), io::call_to<&Successors::on_peer_answer>(this));
   confirmation_->ask(kPeerReportPath, kSuccessorTimeout);
 }
 

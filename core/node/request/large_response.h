@@ -26,9 +26,7 @@ class LargeResponse final : private io::MemoryWaiter, private rpc::CallCancelled
   LargeResponse(Context& context, LargeResponseListener& listener) : context_(context), listener_(listener) {}
 
   // An error response is never large.
-  bool is_large(std::string_view answer) const {
-    return answer.size() > context_.tuning.large_answer_bytes && is_ok(answer);
-  }
+  bool is_large(std::string_view answer) const { return answer.size() > context_.tuning.large_answer_bytes && is_ok(answer); }
   // Responds on a later turn, or fails immediately if the member has no memory for the response.
   // Requires: the previous response is finished; is_large(answer); `answer` has the format of answer.h.
   void begin(rpc::UnaryCall& call, std::string answer);

@@ -23,7 +23,10 @@ bool lags_behind(base::LogIndex reached, base::LogIndex committed, const Tuning&
 }  // namespace
 
 PlannedRestart::PlannedRestart(Context& context, Callbacks callbacks)
-    : context_(context), callbacks_(callbacks), serves_since_(context.world.clock.now()), round_(context.world, io::call_to<&PlannedRestart::on_round_over>(this)) {}
+    : context_(context),
+      callbacks_(callbacks),
+      serves_since_(context.world.clock.now()),
+      round_(context.world, io::call_to<&PlannedRestart::on_round_over>(this)) {}
 
 // A member that has just started refuses the others for one election timeout. It gives them as long again, or they might never get a turn.
 void PlannedRestart::begin() {

@@ -183,9 +183,7 @@ void Server::Impl::start() {
 // Begins the next step. The function that each comment names ends that step, and comes here again unless the member fails or repairs itself.
 void Server::Impl::continue_start() {
   switch (stage_) {
-    case Stage::idle:
-      stage_ = Stage::loading_repairs;
-      return repair_.load([this] { continue_start(); });
+    case Stage::idle: stage_ = Stage::loading_repairs; return repair_.load([this] { continue_start(); });
     case Stage::loading_repairs:
       stage_ = Stage::identifying;  // on_identified()
       return repair_.is_replacing() ? resume_replacement() : startup_.start();
@@ -195,9 +193,7 @@ void Server::Impl::continue_start() {
     case Stage::booting:
       stage_ = Stage::publishing;  // on_published()
       return run();
-    case Stage::publishing:
-      stage_ = Stage::serving;
-      return serve();
+    case Stage::publishing: stage_ = Stage::serving; return serve();
     case Stage::serving:
     case Stage::stopping:
     case Stage::stopped: break;
@@ -315,12 +311,14 @@ void Server::Impl::run() {
   adopt_peer_urls();
   machine().set_identity(identity.cluster, identity.member);
   const io::World& world = member_.world();
-  const MemberParts parts{world, config_, tuning(), member_.replica(), machine(), timeouts_, leadership_, member_.transport(), *this, world.loop};
+  const MemberParts parts{world, config_,   tuning(), member_.replica(), machine(), timeouts_, leadership_, member_.transport(),
+                          *this, world.loop};
   running_ = std::make_unique<RunningMember>(parts, *application_, member_, [this] { on_removed_elsewhere(); });
   Context& context = running_->context();
   context.is_restored = [this] { return lineage_.is_restored(); };
   context.is_resuming = [this] { return lineage_.is_resuming(); };
-  const Publication::Callbacks callbacks{io::call_to<&Impl::on_checked>(this), [this] { on_held_below_floor(); }, [this] { on_published(); }};
+  const Publication::Callbacks callbacks{io::call_to<&Impl::on_checked>(this), [this] { on_held_below_floor(); },
+                                         [this] { on_published(); }};
   publication_.emplace(context, member_, lineage_, callbacks);
   repair_.on_running(context);
   peer_service_.begin(running_->cluster_context(), running_->alarm_for_others());
@@ -538,9 +536,7 @@ bool Server::Impl::Stopping::begin_step() {
       impl_.stop_background();
       impl_.ports_.listener().close();
       return !impl_.startup_.stop(*this);
-    case Step::requests:
-      impl_.stage_ = Stage::stopping;
-      return drain_requests();
+    case Step::requests: impl_.stage_ = Stage::stopping; return drain_requests();
     case Step::group:
       if (impl_.running_ != nullptr) impl_.running_->refuse_requests();
       if (impl_.clients_ != nullptr) impl_.clients_->close();

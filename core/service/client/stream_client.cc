@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "core/service/engine/cursor.h"
 #include "core/service/protocol.h"
-#include "lockstep/cursor.h"
 #include "lockstep/encoding.h"
 
 namespace service::inline lockstep_internal {

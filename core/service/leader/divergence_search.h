@@ -17,7 +17,8 @@ void serve_changes(const Machine& machine, rpc::UnaryCall& call, std::string_vie
 
 class DivergenceSearch final {
  public:
-  explicit DivergenceSearch(CallContext& context) : context_(context), round_(context.world, io::call_to<&DivergenceSearch::on_round_over>(this)) {}
+  explicit DivergenceSearch(CallContext& context)
+      : context_(context), round_(context.world, io::call_to<&DivergenceSearch::on_round_over>(this)) {}
 
   // `member` is the one in the minority, or none.
   void start(base::MemberId member, base::LogIndex last_equal);

@@ -1,4 +1,4 @@
-// core/service/request/cursor_stream.h: the stream of a cursor (lockstep/cursor.h). A running one is in exactly one of these states:
+// core/service/request/cursor_stream.h: the stream of a cursor (core/service/engine/cursor.h). A running one is in exactly one of these states:
 //
 //   queued for a slice, in which it runs its handler again and again
 //   parked, until a row changes that its handler has read

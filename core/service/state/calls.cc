@@ -93,7 +93,8 @@ void Calls::open_session(EntryContext& entry) {
   Sessions sessions(state_.schema(), entry.rows, entry.caller, state_.header().now);
   const std::optional<std::uint64_t> id = sessions.open(entry.command.session, std::chrono::milliseconds(entry.command.number));
   if (!id) {
-    entry.answer = Answer::error(failure(rpc::StatusCode::resource_exhausted, "too many sessions are open; reuse sessions, and close them"));
+    entry.answer =
+        Answer::error(failure(rpc::StatusCode::resource_exhausted, "too many sessions are open; reuse sessions, and close them"));
     return;
   }
   lockstep::OpenSessionResponse response;

@@ -24,9 +24,9 @@ class Calls {
   base::Status edit(EntryContext& entry);
 
   struct Trial {
-    std::optional<std::string> waits_for;     // an encoded ReadSet
-    Growth growth = Growth::none;             // if it was measured
-    std::optional<Answer> refusal = {};  // the call must not reach the log
+    std::optional<std::string> waits_for;  // an encoded ReadSet
+    Growth growth = Growth::none;          // if it was measured
+    std::optional<Answer> refusal = {};    // the call must not reach the log
   };
   // Finds out what a call would do now, and changes nothing. An error is the disk's.
   base::Result<Trial> try_call(std::string_view command, std::string_view caller, bool measures_growth);

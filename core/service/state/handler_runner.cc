@@ -8,9 +8,9 @@
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
 #include "core/base/overloaded.h"
+#include "core/service/engine/cursor.h"
 #include "core/service/protocol.h"
 #include "io/work_list.h"
-#include "lockstep/cursor.h"
 #include "lockstep/outbox.h"
 
 namespace service::inline lockstep_internal {
@@ -190,10 +190,10 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
   const auto on_error = [&](const lockstep::Error& error) {
     answer = Answer::error({static_cast<rpc::StatusCode>(error.code), error.message});
   };
-  std::visit(base::Overloaded{[](lockstep::detail::Success /*success*/) {},
-                              on_error, on_wait,
-                              [&](lockstep::Skip /*skip*/) { answer = Answer::skip(); }, [&](lockstep::End /*end*/) { answer = Answer::end(); }},
-             *outcome);
+  std::visit(
+      base::Overloaded{[](lockstep::detail::Success /*success*/) {}, on_error, on_wait,
+                       [&](lockstep::Skip /*skip*/) { answer = Answer::skip(); }, [&](lockstep::End /*end*/) { answer = Answer::end(); }},
+      *outcome);
   world_.loop.budget().pay(io::Work::kilobyte, answer.encoded().size() / 1024);
   warn_if_slow(handler.name, spent_before);
   return {};

@@ -104,7 +104,7 @@ base::Status KeptIndexCheck::visit_next(const MigrationDefinition& rewrite, Scan
   return {};
 }
 
-// See the invariants in lockstep/migration.cc.
+// See the invariants in core/service/engine/migration.cc.
 base::Result<bool> KeptIndexCheck::has_old_form(const MigrationDefinition& rewrite, const std::string& key) {
   if (state_.header().version < rewrite.since) return true;
   if (state_.tables().contains(rewrite.state, std::string(lockstep::detail::kRewrittenRowPrefix) + key)) return false;

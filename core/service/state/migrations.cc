@@ -6,8 +6,8 @@
 
 #include "core/base/format.h"
 #include "core/base/hash.h"
+#include "core/service/engine/fill.h"
 #include "core/service/state/deadlines.h"
-#include "lockstep/fill.h"
 
 namespace service::inline lockstep_internal {
 

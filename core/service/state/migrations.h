@@ -1,4 +1,4 @@
-// core/service/state/migrations.h: how far a declared migration (lockstep/migration.cc) has come, and whether this build agrees with it.
+// core/service/state/migrations.h: how far a declared migration (core/service/engine/migration.cc) has come, and whether this build agrees with it.
 //
 // Each error is the disk's.
 #pragma once

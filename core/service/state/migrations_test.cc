@@ -1,4 +1,4 @@
-// Declared migrations (lockstep/migration.cc) in a member. The simulator runs them under faults (property_tests/process/evolution).
+// Declared migrations (core/service/engine/migration.cc) in a member. The simulator runs them under faults (property_tests/process/evolution).
 #include "core/service/state/migrations.h"
 
 #include <cstdint>

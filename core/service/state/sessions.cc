@@ -66,8 +66,9 @@ std::optional<Answer> Sessions::begin_write(const Command& command) {
   }
   const std::string sequence = std::string(kSequenceHeader) + " " + std::to_string(command.number);
   if (command.number < session->sequence) {
-    return Answer::error(failure(rpc::StatusCode::failed_precondition, sequence + " is too old: the session has reached " +
-                                                                       std::to_string(session->sequence) + "; send one write at a time"));
+    return Answer::error(
+        failure(rpc::StatusCode::failed_precondition,
+                sequence + " is too old: the session has reached " + std::to_string(session->sequence) + "; send one write at a time"));
   }
   if (is_same_request(command, session->request_hash)) return Answer::decode(std::move(session->answer));
   return Answer::error(

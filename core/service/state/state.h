@@ -35,7 +35,7 @@ class MachineListener {
   ~MachineListener() = default;
 };
 
-// The task that fills an index, or performs a migration (lockstep/fill.h).
+// The task that fills an index, or performs a migration (core/service/engine/fill.h).
 struct Fill {
   std::string_view name;
   TableId task = 0;

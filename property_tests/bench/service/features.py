@@ -23,7 +23,7 @@ BUILD = Path(sys.argv[1])
 FEATURESD, LOCKSTEPD = BUILD / 'property_tests/process/service/featuresd', BUILD / 'apps/lockstepd/lockstepd'
 ROWS = '/features.Rows/'
 PAIRS = 7
-features: Any = messages_of(ROOT / 'core/service/features.proto')
+features: Any = messages_of(ROOT / 'core/service/testing/features.proto')
 
 
 def row(**fields: object) -> bytes:

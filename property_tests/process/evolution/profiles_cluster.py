@@ -10,7 +10,7 @@ from property_tests.process.service.rig import ServiceCluster, messages_of, run,
 
 __all__ = ['LOCKSTEP', 'ROOT', 'Row', 'ProfilesCluster', 'messages_of', 'run', 'wait_until']
 PROFILESD, LOCKSTEP = (Path(argument).resolve() for argument in sys.argv[1:3])
-Row = messages_of(ROOT / 'core/service/features.proto').Row
+Row = messages_of(ROOT / 'core/service/testing/features.proto').Row
 
 
 class ProfilesCluster(ServiceCluster):

@@ -1,4 +1,4 @@
-// featuresd: the service of core/service/features.proto as a daemon, for tests and benchmarks. FEATURES_VERSION=1 selects the first release.
+// featuresd: the service of core/service/testing/features.proto as a daemon, for tests and benchmarks. FEATURES_VERSION=1 selects the first release.
 #include <unistd.h>
 
 #include <chrono>

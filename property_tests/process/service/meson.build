@@ -2,7 +2,7 @@
 test('service_compile_errors', python, timeout: 120,
   args: [files('compile_errors_test.py'), meson.project_source_root(), cpp.get_id(), cpp.cmd_array()])
 test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_order_test.cc', 'unit_api_test.cc',
-  script_code.process('../../../core/service/script.proto'),
+  test_code.process('../../../core/service/testing/script.proto'),
   dependencies: [jobs_dep, features_dep, simulation_dep, test_dep]))
 
 # Streams, outboxes, tasks, indexes and authentication.

@@ -28,7 +28,7 @@ from property_tests.support.forms import slow
 from property_tests.support.member import Member
 
 FEATURESD, ORDERSD = sys.argv[1:3]
-Row: Any = messages_of(ROOT / 'core/service/features.proto').Row
+Row: Any = messages_of(ROOT / 'core/service/testing/features.proto').Row
 TIMEOUT = 60
 
 
@@ -191,7 +191,8 @@ class PythonClientTest(unittest.TestCase):
 
     @unittest.skipUnless(PathFinder.find_spec('grpc_tools'), 'needs grpcio-tools')
     def test_a_generated_stub(self) -> None:
-        run(sys.executable, '-m', 'grpc_tools.protoc', f'-I{ROOT}/core/service', f'--grpc_python_out={self.folder}', 'features.proto')
+        protos = ROOT / 'core/service/testing'
+        run(sys.executable, '-m', 'grpc_tools.protoc', f'-I{protos}', f'--grpc_python_out={self.folder}', 'features.proto')
         sys.path.insert(0, str(self.folder))
         self.start(1)
         stub = self.client().stub(importlib.import_module('features_pb2_grpc').RowsStub)

@@ -21,7 +21,7 @@ from property_tests import ROOT
 from property_tests.process.service.rig import messages_of, wait_until
 from property_tests.support.certificates import Authority
 
-features: Any = messages_of(ROOT / 'core/service/features.proto')
+features: Any = messages_of(ROOT / 'core/service/testing/features.proto')
 sessions: Any = messages_of(ROOT / 'lockstep/sessions.proto')
 Row = features.Row
 TIMEOUT = 60

@@ -5,7 +5,11 @@
 namespace sim::etcd::inline lockstep_internal {
 
 Inspection::Inspection(io::sim::Node& node, const KvOracle& oracle, StoredRows::Removal removal, Findings& findings, MemberHost& host)
-    : oracle_(oracle), removal_(removal), findings_(findings), host_(host), store_(node.world(), rows_, io::call_to<&Inspection::on_store_read>(this)) {}
+    : oracle_(oracle),
+      removal_(removal),
+      findings_(findings),
+      host_(host),
+      store_(node.world(), rows_, io::call_to<&Inspection::on_store_read>(this)) {}
 
 void Inspection::on_store_read(base::Status status) {
   if (status) check_stored_rows();

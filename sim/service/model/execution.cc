@@ -9,7 +9,7 @@
 #include <utility>
 #include <variant>
 
-#include "lockstep/cursor.h"
+#include "core/service/engine/cursor.h"
 #include "lockstep/encoding.h"
 #include "lockstep/migration.h"
 #include "lockstep/text.h"

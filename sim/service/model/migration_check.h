@@ -1,6 +1,6 @@
 // sim/service/model/migration_check.h: compares the tables of a service's declared migrations with what their functions give.
 //
-// It works on whole tables, and shares with lockstep/migration.cc only the call of the functions, and the format of `$NAME.state`.
+// It works on whole tables, and shares with core/service/engine/migration.cc only the call of the functions, and the format of `$NAME.state`.
 #pragma once
 
 #include <cstdint>

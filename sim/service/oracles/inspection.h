@@ -41,7 +41,11 @@ class Inspection final : public io::sim::Program {
   static constexpr std::string_view kName = "store";
 
   Inspection(io::sim::Node& node, const ServiceOracle& oracle, Findings& findings, MemberHost& host)
-      : member_(node.name()), oracle_(oracle), findings_(findings), host_(host), store_(node.world(), tables_, io::call_to<&Inspection::on_store_read>(this)) {}
+      : member_(node.name()),
+        oracle_(oracle),
+        findings_(findings),
+        host_(host),
+        store_(node.world(), tables_, io::call_to<&Inspection::on_store_read>(this)) {}
 
  private:
   void on_store_read(base::Status status);

@@ -7,10 +7,10 @@
 
 #include "apps/lib/flight/incident/incident_log.h"
 #include "apps/lib/flight/recording.h"
-#include "apps/lib/flight/replay/arguments.h"
+#include "apps/lib/hosting/replay/arguments.h"
 #include "apps/lib/runs/arguments.h"
 
-namespace lockstep {
+namespace flight {
 
 // Whether the arguments of `replay` or `report` name a recording, rather than a trace or a data directory.
 bool is_about_recording(std::span<const std::string> arguments);
@@ -19,4 +19,4 @@ bool is_about_recording(std::span<const std::string> arguments);
 base::Result<std::vector<IncidentLog>> incident_named(const hosting::Program& daemon, const Wording& wording, const runs::Flags& flags);
 base::Result<std::string> output_flag(const runs::Flags& flags);
 
-}  // namespace lockstep
+}  // namespace flight

@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep {
+namespace flight {
 
 namespace {
 
@@ -216,4 +216,4 @@ std::vector<std::uint64_t> members_in(const std::vector<IncidentLog>& incident_l
 
 sim::Story story_of(const std::vector<IncidentLog>& incident_logs) { return TimelineWriter(incident_logs).write(); }
 
-}  // namespace lockstep
+}  // namespace flight

@@ -6,7 +6,7 @@
 #include "apps/lib/flight/incident/incident_log.h"
 #include "sim/report/story.h"
 
-namespace lockstep {
+namespace flight {
 
 // Shifts the other logs to the clock of the first one if messages show that the clocks differ, since a message cannot be read before it is
 // sent. Then drops everything after the incident.
@@ -18,4 +18,4 @@ std::vector<std::uint64_t> members_in(const std::vector<IncidentLog>& incident_l
 // A member without a recording gets a lane with the messages that the others exchanged with it. Requires: the clocks are aligned.
 sim::Story story_of(const std::vector<IncidentLog>& incident_logs);
 
-}  // namespace lockstep
+}  // namespace flight

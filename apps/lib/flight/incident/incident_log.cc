@@ -9,7 +9,7 @@
 #include "sim/report/described_event.h"
 #include "sim/report/words.h"
 
-namespace lockstep {
+namespace flight {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Note, kind, code, term, index, other, text, path, bytes, turn, at)
 
@@ -110,9 +110,9 @@ class IncidentLogger final : public ReplayObserver {
 }  // namespace
 
 base::Result<std::vector<IncidentLog>> incident_logs_of(const hosting::Program& daemon, const Wording& wording,
-                                                        const std::vector<flight::Recording>& recordings, std::uint64_t until_turn) {
+                                                        const std::vector<Recording>& recordings, std::uint64_t until_turn) {
   std::vector<IncidentLog> all;
-  for (const flight::Recording& recording : recordings) {
+  for (const Recording& recording : recordings) {
     const std::int64_t began = recording.head.began.nanoseconds;
     const std::int64_t incident = all.empty() ? INT64_MAX : all.front().end;
     if (began > incident) {
@@ -133,4 +133,4 @@ base::Result<std::vector<IncidentLog>> incident_logs_of(const hosting::Program& 
   return all;
 }
 
-}  // namespace lockstep
+}  // namespace flight

@@ -7,10 +7,10 @@
 
 #include "apps/lib/flight/incident/replay_observer.h"
 #include "apps/lib/flight/recording.h"
-#include "apps/lib/flight/replay/player.h"
+#include "apps/lib/hosting/replay/player.h"
 #include "sim/report/story.h"
 
-namespace lockstep {
+namespace flight {
 
 struct Note {
   enum class Kind : std::uint8_t {
@@ -38,7 +38,7 @@ struct Note {
 };
 
 struct IncidentLog {
-  flight::Recording recording;
+  Recording recording;
   hosting::Played played;
   std::uint64_t self = 0;        // the member's id
   std::vector<Note> notes;       // by turn
@@ -48,6 +48,6 @@ struct IncidentLog {
 
 // The incident is the end of the first recording, or its turn `until_turn`. The others are replayed to that time.
 base::Result<std::vector<IncidentLog>> incident_logs_of(const hosting::Program& daemon, const Wording& wording,
-                                                        const std::vector<flight::Recording>& recordings, std::uint64_t until_turn);
+                                                        const std::vector<Recording>& recordings, std::uint64_t until_turn);
 
-}  // namespace lockstep
+}  // namespace flight

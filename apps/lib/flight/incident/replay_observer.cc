@@ -7,7 +7,7 @@
 #include "core/peer/packet.h"
 #include "core/replica/command.h"
 
-namespace lockstep {
+namespace flight {
 
 namespace {
 
@@ -120,4 +120,4 @@ std::string ReplayObserver::entry_words(const io::Appended& entry) const {
   return record ? wording_.command(record->bytes) : "";
 }
 
-}  // namespace lockstep
+}  // namespace flight

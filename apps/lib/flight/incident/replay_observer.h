@@ -7,13 +7,13 @@
 #include <string>
 #include <string_view>
 
-#include "apps/lib/flight/replay/replay_listener.h"
+#include "apps/lib/hosting/replay/replay_listener.h"
 #include "core/raft/message.h"
 #include "core/rpc/overheard.h"
 #include "io/recording/context.h"
 #include "sim/report/story.h"
 
-namespace lockstep {
+namespace flight {
 
 // Describes an application's messages. Without a function, or if it returns an empty string, a call is shown by its method and size.
 struct Wording {
@@ -66,4 +66,4 @@ class ReplayObserver : public hosting::ReplayListener, protected node::GatewayOb
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
 };
 
-}  // namespace lockstep
+}  // namespace flight

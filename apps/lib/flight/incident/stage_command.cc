@@ -9,14 +9,14 @@
 #include "core/base/format.h"
 #include "io/real/whole_file.h"
 
-namespace lockstep {
+namespace flight {
 namespace {
 
 // Liveness failures do not count, because the recorded load may exceed what a simulated member is required to handle.
 bool fails_like(const IncidentLog& incident, const sim::Verdict& verdict) {
-  const flight::End& end = incident.recording.end;
+  const End& end = incident.recording.end;
   const bool is_crash = verdict.kind == sim::VerdictKind::crash;
-  if (end.kind != flight::EndKind::crashed || incident.played.end == hosting::Played::End::early)
+  if (end.kind != EndKind::crashed || incident.played.end == hosting::Played::End::early)
     return is_crash || verdict.kind == sim::VerdictKind::safety;
   const auto mentions = [&](std::string_view text) { return verdict.message.contains(text); };
   return is_crash && (end.text.starts_with("SIG") ? !mentions("ASSERT(") : mentions(end.text));
@@ -57,7 +57,7 @@ base::Result<int> stage_with(const runs::Program& program, const StageHooks& hoo
     if (!written) return base::fail(written.error());
     if (!is_found) continue;
     base::println("seed {} fails: {}\nshrink it with: {} shrink {} -o smaller.trace.json", seed, outcome.verdict.message,
-                  shell_word(program.name), shell_word(*to));
+                  runs::shell_word(program.name), runs::shell_word(*to));
     return 0;
   }
   base::println("none of {} runs reproduces the failure; {} is the trace of the first run", *seeds, *to);
@@ -83,4 +83,4 @@ runs::Command stage_command(const runs::Program& program, const StageHooks& hook
           .run = [&program, hooks](const runs::Flags& flags) { return stage_with(program, hooks, flags); }};
 }
 
-}  // namespace lockstep
+}  // namespace flight

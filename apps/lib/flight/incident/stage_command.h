@@ -6,18 +6,18 @@
 #include "apps/lib/flight/incident/replay_observer.h"
 #include "apps/lib/flight/incident/staged_plan.h"
 #include "apps/lib/flight/recording.h"
+#include "apps/lib/hosting/settings/program.h"
 #include "apps/lib/runs/command_table.h"
-#include "apps/lib/settings/program.h"
 #include "apps/runs/program.h"
 #include "core/base/result.h"
 #include "core/node/config.h"
 
-namespace lockstep {
+namespace flight {
 
 struct StageHooks {
   const hosting::Program& daemon;
   Wording wording;
-  std::function<base::Result<node::Config>(const flight::Head& head)> config_of;
+  std::function<base::Result<node::Config>(const Head& head)> config_of;
   StageRequests stage_requests;
   DrawSizes draw_sizes = nullptr;
 };
@@ -25,4 +25,4 @@ struct StageHooks {
 // `program` and the daemon must outlive the entry.
 runs::Command stage_command(const runs::Program& program, const StageHooks& hooks);
 
-}  // namespace lockstep
+}  // namespace flight

@@ -8,7 +8,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/plan/swarm.h"
 
-namespace lockstep {
+namespace flight {
 
 namespace {
 
@@ -45,10 +45,9 @@ void stage_faults(const IncidentLog& one, const std::vector<std::uint64_t>& memb
       action.others = {number_of(note.other)};
     } else if (note.is(sim::StoryKind::rare_branch) && note.text == to_text(base::Mark::store_without_space)) {
       action.kind = sim::ActionKind::disk_full;
-    } else if (note.is(sim::StoryKind::crashed) && one.recording.end.kind != flight::EndKind::crashed) {  // the run must crash unaided
-      const flight::EndKind end = one.recording.end.kind;
-      action.kind = end == flight::EndKind::stopped || end == flight::EndKind::renewed ? sim::ActionKind::process_stop
-                                                                                       : sim::ActionKind::process_kill;
+    } else if (note.is(sim::StoryKind::crashed) && one.recording.end.kind != EndKind::crashed) {  // the run must crash unaided
+      const EndKind end = one.recording.end.kind;
+      action.kind = end == EndKind::stopped || end == EndKind::renewed ? sim::ActionKind::process_stop : sim::ActionKind::process_kill;
     } else {
       continue;
     }
@@ -103,4 +102,4 @@ sim::Plan varied(sim::Plan plan, std::uint64_t seed, DrawSizes draw_sizes) {
   return plan;
 }
 
-}  // namespace lockstep
+}  // namespace flight

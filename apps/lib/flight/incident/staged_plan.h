@@ -13,7 +13,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace lockstep {
+namespace flight {
 
 struct StagedRequests {
   std::vector<sim::Operation> operations;  // by client and time
@@ -39,4 +39,4 @@ Staged stage(const std::vector<IncidentLog>& incident_logs, const node::Config& 
 // many. 0: random faults are added as well.
 sim::Plan varied(sim::Plan plan, std::uint64_t seed, DrawSizes draw_sizes);
 
-}  // namespace lockstep
+}  // namespace flight

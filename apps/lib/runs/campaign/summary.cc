@@ -72,7 +72,7 @@ std::string summary_text(const Merged& merged, const std::filesystem::path& outp
     text.append(finding.message).append("\n");
     if (best_trace(one).empty()) continue;
     text.append("  replay: ").append(totals.program).append(" replay ");
-    text.append(lockstep::shell_word((output / best_trace(one)).string())).append("\n");
+    text.append(shell_word((output / best_trace(one)).string())).append("\n");
   }
   for (const std::string& gap : merged.gaps) text.append(gap).append("\n");
   return text + "page: " + (output / "index.html").string() + "\n";
