@@ -14,7 +14,7 @@ using OnStoreRead = io::CallbackOf<void(base::Status status)>;  // called once, 
 // Opens the store as a restarting member would.
 class LeftStore final : private io::Completion, private sqlite::BackendListener {
  public:
-  // `rows` receives every row before the listener is called.
+  // `rows` receives every row before `on_read` is called.
   LeftStore(const io::World& world, sqlite::RowVisitor& rows, OnStoreRead on_read);
 
   base::LogIndex applied() const { return backend_.applied(); }  // requires: the store was read

@@ -36,7 +36,7 @@ class HashRun final : private node::Sliced {
   void start(std::int64_t revision);
   // Starts to hash the current revision without reading rows (storage/mvcc/quick_hash.h).
   void start_quick();
-  void stop();  // does not notify the listener; no effect when idle
+  void stop();  // no callback follows; no effect when idle
 
  private:
   void run_slice() override;

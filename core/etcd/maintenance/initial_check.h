@@ -25,7 +25,7 @@ class InitialCheck final {
   InitialCheck(ServiceContext& context, OnInitiallyChecked on_checked);
 
   void start();  // once
-  // Does not notify the listener. May be called from within a step of the check.
+  // No callback follows. May be called from within a step of the check.
   void stop() {
     run_.stop();
     round_.stop();

@@ -35,7 +35,7 @@ class PeerRound final {
 
   // `timeout` applies to each address of a member. Requires: idle.
   void ask(std::string_view path, std::string_view request, base::Duration timeout);
-  void stop();  // does not notify the listener; no effect when idle
+  void stop();  // no callback follows; no effect when idle
 
  private:
   struct Asked {

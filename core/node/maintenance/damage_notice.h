@@ -30,7 +30,7 @@ class DamageNotice final {
   void begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within);
   // Sends any request, until a member confirms it. Requires: idle.
   void begin(std::vector<io::Address> addresses, std::string_view path, std::string message, base::Duration within);
-  void stop();  // does not notify the listener; no effect when idle
+  void stop();  // no callback follows; no effect when idle
 
  private:
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer);

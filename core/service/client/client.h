@@ -45,7 +45,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
   // Cancels the current call without its callback, and leaves the session to expire.
-  ~Client() override;
+  ~Client();
 
   // Calls `done` once, on a later turn. `path` is `/package.Service/Method`. Requires: !is_busy().
   //

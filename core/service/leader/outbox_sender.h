@@ -34,7 +34,7 @@ class OutboxSender final {
  public:
   // Both outlive it.
   OutboxSender(CallContext& context, const lockstep::detail::OutboxDefinition& outbox) : context_(context), outbox_(outbox) {}
-  ~OutboxSender() override { stop(); }
+  ~OutboxSender() { stop(); }
 
   // The state has changed. May be called from within the machine.
   void schedule_deliveries();

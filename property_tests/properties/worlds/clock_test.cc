@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstddef>
 #include <deque>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -77,6 +78,38 @@ TEST_CASE("clock: an armed timer is moved, and a disarmed one is silent") {
   REQUIRE(world->run_until([&] { return later.fired > 0; }));
   world->settle();
   CHECK_EQ(trace, "sooner later ");
+}
+
+TEST_CASE("clock: a timer that is destroyed is disarmed, also by its own callback") {
+  struct Owner {
+    std::unique_ptr<io::Timer> timer;
+    int fired = 0;
+  };
+  const auto world = make_world();
+  io::Clock& clock = world->member().clock;
+  Owner gone;
+  gone.timer = std::make_unique<io::Timer>([&gone] { ++gone.fired; });
+  clock.arm(*gone.timer, clock.now() + milliseconds(1));
+  gone.timer.reset();
+  Owner last;
+  last.timer = std::make_unique<io::Timer>([&last] {
+    last.timer.reset();
+    ++last.fired;
+  });
+  clock.arm(*last.timer, clock.now() + milliseconds(2));
+  REQUIRE(world->run_until([&] { return last.fired > 0; }));
+  world->settle();
+  CHECK_EQ(gone.fired, 0);
+  CHECK_EQ(last.fired, 1);
+}
+
+TEST_CASE("clock: a timer may outlive its world") {
+  TimerProbe timer;
+  auto world = make_world();
+  world->member().clock.arm(timer, world->member().clock.now() + std::chrono::hours(1));
+  CHECK(timer.is_armed());
+  world.reset();
+  CHECK_FALSE(timer.is_armed());
 }
 
 TEST_CASE("clock: a handler may disarm and arm timers that are due as well") {

@@ -1,6 +1,7 @@
 // The contract of io/loop.h.
 #include <doctest/doctest.h>
 
+#include <memory>
 #include <string>
 
 #include "property_tests/properties/worlds/probes.h"
@@ -111,6 +112,37 @@ TEST_CASE("loop: a forgotten hook is not called, even when the hooks are running
   REQUIRE(world->run_until([&] { return again.is_done(); }));
   world->settle();
   CHECK_MESSAGE(forgotten.called == 1, "it may ask again later");
+}
+
+TEST_CASE("loop: a hook that is destroyed is not called") {
+  const auto world = make_world();
+  io::Loop& loop = world->member().loop;
+  int calls = 0;
+  auto gone = std::make_unique<HookProbe>([&] { ++calls; });
+  HookProbe killer([&] { gone.reset(); });
+  HookProbe last;
+  const InTurn turn(world->member().clock, [&] {
+    loop.at_end_of_turn(killer);
+    loop.at_end_of_turn(*gone);
+    loop.on_next_turn(*gone);
+    loop.on_next_turn(last);
+  });
+  REQUIRE(world->run_until([&] { return last.called > 0; }));
+  CHECK_EQ(calls, 0);
+}
+
+TEST_CASE("loop: a hook may outlive its world, and serve another") {
+  HookProbe hook;
+  auto world = make_world();
+  world->member().loop.at_end_of_turn(hook);
+  world->member().loop.on_next_turn(hook);
+  world.reset();
+  hook.called = 0;
+  world = make_world();
+  world->member().loop.on_next_turn(hook);
+  REQUIRE(world->run_until([&] { return hook.called > 0; }));
+  world->settle();
+  CHECK_EQ(hook.called, 1);
 }
 
 TEST_CASE("loop: what is asked for between turns is called as well") {
