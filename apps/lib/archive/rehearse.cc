@@ -14,6 +14,7 @@
 #include "core/base/codec.h"
 #include "core/base/format.h"
 #include "core/base/log_text.h"
+#include "core/service/answer.h"
 #include "core/service/inspect/catalog.h"
 #include "core/service/inspect/row_json.h"
 #include "core/service/schema.h"
@@ -55,7 +56,8 @@ base::Status replay_outcomes(Session& session, const std::function<base::Result<
       const base::Result<bool> has_stepped = replay.step(&outcome.response);
       outcome.index = replay.index();
       // What a call waits for is encoded with the build's own table numbers.
-      if (outcome.response.starts_with(service::kWaitAnswer)) outcome.response.resize(1);
+      const bool waits = !outcome.response.empty() && service::Answer::decode(outcome.response).is(service::Answer::Kind::wait);
+      if (waits) outcome.response = service::Answer::wait().take_encoded();
       // An entry that differs also makes the hashes differ, and says more than they do.
       const base::Result<bool> goes_on = outcome.index > before ? visit(replay, outcome) : true;
       if (!goes_on || !*goes_on) return goes_on ? base::Status() : base::fail(goes_on.error());

@@ -4,7 +4,7 @@
 
 #include "apps/lib/flight/incident/incident.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 bool is_about_recording(std::span<const std::string> arguments) {
   return std::ranges::any_of(arguments, [](const std::string& word) {

@@ -10,7 +10,7 @@
 #include "apps/lib/hosting/replay/arguments.h"
 #include "apps/lib/runs/arguments.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 // Whether the arguments of `replay` or `report` name a recording, rather than a trace or a data directory.
 bool is_about_recording(std::span<const std::string> arguments);

@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

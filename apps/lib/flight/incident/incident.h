@@ -6,7 +6,7 @@
 #include "apps/lib/flight/incident/incident_log.h"
 #include "sim/report/story.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 // Shifts the other logs to the clock of the first one if messages show that the clocks differ, since a message cannot be read before it is
 // sent. Then drops everything after the incident.

@@ -9,7 +9,7 @@
 #include "sim/report/described_event.h"
 #include "sim/report/words.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Note, kind, code, term, index, other, text, path, bytes, turn, at)
 

@@ -10,7 +10,7 @@
 #include "apps/lib/hosting/replay/player.h"
 #include "sim/report/story.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 struct Note {
   enum class Kind : std::uint8_t {

@@ -7,7 +7,7 @@
 #include "core/peer/packet.h"
 #include "core/replica/command.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

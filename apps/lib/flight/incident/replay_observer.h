@@ -13,7 +13,7 @@
 #include "io/recording/context.h"
 #include "sim/report/story.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 // Describes an application's messages. Without a function, or if it returns an empty string, a call is shown by its method and size.
 struct Wording {

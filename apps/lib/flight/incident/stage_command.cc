@@ -9,7 +9,7 @@
 #include "core/base/format.h"
 #include "io/real/whole_file.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 namespace {
 
 // Liveness failures do not count, because the recorded load may exceed what a simulated member is required to handle.

@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "core/node/config.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 struct StageHooks {
   const hosting::Program& daemon;

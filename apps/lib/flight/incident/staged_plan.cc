@@ -8,7 +8,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/plan/swarm.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 namespace {
 

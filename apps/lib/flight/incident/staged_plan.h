@@ -13,7 +13,7 @@
 #include "io/sim/decisions.h"
 #include "sim/plan/plan.h"
 
-namespace flight {
+namespace flight::inline lockstep_internal {
 
 struct StagedRequests {
   std::vector<sim::Operation> operations;  // by client and time
