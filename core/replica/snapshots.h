@@ -7,7 +7,7 @@
 //   - The log drops only entries that are durable in the store, or in a snapshot that it names.
 //   - A snapshot's store takes the place of the open one only after the WAL names it durably. A crash before that finds the old store.
 //   - Nothing is applied, and the log is not truncated, from the decision to install a snapshot until its store is open.
-//   - Only a leader that is not fenced has recipients.
+//   - Only a leader has recipients. A fenced one drops them at the end of the turn.
 #pragma once
 
 #include <memory>

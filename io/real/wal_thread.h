@@ -69,7 +69,7 @@ class WalThread final : private Source {
   std::vector<Answer> arrived_;    // being completed
   ToThread<Request> requests_;
   ToLoop<Answer> answers_;
-  Thread thread_;  // last: it uses what stands above
+  Thread thread_;  // it uses what stands above
   EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 

@@ -92,7 +92,7 @@ class RealWorkQueue final : public io::WorkQueue {
   std::size_t unfinished_ = 0;
   std::vector<Job*> gathered_;  // during this turn
   ToThread<Job*> jobs_;
-  Thread thread_;  // last: it uses what stands above
+  Thread thread_;  // it uses what stands above
   EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 

@@ -43,7 +43,7 @@ class Receiver final {
   std::size_t job_count_ = 0;  // submitted, and not finished
   bool is_closed_ = false;
   io::Completion* closed_ = nullptr;
-  const std::unique_ptr<io::WorkQueue> queue_;  // first to go: its jobs use all of the above
+  const std::unique_ptr<io::WorkQueue> queue_;  // it goes before all of the above, which its jobs use
   io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
 

@@ -18,7 +18,7 @@ class RenewalTrigger final : private io::Job {
   RenewalTrigger(const io::World& world, base::Duration interval, std::function<base::Status()> check, std::function<void()> on_due);
   RenewalTrigger(const RenewalTrigger&) = delete;
   RenewalTrigger& operator=(const RenewalTrigger&) = delete;
-  // Requires: the world is abandoned.
+  // Destroy it only after the world is abandoned.
 
   // The last check has succeeded.
   bool can_restart() const { return can_restart_; }

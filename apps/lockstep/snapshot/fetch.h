@@ -68,7 +68,7 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall {
   bool is_catching_up_ = false;
   bool has_received_ = false;
   unsigned tries_ = 0;
-  BenchSession session_;  // destroyed first, because it owns the call
+  BenchSession session_;  // destroyed before the members above, because it owns the call
   rpc::Channel& channel_;
   io::Timer timer_{[this] { on_timer(); }};
 };

@@ -27,7 +27,7 @@ class StartingPorts {
   base::Status bind();
   void bind_admin_socket();
 
-  // Each of these three replaces the earlier probes.
+  // The first has no effect without a metrics address. New probes replace the earlier ones.
   void serve_metrics_probes();
   void serve_repair_probes(const Repairs& repairs);
   void await_founding(FoundingPort::Found found);
