@@ -238,7 +238,7 @@ class Unity(unittest.TestCase):
         for code in ('const std::array<int, 2> kMost = {1, 2};', 'constexpr Case kMost[] = {{1}};', 'constexpr std::chrono::seconds kMost(2);'):
             self.assertEqual(len(findings_of_two(constant, unnamed(code))), 1, code)
         # Another folder, a test, a program of its own, a method, a call.
-        for path, code in (('core/base/b.cc', same), ('core/raft/b_test.cc', same), ('core/raft/main.cc', same + '\nint main() { return 0; }\n'),
+        for path, code in (('core/base/b.cc', same.replace('raft', 'base')), ('core/raft/b_test.cc', same), ('core/raft/main.cc', same + '\nint main() { return 0; }\n'),
                            ('core/raft/b.cc', unnamed('struct A {\n  std::string text_of(int value);\n};\nconst int kSize = text_of(1).size();\n'))):
             self.assertEqual([str(f) for f in findings_of([one, Source(path, code)])], [], path)
 

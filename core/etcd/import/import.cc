@@ -169,7 +169,7 @@ void Import::add_response(base::MemberId peer, ImportReport report) {
   heard_[peer] = {std::move(report), world_.clock.now()};
 }
 
-void Import::on_round_over(std::vector<node::PeerResponse> responses) {
+void Import::on_round_over(const std::vector<node::PeerResponse>& responses) {
   ASSERT(state_ == State::comparing);
   is_asking_ = false;
   const base::Instant now = world_.clock.now();

@@ -78,7 +78,7 @@ class Import final : private io::Job, private rpc::UnaryHandler, private rpc::Ht
   void run() override;
   void finished() override;
   void on_timer();
-  void on_round_over(std::vector<node::PeerResponse> responses);
+  void on_round_over(const std::vector<node::PeerResponse>& responses);
   void handle(rpc::UnaryCall& call, std::string_view request) override;
   void handle(rpc::HttpCall& call) override;  // a request of etcd's peer protocol
 

@@ -53,7 +53,7 @@ class ImportAnnouncer final : public node::BackgroundTask {
     round_.ask(kPeerImportPath, report->SerializeAsString(), kAnnouncementInterval);
   }
 
-  void on_round_over(std::vector<node::PeerResponse> /*responses*/) { repeat_later(); }
+  void on_round_over(const std::vector<node::PeerResponse>& /*responses*/) { repeat_later(); }
   void repeat_later() { world_.clock.arm(timer_, world_.clock.now() + kAnnouncementInterval); }
 
   const io::World& world_;

@@ -33,7 +33,7 @@ void InitialCheck::on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash) {
   round_.ask(kPeerHashPath, request.SerializeAsString(), context_.config.request_timeout());
 }
 
-void InitialCheck::on_round_over(std::vector<node::PeerResponse> answers) {
+void InitialCheck::on_round_over(const std::vector<node::PeerResponse>& answers) {
   const std::string self = to_text(context_.replica.identity().member);
   bool differs = false;
   for (const PeerHash& other : read_hashes(answers)) {

@@ -33,7 +33,7 @@ class InitialCheck final {
 
  private:
   void on_hash(const std::expected<mvcc::KvHash, ErrorId>& hash);
-  void on_round_over(std::vector<node::PeerResponse> answers);
+  void on_round_over(const std::vector<node::PeerResponse>& answers);
 
   ServiceContext& context_;
   const OnInitiallyChecked on_checked_;

@@ -61,7 +61,7 @@ void UpgradeOperation::start(rpc::UnaryCall& call, std::optional<lockstep::Final
   round_.ask(kPeerUpgradePath, {}, kUpgradeRoundTimeout);
 }
 
-void UpgradeOperation::on_round_over(std::vector<PeerResponse> responses) {
+void UpgradeOperation::on_round_over(const std::vector<PeerResponse>& responses) {
   ASSERT(stage_ != Stage::idle);
   if (context_.is_stopped) return finish().fail(to_status(ErrorId::stopped));
   stage_ == Stage::polling ? on_polled(responses) : on_others_finalized(responses);

@@ -34,7 +34,7 @@ class UpgradeOperation final : private rpc::CallCancelled {
  private:
   enum class Stage : std::uint8_t { idle, polling, finalizing };
 
-  void on_round_over(std::vector<PeerResponse> responses);
+  void on_round_over(const std::vector<PeerResponse>& responses);
   void on_cancelled() override;
   void on_polled(const std::vector<PeerResponse>& responses);
   void on_others_finalized(const std::vector<PeerResponse>& responses);

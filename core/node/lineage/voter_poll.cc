@@ -40,7 +40,7 @@ void VoterPoll::ask(std::uint64_t own_lineage) {
   round_.ask(kPeerLineagePath, {}, kVoterPollTimeout);
 }
 
-void VoterPoll::on_round_over(std::vector<PeerResponse> responses) {
+void VoterPoll::on_round_over(const std::vector<PeerResponse>& responses) {
   const std::uint64_t own_lineage = std::exchange(asked_for_, 0);
   const raft::Configuration& configuration = replica_.configuration();
   std::size_t foreign_count = 0;

@@ -37,7 +37,7 @@ class VoterPoll final {
   void stop() { round_.stop(); }
 
  private:
-  void on_round_over(std::vector<PeerResponse> responses);
+  void on_round_over(const std::vector<PeerResponse>& responses);
 
   const io::World world_;
   const replica::Replica& replica_;

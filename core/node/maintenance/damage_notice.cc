@@ -46,7 +46,7 @@ void DamageNotice::send_notice() {
   if (question_ != nullptr) question_->ask(path_, kDamageHeardWithin, message_);
 }
 
-void DamageNotice::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
+void DamageNotice::on_peer_answer(peer::PeerQuestion& /*question*/, const std::optional<std::string>& answer) {
   if (answer) return end(true);
   world_.clock.arm(timer_, std::min(until_, world_.clock.now() + kAskAgainAfter));
 }

@@ -33,7 +33,7 @@ class DamageNotice final {
   void stop();  // no callback follows; no effect when idle
 
  private:
-  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer);
+  void on_peer_answer(peer::PeerQuestion& question, const std::optional<std::string>& answer);
   void on_timer();
   void send_notice();
   void end(bool is_reported);

@@ -41,7 +41,7 @@ class LeaderCheck : public BackgroundTask {
   CorruptAlarm alarm_{context_};
 
  private:
-  void on_round_over(std::vector<PeerResponse> answers) { on_answers(answers); }
+  void on_round_over(const std::vector<PeerResponse>& answers) { on_answers(answers); }
   void on_timer();
   void pause();
 

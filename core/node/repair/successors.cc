@@ -94,7 +94,7 @@ void Successors::on_timer() {
   round_.ask(kPeerStatePath, {}, kSuccessorTimeout);
 }
 
-void Successors::on_round_over(std::vector<PeerResponse> responses) {
+void Successors::on_round_over(const std::vector<PeerResponse>& responses) {
   is_looking_ = false;
   for (const PeerResponse& response : responses) {
     lockstep::records::StateMarks message;

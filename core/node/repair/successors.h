@@ -36,7 +36,7 @@ class Successors final {
   bool may_change() const;
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> response);
   void on_timer();
-  void on_round_over(std::vector<PeerResponse> responses);
+  void on_round_over(const std::vector<PeerResponse>& responses);
   PeerAddresses to_promote() const;
 
   Context& context_;

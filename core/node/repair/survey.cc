@@ -64,7 +64,7 @@ void Survey::on_timer() {
   round_.ask(kPeerReportPath, {}, kSurveyTimeout);
 }
 
-void Survey::on_round_over(std::vector<PeerResponse> responses) {
+void Survey::on_round_over(const std::vector<PeerResponse>& responses) {
   world_.clock.arm(timer_, world_.clock.now() + kSurveyInterval);
   std::vector<RepairReport> reports;
   std::set<std::uint64_t> senders = {self_.member.value()};

@@ -49,8 +49,8 @@ class Survey final {
 
  private:
   void on_timer();
-  void on_round_over(std::vector<PeerResponse> responses);
-  void on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> /*response*/) {}
+  void on_round_over(const std::vector<PeerResponse>& responses);
+  void on_peer_answer(peer::PeerQuestion& /*question*/, const std::optional<std::string>& /*response*/) {}
 
   const io::World& world_;
   DamagedMember self_;

@@ -86,7 +86,7 @@ void PlannedRestart::request_permission() {
   round_.ask(kPeerRestartPath, request_.SerializeAsString(), context_.config.election_timeout / 2);
 }
 
-void PlannedRestart::on_round_over(std::vector<PeerResponse> responses) {
+void PlannedRestart::on_round_over(const std::vector<PeerResponse>& responses) {
   ASSERT(stage_ == Stage::asking);  // so this member has refused all others since it sent its request
   bool has_leader_agreed = leads();
   if (const std::string refusal = leads() ? leader_refusal(request_) : ""; !refusal.empty()) return retry(refusal);

@@ -59,7 +59,7 @@ class PlannedRestart final {
   using Request = lockstep::records::RestartRequest;
 
   void on_timer();
-  void on_round_over(std::vector<PeerResponse> responses);
+  void on_round_over(const std::vector<PeerResponse>& responses);
   void request_permission();
   void check_handover();
   void retry(const std::string& reason);

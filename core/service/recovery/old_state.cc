@@ -58,7 +58,7 @@ void OldStateRecovery::on_timer() {
   round_.ask(kPeerSchemaPath, schema_report(context_).SerializeAsString(), context_.config.election_timeout);
 }
 
-void OldStateRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
+void OldStateRecovery::on_round_over(const std::vector<node::PeerResponse>& responses) {
   const Machine& machine = context_.machine;
   wait_one_heartbeat();
   if (context_.is_stopped || machine.versions().too_old_version() == 0 || context_.replica.is_installing()) return;

@@ -28,7 +28,7 @@ class OldStateRecovery final {
 
  private:
   void on_timer();
-  void on_round_over(std::vector<node::PeerResponse> responses);
+  void on_round_over(const std::vector<node::PeerResponse>& responses);
   void wait_one_heartbeat();
 
   CallContext& context_;

@@ -173,7 +173,7 @@ CrashFacts CrashRecovery::facts_of(const std::vector<node::PeerResponse>& respon
   return facts;
 }
 
-void CrashRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
+void CrashRecovery::on_round_over(const std::vector<node::PeerResponse>& responses) {
   context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.heartbeat_interval);
   if (context_.is_stopped || gate().pending() == nullptr) return;
   // Without the hashes, every member that has applied the entry would seem to have diverged.

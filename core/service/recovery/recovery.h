@@ -64,7 +64,7 @@ class CrashRecovery final {
 
  private:
   void on_timer();
-  void on_round_over(std::vector<node::PeerResponse> responses);
+  void on_round_over(const std::vector<node::PeerResponse>& responses);
 
   CrashGate& gate() const { return context_.machine.crash_gate(); }
   bool is_leader() const { return context_.replica.status().role == raft::Role::leader; }
