@@ -22,7 +22,7 @@ std::uint64_t kilobytes(std::size_t size) { return (size + 1023) / 1024; }
 }  // namespace
 
 SecureStream::SecureStream(Loop& loop, Clock& clock, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session)
-    : loop_(loop), clock_(&clock), peer_(wire->peer_text()), wire_(std::move(wire)), session_(std::move(session)) {
+    : loop_(loop), peer_(wire->peer_text()), wire_(std::move(wire)), session_(std::move(session)) {
   wire_->set_handler(*this);
   session_->attach(*wire_);
   if (const std::optional<base::Duration> lifetime = session_->lifetime()) clock.arm(timer_, clock.now() + *lifetime);

@@ -49,7 +49,6 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
   void fail();
 
   Loop& loop_;
-  Clock* const clock_ = nullptr;        // null: dialled
   Observer* const observer_ = nullptr;  // null: accepted
   StreamHandler* handler_ = nullptr;
   std::string peer_;
