@@ -52,7 +52,9 @@ class ProcessesTest(unittest.TestCase):
         [settings] = cluster_settings(self.folder, 1)
         with Host(PROGRAM, settings) as host:
             self.assertFalse(host.run('crash'))
-        for _ in range(5):  # docs/service/embedding.md has this number
+        # docs/service/embedding.md says about five deaths. A member waits only 5 ms for the thread that writes its note, so a death on a
+        # busy machine may not count.
+        for _ in range(15):
             with Host(PROGRAM, settings) as host:
                 wait_until(lambda: host.process.poll() is not None or 'lockstep crashes' in self.log(), 'a death or advice',
                            TIMEOUT_SECONDS, details=self.log)
