@@ -186,7 +186,7 @@ class Replica final : private StateMachineListener, private LogWriterListener, p
   base::Status begin_alone(Booted booted);  // writes the log's new end, and then begins
   void begin(const wal::State& state, std::optional<Booted> log);
   void stop(const base::Error& why);
-  void halt(const std::string& why);  // nothing happens by itself any more; whoever waits is refused
+  void halt(const std::string& why);  // stops the ticks and refuses all pending requests
 
   void on_end_of_turn();
   void apply_slice();
