@@ -157,6 +157,7 @@ void fill(const raft::Heartbeat& from, wire::Message& out) {
   to.set_term(from.term.value());
   to.set_committed(from.committed.value());
   to.set_round(from.round.value);
+  to.set_pause_ticks(from.pause_ticks);
 }
 void fill(const raft::HeartbeatReply& from, wire::Message& out) {
   wire::HeartbeatReply& to = *out.mutable_heartbeat_reply();
@@ -296,7 +297,7 @@ raft::AppendReply read(const wire::AppendReply& in, Check& check) {
 }
 
 raft::Heartbeat read(const wire::Heartbeat& in, Check& check) {
-  return {check.term(in.term()), check.index(in.committed()), raft::Round{in.round()}};
+  return {check.term(in.term()), check.index(in.committed()), raft::Round{in.round()}, in.pause_ticks()};
 }
 
 raft::HeartbeatReply read(const wire::HeartbeatReply& in, Check& check) { return {check.term(in.term()), raft::Round{in.round()}}; }

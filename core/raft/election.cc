@@ -13,6 +13,7 @@ void Raft::campaign(Campaign kind, Output& output) {
   const bool is_pre_vote = kind == Campaign::pre_vote;
   if (!configuration().is_voter(options_.self)) output.marks.add(base::Mark::removed_campaigns);
   leader_ = base::MemberId::none;
+  pause_ticks_ = 0;
   votes_.clear();
   election_elapsed_ticks_ = 0;
   if (is_pre_vote) {
@@ -43,7 +44,9 @@ bool Raft::may_campaign() const {
 }
 
 // A leader was heard so lately that nobody can have had reason to campaign.
-bool Raft::is_led() const { return leader_ != base::MemberId::none && election_elapsed_ticks_ < options_.election_ticks; }
+bool Raft::is_led() const {
+  return leader_ != base::MemberId::none && election_elapsed_ticks_ < std::uint64_t{options_.election_ticks} + pause_ticks_;
+}
 
 void Raft::count_vote(base::MemberId from, bool is_granted, Output& output) {
   ASSERT(role_ == Role::pre_candidate || role_ == Role::candidate);

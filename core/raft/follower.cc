@@ -56,6 +56,7 @@ void Raft::commit_to(base::LogIndex index) { committed_ = std::max(committed_, s
 // The leader names no more than it knows to be here.
 void Raft::on_heartbeat(base::MemberId from, const Heartbeat& heartbeat, Output& output) {
   hear_leader(from, output);
+  pause_ticks_ = heartbeat.pause_ticks;
   commit_to(heartbeat.committed);
   output.messages.push_back({from, HeartbeatReply{term_, heartbeat.round}});
 }

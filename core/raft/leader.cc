@@ -48,9 +48,16 @@ void Raft::on_leader_tick(Output& output) {
 
 // --- proposals --------------------------------------------------------------------------------------
 
-void Raft::on_propose(const std::vector<ProposalItem>& items, Output& output) {
+std::uint64_t Raft::proposal_room() const {
+  if (role_ != Role::leader || is_handing_over()) return 0;
+  return options_.uncommitted_bytes_max - std::min(options_.uncommitted_bytes_max, uncommitted_bytes_);
+}
+
+void Raft::on_propose(const Propose& propose, Output& output) {
+  ASSERT(!propose.is_admitted || proposal_room() > 0);
+  const std::vector<ProposalItem>& items = propose.items;
   if (role_ == Role::leader) {
-    if (!take(items, output)) output.proposal_refused = true;
+    if (!take(items, propose.is_admitted, output)) output.proposal_refused = true;
   } else if (leader_ != base::MemberId::none) {
     output.messages.push_back({leader_, ForwardedProposal{term_, items}});
   } else {
@@ -59,7 +66,7 @@ void Raft::on_propose(const std::vector<ProposalItem>& items, Output& output) {
 }
 
 // All of them or, false, none.
-bool Raft::take(const std::vector<ProposalItem>& items, Output& output) {
+bool Raft::take(const std::vector<ProposalItem>& items, bool is_admitted, Output& output) {
   ASSERT(role_ == Role::leader);
   if (transferee_ != base::MemberId::none) {  // the next leader must have all that this one has
     output.marks.add(base::Mark::proposal_while_handing_over);
@@ -68,7 +75,7 @@ bool Raft::take(const std::vector<ProposalItem>& items, Output& output) {
   std::uint64_t bytes = 0;
   for (const ProposalItem& item : items) bytes += item.data != nullptr ? item.data->size() : 0;
   const bool is_too_much = bytes > options_.uncommitted_bytes_max || uncommitted_bytes_ > options_.uncommitted_bytes_max - bytes;
-  if (uncommitted_bytes_ > 0 && is_too_much) {
+  if (uncommitted_bytes_ > 0 && is_too_much && !is_admitted) {
     output.marks.add(base::Mark::proposal_beyond_uncommitted);
     return false;
   }
@@ -99,7 +106,7 @@ void Raft::replicate(base::MemberId to, Progress& progress, bool is_forced, Outp
   const bool only_asks = is_forced && progress.state() != Progress::State::snapshot && (progress.is_paused(options_.flow) || waits_for_disk());
   do {
     if (progress.is_paused(options_.flow) && !only_asks) return;
-    if (progress.next() <= log_.recallable_behind()) {
+    if (progress.next() <= std::max(log_.recallable_behind(), withheld_through_)) {
       progress.become_snapshot();
       output.snapshots.push_back(to);
       return;
@@ -160,8 +167,14 @@ void Raft::on_recalled(const Recalled& recalled, Output& output) {
 // Commits what the follower is known to have of it, and no more: the rest of its log may be another leader's.
 void Raft::send_heartbeats(Output& output) {
   for (const auto& peer : peers_) {
-    output.messages.push_back({peer.first, Heartbeat{term_, std::min(peer.second.matched(), committed_), round_}});
+    output.messages.push_back({peer.first, Heartbeat{term_, std::min(peer.second.matched(), committed_), round_, pause_ticks_}});
   }
+}
+
+void Raft::on_announce_pause(std::uint32_t ticks, Output& output) {
+  if (role_ != Role::leader) return;
+  pause_ticks_ = ticks;
+  send_heartbeats(output);
 }
 
 void Raft::on_append_reply(base::MemberId from, const AppendReply& reply, Output& output) {

@@ -47,7 +47,8 @@ std::string to_text(const Message& message) {
                    (m.is_accepted ? "" : " hint=" + to_text(m.hint));
           },
           [](const Heartbeat& m) {
-            return "heartbeat" + text(m.term) + " committed=" + to_text(m.committed) + " round=" + std::to_string(m.round.value);
+            return "heartbeat" + text(m.term) + " committed=" + to_text(m.committed) + " round=" + std::to_string(m.round.value) +
+                   (m.pause_ticks > 0 ? " pause=" + std::to_string(m.pause_ticks) : "");
           },
           [](const HeartbeatReply& m) { return "heartbeat-reply" + text(m.term) + " round=" + std::to_string(m.round.value); },
           [](const ForwardedProposal& m) { return "proposal" + text(m.term) + " items=" + std::to_string(m.items.size()); },

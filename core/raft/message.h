@@ -78,6 +78,7 @@ struct Heartbeat {
   base::Term term;
   base::LogIndex committed;
   Round round;
+  std::uint32_t pause_ticks = 0;  // extends the follower's election timeout until the next heartbeat (AnnouncePause)
 };
 
 struct HeartbeatReply {

@@ -46,7 +46,7 @@ Raft::Raft(Options options, Remembered remembered)
 void Raft::step(const Input& input, Output& output) {
   const base::HardState before = hard_state();
   std::visit(base::Overloaded{[&](const Tick& in) { on_tick(in, output); },
-                              [&](const Propose& in) { on_propose(in.items, output); },
+                              [&](const Propose& in) { on_propose(in, output); },
                               [&](const ProposeConfiguration& in) { on_propose_configuration(in, output); },
                               [&](const Persisted& in) { on_persisted(in, output); },
                               [&](const ReadRequest& in) { on_read_request(in.token, output); },
@@ -58,7 +58,8 @@ void Raft::step(const Input& input, Output& output) {
                                 if (const auto peer = peers_.find(in.peer); peer != peers_.end()) peer->second.on_snapshot_over();
                               },
                               [&](const Recalled& in) { on_recalled(in, output); },
-                              [&](const TransferLeadership& in) { on_transfer(in.to, output); }},
+                              [&](const TransferLeadership& in) { on_transfer(in.to, output); },
+                              [&](const AnnouncePause& in) { on_announce_pause(in.ticks, output); }},
              input);
   // The commit index is a hint (base::HardState): alone it is not worth a write.
   if (term_ != before.term || voted_for_ != before.voted_for) output.hard_state = hard_state();
@@ -74,7 +75,7 @@ void Raft::on_tick(const Tick& tick, Output& output) {
   // A sole voter has nobody whose heartbeat it could be missing, so it does not sit out the timeout (§5.2
   // asks for it only so that elections do not collide).
   const bool is_alone = quorum_.is_alone(options_.self);
-  const std::uint32_t timeout_ticks = is_alone ? 1 : options_.election_ticks + tick.election_jitter_ticks;
+  const std::uint64_t timeout_ticks = is_alone ? 1 : std::uint64_t{options_.election_ticks} + tick.election_jitter_ticks + pause_ticks_;
   if (election_elapsed_ticks_ < timeout_ticks) return;
   // A candidate whose own vote is still on its way to the disk waits for that: another term would come no sooner.
   if (role_ == Role::candidate && votes_.count(options_.self) == 0) return output.marks.add(base::Mark::campaign_waits_for_own_vote);
@@ -126,7 +127,7 @@ void Raft::on_message(base::MemberId from, const Message& message, Output& outpu
                               [&](const Heartbeat& m) { on_heartbeat(from, m, output); },
                               [&](const HeartbeatReply& m) { on_heartbeat_reply(from, m, output); },
                               [&](const ForwardedProposal& m) {
-                                if (role_ == Role::leader && !take(m.items, output)) output.proposal_refused = true;
+                                if (role_ == Role::leader && !take(m.items, false, output)) output.proposal_refused = true;
                               },
                               [&](const ForwardedRead& m) { on_forwarded_read(from, m.token, output); },
                               [&](const ReadReply& m) { on_read_reply(m, output); },
@@ -174,6 +175,7 @@ void Raft::become_follower(base::Term term, base::MemberId leader, Output& outpu
   term_ = term;
   role_ = Role::follower;
   leader_ = leader;
+  pause_ticks_ = 0;
   votes_.clear();
   peers_.clear();
   transferee_ = base::MemberId::none;
@@ -204,6 +206,7 @@ base::LogStart Raft::drop_through(base::LogIndex through) {
 }
 
 void Raft::check_invariants() const {
+  ASSERT(pause_ticks_ == 0 || leader_ != base::MemberId::none);
   ASSERT(log_.last_dropped().index <= committed_);
   ASSERT(committed_ <= log_.last().index);
   ASSERT(log_.contains(persisted_));

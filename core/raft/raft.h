@@ -50,6 +50,7 @@ struct Tick {
 struct Propose {
   using Item = ProposalItem;
   std::vector<Item> items;
+  bool is_admitted = false;  // proposal_room() was not 0 just before, so this leader takes the items whatever their size
 };
 
 // Another group, if this member leads. Refused while an earlier change is not finished. Requires: not joint, with a voter.
@@ -95,8 +96,14 @@ struct TransferLeadership {
   base::MemberId to;
 };
 
-using Input =
-    std::variant<Tick, Propose, ProposeConfiguration, Persisted, ReadRequest, Received, Unreachable, SnapshotOver, Recalled, TransferLeadership>;
+// This leader may soon be silent for so many ticks. Its heartbeats say so from now on, until another announcement or the end of its term.
+// That only delays an election, so safety does not depend on it.
+struct AnnouncePause {
+  std::uint32_t ticks = 0;
+};
+
+using Input = std::variant<Tick, Propose, ProposeConfiguration, Persisted, ReadRequest, Received, Unreachable, SnapshotOver, Recalled,
+                           TransferLeadership, AnnouncePause>;
 
 // --- effects ------------------------------------------------------------------------------------
 
@@ -186,6 +193,10 @@ class Raft {
   // It leads, or has heard from a leader within the election timeout. Who has no vote waits for no other, and knows its leader for ever.
   bool is_led() const;
   bool is_handing_over() const { return transferee_ != base::MemberId::none; }  // it leads, and takes no proposals
+  // The bytes that this member may still append. 0 if it does not lead, hands over, or has too many uncommitted ones.
+  std::uint64_t proposal_room() const;
+  // The pause that this leader has announced, or that this follower has been asked to allow.
+  std::uint32_t pause_ticks() const { return pause_ticks_; }
   base::HardState hard_state() const { return {term_, voted_for_, committed_}; }
   const Progress* progress(base::MemberId peer) const;  // null unless this member leads and the peer belongs to the group
   // To whom this leader should hand over: of the voters that answer the one that has most of the log, and one of those who were `asked`
@@ -201,6 +212,8 @@ class Raft {
   base::LogStart drop_through(base::LogIndex through);
   // Of those the durable log keeps the ones behind `index`, for members that need them (log.h).
   void recall_behind(std::optional<base::LogIndex> index) { log_.recall_behind(index); }
+  // A member that needs an entry up to this one gets a snapshot instead. Requires: the state machine's store holds it durably.
+  void withhold_through(base::LogIndex index) { withheld_through_ = index; }
 
  private:
   struct ConfigurationAt {
@@ -245,8 +258,9 @@ class Raft {
   // leader.cc
   void become_leader(Output& output);
   void on_leader_tick(Output& output);
-  void on_propose(const std::vector<ProposalItem>& items, Output& output);
-  bool take(const std::vector<ProposalItem>& items, Output& output);
+  void on_propose(const Propose& propose, Output& output);
+  bool take(const std::vector<ProposalItem>& items, bool is_admitted, Output& output);
+  void on_announce_pause(std::uint32_t ticks, Output& output);
   void on_append_reply(base::MemberId from, const AppendReply& reply, Output& output);
   void on_heartbeat_reply(base::MemberId from, const HeartbeatReply& reply, Output& output);
   void on_transfer(base::MemberId to, Output& output);
@@ -307,6 +321,8 @@ class Raft {
   Role role_ = Role::follower;
   base::MemberId leader_;
   std::uint32_t election_elapsed_ticks_ = 0;  // since a leader was heard or a vote given; of a leader: since it last looked who is there
+  std::uint32_t pause_ticks_ = 0;             // invariant: 0 unless a leader is known
+  base::LogIndex withheld_through_;
 
   std::map<base::MemberId, bool> votes_;  // of a candidate or pre-candidate
 

@@ -1,7 +1,7 @@
 // core/replica/amendments.h: lets a state machine hold an entry back, and lets a later entry change how it is applied.
 //
-// An *amendment* is a command that names an earlier entry. It is appended, committed and found while that entry is still unapplied
-// (docs/decisions/0020-crashed-handlers.md).
+// An *amendment* is a command that names an earlier entry. It is appended, committed and found while that entry is still unapplied.
+// Only releases up to 0.6.0 append one, but their logs and their leaders rely on these rules (docs/formats/service.md).
 //
 //   log:  ... | E | ... | A (amends E) | ...
 //
@@ -30,8 +30,6 @@ class ApplyGate {
     Command command;                               // the next one to apply
     std::span<const std::string_view> amendments;  // its entry's amendments, in the order of the log; all are committed
     base::MemberId self;
-    // No entry from this index on was in the WAL when the replica started, so no earlier process has applied one.
-    base::LogIndex first_new;
   };
 
   // The entry that this command amends, if any. It depends on the command alone.
@@ -39,8 +37,8 @@ class ApplyGate {
   // Returns true if StateMachine::apply() may follow now. Otherwise the replica holds the entry back, and asks again within a tick. While it
   // does, it accepts a snapshot that includes the entry, although its log has all of that. An error is the disk's.
   virtual base::Result<bool> admit(const Request& request) = 0;
-  // If this returns false, the replica declines that member's snapshot for now.
-  virtual bool accepts_snapshot(base::MemberId /*from*/) { return true; }
+  // If this returns false, the replica declines a snapshot for now.
+  virtual bool accepts_snapshot() { return true; }
 
  protected:
   ~ApplyGate() = default;

@@ -16,7 +16,6 @@ void Applier::begin(const wal::State& state, base::LogIndex applied) {
   durable_ = state.store_mark;
   applied_ = {driver_.raft().log().term_at(applied), applied};
   commit_observed_ = applied;
-  first_new_ = state.last().index.next();
   gate_ = driver_.machine.apply_gate();
   if (gate_ != nullptr) amendments_.add(state.entries, *gate_);
 }
@@ -81,8 +80,7 @@ bool Applier::admits(const base::Entry& entry) {
   if (!command) return true;  // begin_entry() reports it
   const std::optional<std::vector<std::string_view>> amendments = amendments_of(entry.id.index);
   if (!amendments) return false;
-  const base::Result<bool> admitted =
-      gate_->admit({{entry.id, command->requester, command->bytes}, *amendments, driver_.identity.member, first_new_});
+  const base::Result<bool> admitted = gate_->admit({{entry.id, command->requester, command->bytes}, *amendments, driver_.identity.member});
   if (!admitted) driver_.on_store_failed(admitted.error());
   return admitted.value_or(false);
 }
@@ -128,9 +126,7 @@ base::Result<Effect> Applier::begin_entry(const base::Entry& entry, const Propos
 // --- the log ----------------------------------------------------------------------------------------
 
 void Applier::on_appended(std::span<const base::Entry> entries) {
-  if (gate_ == nullptr || entries.empty()) return;
-  amendments_.add(entries, *gate_);
-  first_new_ = std::min(first_new_, entries.front().id.index);  // the entries that they replace were never committed
+  if (gate_ != nullptr && !entries.empty()) amendments_.add(entries, *gate_);
 }
 
 void Applier::observe_commits() {

@@ -61,11 +61,9 @@ class Applier {
 
   // As in Replica.
   std::optional<std::vector<std::string_view>> amendments_of(base::LogIndex entry) const;
-  bool is_log_full() const;
-  bool is_amendment(std::string_view command) const { return gate_ != nullptr && gate_->amended_entry(command).has_value(); }
   // Whether this member takes the message, which may make its log longer.
   bool has_room_for(const raft::Message& message) const;
-  bool accepts_snapshot(base::MemberId from) const { return gate_ == nullptr || gate_->accepts_snapshot(from); }
+  bool accepts_snapshot() const { return gate_ == nullptr || gate_->accepts_snapshot(); }
   // Whether a snapshot that ends there would take this member past the entry that is held.
   bool passes_held_entry(base::EntryId snapshot_last) const { return is_held() && snapshot_last.index > applied_.index; }
 
@@ -78,6 +76,7 @@ class Applier {
 
   base::LogIndex limit() const;
   bool is_store_full() const;
+  bool is_log_full() const;
   bool admits(const base::Entry& entry);
   void apply_one(const base::Entry& entry, Proposals& proposals);
   base::Result<Effect> begin_entry(const base::Entry& entry, const Proposals& proposals);
@@ -93,7 +92,6 @@ class Applier {
   std::string response_;          // to that request
   ApplyGate* gate_ = nullptr;     // the state machine's
   Amendments amendments_;         // empty without a gate
-  base::LogIndex first_new_;      // as in ApplyGate::Request
 };
 
 }  // namespace replica

@@ -82,6 +82,19 @@ void Proposals::drop(const Batch& batch) {
   queued_bytes_ -= batch.size_bytes;
 }
 
+void Proposals::offer(const std::function<Choice(std::string_view record)>& choose) {
+  auto next = queued_.begin();
+  for (; next != queued_.end(); ++next) {
+    const Choice choice = next->record != nullptr ? choose(*next->record) : Choice::leave;
+    if (choice == Choice::stop) break;
+    if (choice == Choice::leave) continue;
+    --queued_count_;
+    queued_bytes_ -= next->record->size();
+    next->record.reset();
+  }
+  queued_.erase(std::remove_if(queued_.begin(), next, [](const QueuedCommand& one) { return one.record == nullptr; }), next);
+}
+
 void Proposals::add(const raft::ForwardedProposal& proposal) {
   for (const raft::ProposalItem& item : proposal.items) {
     ASSERT(item.data != nullptr);

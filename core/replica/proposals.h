@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
@@ -73,6 +74,9 @@ class Proposals {
   Batch next_batch(std::uint64_t bytes_max, std::uint64_t entries_max = std::numeric_limits<std::uint64_t>::max()) const;
   // Raft has taken it.
   void drop(const Batch& batch);
+  // Shows each queued record to `choose`, in order, which must not call this class. Those that it takes leave the queue.
+  enum class Choice : std::uint8_t { take, leave, stop };
+  void offer(const std::function<Choice(std::string_view record)>& choose);
 
   // Commands of others, which wait here among those of this member, who leads: their proposers wait elsewhere.
   void add(const raft::ForwardedProposal& proposal);

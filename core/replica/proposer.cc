@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
-#include <span>
 #include <string>
 
 #include "core/base/assert.h"
@@ -11,6 +9,11 @@
 #include "core/replica/command.h"
 
 namespace replica::inline lockstep_internal {
+
+Proposer::Proposer(Driver& driver, const Applier& applier, io::Callback on_slowed)
+    : driver_(driver), applier_(applier), on_slowed_(on_slowed) {
+  if (Evaluator* const evaluator = driver.machine.evaluator()) evaluation_.emplace(driver, *evaluator, proposals_);
+}
 
 void Proposer::check_invariants() const {
   ASSERT(held_.empty() || group_commit_timer_.is_armed() || driver_.is_awake());
@@ -22,7 +25,13 @@ void Proposer::note_role() {
   if (driver_.leads()) led_term_ = driver_.raft().term();
 }
 
+void Proposer::begin_tick() {
+  is_refused_ = false;
+  if (evaluation_) evaluation_->on_tick();
+}
+
 void Proposer::stop() {
+  if (evaluation_) evaluation_->stop();
   rate_timer_.disarm();
   group_commit_timer_.disarm();
 }
@@ -56,18 +65,6 @@ base::Status Proposer::propose(std::string_view command, std::string_view user, 
   return {};
 }
 
-base::Status Proposer::append_amendment(std::string_view command) {
-  ASSERT(driver_.is_running());
-  ASSERT(applier_.is_amendment(command));
-  if (!driver_.leads()) return base::fail(base::Code::not_leader, "this member is not the leader");
-  raft::Propose propose{{{base::EntryKind::command, std::make_shared<const std::string>(encode_command({}, command))}}};
-  stamp(propose.items);
-  driver_.step(std::move(propose));
-  driver_.wake();
-  if (!driver_.output().proposal_refused) return {};
-  return base::fail(base::Code::overloaded, "a leadership transfer is in progress, or too many entries are uncommitted");
-}
-
 // --- proposals of other members ---------------------------------------------------------------------
 
 bool Proposer::hold(base::MemberId from, raft::ForwardedProposal& proposal) {
@@ -94,9 +91,7 @@ bool Proposer::prepare(base::MemberId from, raft::ForwardedProposal& proposal) {
   if (std::erase_if(proposal.items, is_harmful) > 0) {
     driver_.report_invalid(from, "dropped a forwarded proposal that members could not apply");
   }
-  if (pass_on(proposal) || slow_down(proposal)) return false;
-  stamp(proposal.items);
-  return true;
+  return !pass_on(proposal) && !slow_down(proposal);
 }
 
 // A leader that hands over takes no proposals. One that has done so may still get some, because its followers learn of the next leader a
@@ -112,7 +107,7 @@ bool Proposer::pass_on(const raft::ForwardedProposal& proposal) {
 
 // While local proposals wait in the queue, forwarded ones join them.
 bool Proposer::slow_down(const raft::ForwardedProposal& proposal) {
-  const bool is_queueing = is_throttled() || is_refused_;
+  const bool is_queueing = evaluation_ || is_throttled() || is_refused_;
   if (!is_queueing || !driver_.leads() || proposal.term != driver_.raft().term()) return false;
   proposals_.add(proposal);
   return true;
@@ -143,11 +138,8 @@ void Proposer::flush() {
   if (raft.leader() == base::MemberId::none || (driver_.is_fenced() && driver_.leads())) return;
   // The leader's next heartbeat, or the next tick, tries again.
   if (!driver_.leads() && !driver_.transport->can_forward(raft.leader())) return;
-  if (proposals_.has_passed_on() && !raft.is_handing_over()) {
-    raft::Propose passed_on = proposals_.take_passed_on();
-    stamp(passed_on.items);
-    driver_.step(std::move(passed_on));
-  }
+  if (evaluation_ && driver_.leads()) return evaluate_queued();
+  if (proposals_.has_passed_on() && !raft.is_handing_over()) driver_.step(proposals_.take_passed_on());
   while (!proposals_.is_queue_empty() && !is_refused_ && raft.leader() != base::MemberId::none) {
     const Rate allowance = driver_.leads() ? take_allowance() : Rate{RateLimiter::kAny, driver_.options.forward_bytes_max};
     if (allowance.entries == 0) return;
@@ -175,7 +167,6 @@ bool Proposer::propose_queued(const Rate& allowance) {
     proposals_.drop(batch);
     return true;
   }
-  stamp(batch.propose.items);
   const bool is_taken = !driver_.begin_step(batch.propose).proposal_refused;
   if (is_taken) {
     proposals_.drop(batch);
@@ -185,16 +176,18 @@ bool Proposer::propose_queued(const Rate& allowance) {
   return is_taken;
 }
 
-// No effect unless this member leads.
-void Proposer::stamp(std::vector<raft::ProposalItem>& items) {
-  if (!driver_.machine.stamps_commands() || !driver_.leads()) return;
-  for (raft::ProposalItem& item : items) {
-    auto record = std::make_shared<std::string>(*item.data);
-    const base::Result<DecodedCommand> command = decode_command(*record);
-    ASSERT(command.has_value());  // this member has encoded it, or checked it on arrival
-    driver_.machine.stamp(std::span(*record).last(command->bytes.size()));
-    item.data = std::move(record);
-  }
+void Proposer::evaluate_queued() {
+  if (driver_.raft().is_handing_over()) return;
+  if (proposals_.has_passed_on()) proposals_.add({driver_.raft().term(), proposals_.take_passed_on().items});
+  if (proposals_.is_queue_empty() || !evaluation_->may_append()) return;
+  const Rate allowance = take_allowance();
+  if (allowance.entries == 0) return;
+  const Rate appended = evaluation_->append_slice(allowance);
+  limiter_.spend(appended.entries, appended.bytes);
+}
+
+void Proposer::on_applied() {
+  if (evaluation_ && evaluation_->has_held_commands() && driver_.leads()) driver_.hurry();
 }
 
 }  // namespace replica

@@ -2,7 +2,8 @@
 //
 //   propose() -> queued -> (a follower forwards it) -> (a leader waits for its group commit, or its rate) -> appended
 //
-// A leader treats forwarded proposals like its own. The proposers wait in proposals.h until the applier responds.
+// A leader treats forwarded proposals like its own. If its state machine has an Evaluator, they all pass through the queue (evaluation.h).
+// The proposers wait in proposals.h until the applier responds.
 //
 // Invariants:
 //   - A command reaches Raft at most once. It leaves the queue exactly when Raft takes it.
@@ -23,6 +24,7 @@
 #include "core/raft/message.h"
 #include "core/replica/applier.h"
 #include "core/replica/driver.h"
+#include "core/replica/evaluation.h"
 #include "core/replica/group_commit.h"
 #include "core/replica/proposals.h"
 #include "core/replica/rate_limiter.h"
@@ -36,7 +38,7 @@ class Proposer {
   using Forwards = std::vector<std::pair<base::MemberId, raft::ForwardedProposal>>;  // with their senders
 
   // Both references outlive it. `on_slowed` runs whenever proposals wait because of set_rate().
-  Proposer(Driver& driver, const Applier& applier, io::Callback on_slowed) : driver_(driver), applier_(applier), on_slowed_(on_slowed) {}
+  Proposer(Driver& driver, const Applier& applier, io::Callback on_slowed);
 
   Proposals& proposals() { return proposals_; }
   const Proposals& proposals() const { return proposals_; }
@@ -45,7 +47,6 @@ class Proposer {
   base::Status gate() const { return gate(driver_.options.unapplied_entries_max); }
   base::Status gate_for(std::uint64_t connection) const { return gate(proposals_.places_open_to(connection)); }
   base::Status propose(std::string_view command, std::string_view user, std::uint64_t auth_revision, Proposal& proposal);
-  base::Status append_amendment(std::string_view command);
 
   // --- proposals of other members ---
   // Takes the proposal and returns true if it waits for a group commit. It is then as if it were still in the network, so a change of
@@ -53,7 +54,7 @@ class Proposer {
   bool hold(base::MemberId from, raft::ForwardedProposal& proposal);
   bool is_holding_full_batch() const { return group_commit_.is_full(held_load()); }
   Forwards take_held() { return std::exchange(held_, {}); }
-  // Returns true if Raft should get the proposal now; it is then validated and stamped. Otherwise it waits here.
+  // Returns true if Raft should get the proposal now; it is then validated. Otherwise it waits here.
   bool prepare(base::MemberId from, raft::ForwardedProposal& proposal);
   // Raft has refused it. Its sender never repeats a proposal, so it waits like the leader's own.
   void requeue(const raft::ForwardedProposal& proposal) { proposals_.add(proposal); }
@@ -65,11 +66,13 @@ class Proposer {
   bool waits_for_group_commit();
   // Gives the queue to Raft, as far as that takes it.
   void flush();
+  // Call it when entries have been applied.
+  void on_applied();
 
   // Call it after each step of Raft.
   void note_role();
   // Call these at the start and the end of each tick. The second returns true if proposals that were passed on have expired.
-  void begin_tick() { is_refused_ = false; }
+  void begin_tick();
   bool end_tick() { return proposals_.tick(2 * driver_.options.election_ticks); }
   // Limits how fast the log grows, for a lagging follower; nullopt lifts the limit.
   void set_rate(const std::optional<Rate>& rate) { limiter_.set(rate, driver_.world.clock.now()); }
@@ -87,12 +90,13 @@ class Proposer {
   bool slow_down(const raft::ForwardedProposal& proposal);
   Rate take_allowance();
   bool propose_queued(const Rate& allowance);
-  void stamp(std::vector<raft::ProposalItem>& items);
+  void evaluate_queued();
 
   Driver& driver_;
   const Applier& applier_;
   const io::Callback on_slowed_;
   Proposals proposals_{driver_.options.unapplied_entries_max, driver_.options.abandoned_proposals};
+  std::optional<Evaluation> evaluation_;  // if the state machine has an Evaluator
   RateLimiter limiter_;
   GroupCommit group_commit_{
       {driver_.options.group_commit_interval, driver_.options.group_commit_entries, driver_.options.group_commit_bytes}};

@@ -158,6 +158,7 @@ void Replica::on_end_of_turn() {
     release_forwards();
     if (driver_.is_stopped()) return;
     proposer_.flush();
+    if (driver_.is_stopped()) return;
   }
   if (raft().leader() != base::MemberId::none) {
     if (const std::optional<raft::ReadToken> token = reads_.ask()) driver_.step(raft::ReadRequest{*token});
@@ -171,8 +172,10 @@ void Replica::on_end_of_turn() {
 // Applies entries, and then serves the reads that have waited for them.
 void Replica::apply_slice() {
   const bool was_fenced = is_fenced();
+  const base::LogIndex applied_before = applied();
   applier_.apply_slice(proposer_.proposals());
   if (was_fenced || driver_.is_stopped()) return;
+  if (applied() != applied_before) proposer_.on_applied();
   const bool has_more_readers = reads_.answer(applied(), driver_.options.readers_per_turn);
   if (has_more_readers) world_.observer.reached(base::Mark::readers_put_off);
   if ((applier_.has_more() || has_more_readers) && !driver_.is_stopped()) driver_.hurry();
@@ -194,6 +197,7 @@ void Replica::on_tick() {
   if (!driver_.leads()) proposer_.proposals().forget_forwarded();
   proposer_.set_rate(snapshots_.look_after_recipients());
   snapshots_.truncate_log();
+  snapshots_.withhold_entries_without_outcome();
   repairer_.drop_damaged_entries();
   repeat_reads();
   watch_disk();

@@ -14,7 +14,7 @@
 //   driver.h     Raft, the WAL and the end of the turn
 //   applier.h    committed entries into the state machine
 //   snapshots.h  truncating the log, and sending and installing snapshots
-//   proposer.h   proposals into the leader's log
+//   proposer.h   proposals into the leader's log, perhaps by way of evaluation.h
 //   repairer.h   a damaged store or WAL segment
 //
 // This class gives them their inputs, in a fixed order within a turn and a tick, and performs Raft's outputs. start.cc has its start.
@@ -126,14 +126,9 @@ class Replica final : private StateMachineListener, private LogWriterListener, p
   // Drops the entries of the damaged WAL segment as soon as the store holds them.
   void drop_damaged_log() { repairer_.drop_damaged_log(); }
 
-  // --- amendments (amendments.h) ---
-  // Appends the command to this leader's log at once, however full that is. Nothing waits for it, and it is never forwarded. An error is a
-  // refusal without effect. Requires: started and not stopped.
-  base::Status append_amendment(std::string_view command) { return proposer_.append_amendment(command); }
-  // The commands that amend this entry of the log; nullopt while one of them is not committed and durable here. They last for this turn.
+  // The commands that amend this entry of the log (amendments.h); nullopt while one of them is not committed and durable here. They last for
+  // this turn.
   std::optional<std::vector<std::string_view>> amendments_of(base::LogIndex entry) const { return applier_.amendments_of(entry); }
-  // This member accepts no further commands from its leader, so an amendment may never reach it. Requires: started.
-  bool is_log_full() const { return applier_.is_log_full(); }
 
   // For tests of size: bytes that propose() adds to the command.
   static std::uint64_t record_overhead_bytes(std::string_view user);

@@ -6,6 +6,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/replica/command.h"
+#include "core/replica/evaluator.h"
 #include "core/replica/retention.h"
 
 namespace replica::inline lockstep_internal {
@@ -58,6 +60,25 @@ void Snapshots::truncate_log() {
   if (through > outgoing_.oldest().value_or(through)) observer.reached(base::Mark::snapshot_outlived_by_log);
   driver_.writer().add_start(raft.drop_through(through));
   observer.on_event(io::LogTruncated{through});
+}
+
+// No process applies such an entry again once its store has it durably, and only then does a snapshot include it.
+void Snapshots::withhold_entries_without_outcome() {
+  const Evaluator* const evaluator = driver_.machine.evaluator();
+  if (evaluator == nullptr || incoming_.is_installing() || !evaluator->logs_outcomes()) return;
+  if (!last_without_outcome_) {
+    const raft::Log& log = driver_.raft().log();
+    const auto lacks_outcome = [&](const base::Entry& entry) {
+      if (entry.kind != base::EntryKind::command) return false;
+      const base::Result<DecodedCommand> command = decode_command(entry.bytes());
+      return command && evaluator->lacks_outcome(command->bytes);
+    };
+    base::LogIndex index = applier_.applied().index;
+    while (index > log.last_dropped().index && !lacks_outcome(log.at(index))) index = index.previous();
+    last_without_outcome_ = index > log.last_dropped().index ? index : base::LogIndex();
+  }
+  if (applier_.durable().applied < *last_without_outcome_) driver_.machine.want_durable();
+  else driver_.raft().withhold_through(*last_without_outcome_);
 }
 
 // The receiver of a snapshot needs the entries after it, or it would need another snapshot immediately. So the WAL retains those entries
@@ -121,7 +142,7 @@ std::unique_ptr<SnapshotSink> Snapshots::on_offered(base::MemberId from, const r
     driver_.wake();
     return nullptr;
   }
-  if (!applier_.accepts_snapshot(from)) return nullptr;
+  if (!applier_.accepts_snapshot()) return nullptr;
   return incoming_.receive({from, snapshot}, applier_.durable().generation);
 }
 

@@ -33,6 +33,8 @@ class Snapshots final : private IncomingSnapshotListener {
   // --- the log ---
   // Drops entries that the store has made durable (retention.h). No effect during an install.
   void truncate_log();
+  // See Evaluator::logs_outcomes(). Call it with each tick.
+  void withhold_entries_without_outcome();
 
   // --- as a leader ---
   // As Replica::send_snapshot(), at any stage.
@@ -76,6 +78,7 @@ class Snapshots final : private IncomingSnapshotListener {
   OutgoingSnapshots outgoing_;
   WalReadQueue recalls_;
   IncomingSnapshot incoming_;
+  std::optional<base::LogIndex> last_without_outcome_;  // in the log; known once outcomes have begun
 };
 
 }  // namespace replica

@@ -22,6 +22,7 @@
 namespace replica::inline lockstep_internal {
 
 class ApplyGate;  // amendments.h
+class Evaluator;  // evaluator.h
 
 // The header of a replicated command (docs/formats/command.md), as the proposer wrote it.
 struct Requester {
@@ -75,9 +76,8 @@ class StateMachine {
     static_cast<void>(command);
     return true;
   }
-  // If this is true, the leader lets stamp() overwrite bytes of each command just before it appends the command to its log.
-  virtual bool stamps_commands() const { return false; }
-  virtual void stamp(std::span<char> command) { static_cast<void>(command); }
+  // Null if the leader appends each command as it was proposed. Always the same object.
+  virtual Evaluator* evaluator() { return nullptr; }
   // Null if the machine never holds an entry back. Always the same object.
   virtual ApplyGate* apply_gate() { return nullptr; }
   // Requires: command.id.index == applied().next(). When `response` is not null somebody here waits, and

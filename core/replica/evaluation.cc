@@ -1,0 +1,84 @@
+#include "core/replica/evaluation.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/replica/command.h"
+#include "io/slice.h"
+
+namespace replica::inline lockstep_internal {
+
+// The gate has counted the commands, but their entries may be much larger.
+std::uint64_t Evaluation::room_bytes() const {
+  const std::uint64_t kept_bytes_max = driver_.options.kept_bytes_max;
+  return std::min(driver_.raft().proposal_room(), kept_bytes_max - std::min(kept_bytes_max, driver_.raft().log().size_bytes()));
+}
+
+Rate Evaluation::append_slice(const Rate& allowance) {
+  using Choice = Proposals::Choice;
+  using Kind = Evaluator::Verdict::Kind;
+  ASSERT(may_append());
+  const raft::Raft& raft = driver_.raft();
+  const std::uint64_t entries_max = std::min(allowance.entries, driver_.options.apply_slice_entries);
+  const std::uint64_t bytes_max = std::min(allowance.bytes, room_bytes());
+  const base::Duration allowed_pause = driver_.options.tick_interval * raft.pause_ticks();
+  const io::Slice slice(driver_.world.loop.budget());
+
+  raft::Propose batch{.items = {}, .is_admitted = true};
+  Rate appended{0, 0};
+  base::Result<Evaluator::Verdict> verdict;
+  has_held_commands_ = false;
+  const auto choose = [&](std::string_view proposed) {
+    if (appended.entries > 0 && (appended.entries >= entries_max || appended.bytes >= bytes_max || slice.is_over())) {
+      driver_.hurry();
+      return Choice::stop;
+    }
+    const base::Result<DecodedCommand> command = decode_command(proposed);
+    ASSERT(command.has_value());  // this member has encoded it, or checked it on arrival
+    const base::EntryId id{raft.term(), raft.log().last().index.plus(appended.entries + 1)};
+    std::string record(proposed.substr(0, proposed.size() - command->bytes.size()));
+    verdict = evaluator_.evaluate({id, command->requester, command->bytes}, allowed_pause, record);
+    if (!verdict) return Choice::stop;
+
+    has_needed_pause_ = has_needed_pause_ || verdict->pause > base::Duration();
+    switch (verdict->kind) {
+      case Kind::append: break;
+      case Kind::hold: has_held_commands_ = true; return Choice::leave;
+      case Kind::pause: return Choice::stop;
+      case Kind::drop: return Choice::take;
+    }
+    ++appended.entries;
+    appended.bytes += record.size();
+    batch.items.push_back({base::EntryKind::command, std::make_shared<const std::string>(std::move(record))});
+    return Choice::take;
+  };
+  proposals_.offer(std::cref(choose));
+
+  if (appended.entries > 0) {
+    const bool is_refused = driver_.begin_step(std::move(batch)).proposal_refused;
+    ASSERT(!is_refused);
+    driver_.finish_step();
+  }
+  if (driver_.is_stopped()) return appended;
+  if (!verdict) driver_.on_store_failed(verdict.error());
+  else if (verdict->kind == Kind::pause) announce(verdict->pause);
+  return appended;
+}
+
+void Evaluation::announce(base::Duration pause) {
+  const base::Duration tick = driver_.options.tick_interval;
+  driver_.step(raft::AnnouncePause{static_cast<std::uint32_t>(pause / tick + 1)});
+  if (!driver_.is_stopped()) driver_.world.clock.arm(announcing_, driver_.world.clock.now() + tick / 20);
+}
+
+void Evaluation::on_tick() {
+  const bool is_needed = std::exchange(has_needed_pause_, false) || announcing_.is_armed();
+  if (!is_needed && driver_.leads() && driver_.raft().pause_ticks() > 0) driver_.step(raft::AnnouncePause{});
+}
+
+}  // namespace replica

@@ -1,0 +1,47 @@
+// core/replica/evaluation.h: passes a leader's queued commands through its Evaluator, and appends what that makes of them.
+//
+// A command that takes long would cost this leader its term, and the next leader likewise. So the leader announces a pause first:
+//
+//   no pause -> announcing -> allowed -> no pause
+//                  |             '-- until a whole tick has passed in which no command has needed it
+//                  '-- a short wait, in which the heartbeats leave the process
+#pragma once
+
+#include <cstdint>
+
+#include "core/replica/driver.h"
+#include "core/replica/evaluator.h"
+#include "core/replica/proposals.h"
+#include "core/replica/rate_limiter.h"
+#include "io/clock.h"
+
+namespace replica::inline lockstep_internal {
+
+class Evaluation {
+ public:
+  // All references outlive it.
+  Evaluation(Driver& driver, Evaluator& evaluator, Proposals& proposals) : driver_(driver), evaluator_(evaluator), proposals_(proposals) {}
+
+  // Whether a slice could append anything now. If not, the end of that wait wakes the replica.
+  bool may_append() const { return room_bytes() > 0 && !announcing_.is_armed(); }
+  // Evaluates commands for one slice, within `allowance`, and returns how much it has appended. Requires: may_append().
+  Rate append_slice(const Rate& allowance);
+  // The last slice has left commands that the next applied entry may release.
+  bool has_held_commands() const { return has_held_commands_; }
+
+  void on_tick();
+  void stop() { announcing_.disarm(); }
+
+ private:
+  std::uint64_t room_bytes() const;
+  void announce(base::Duration pause);
+
+  Driver& driver_;
+  Evaluator& evaluator_;
+  Proposals& proposals_;
+  bool has_held_commands_ = false;
+  bool has_needed_pause_ = false;  // since the last tick
+  io::Timer announcing_{[this] { driver_.wake(); }};
+};
+
+}  // namespace replica
