@@ -225,8 +225,6 @@ constexpr ExemptionInfo kExemptions[] = {
      "Ten consecutive kills in one read handler count as its crashes, even if it is innocent, because clients can vary their requests."},
     {Exemption::old_note_blames, "old_note_blames",
      "A power loss can bring back a running note that counts deaths at a place that has returned since."},
-    {Exemption::no_wrong_write_with_crashes, "no_wrong_write_with_crashes",
-     "No build with another write handler starts where handlers crash, because an operator's skip ends the check of a replay."},
     {Exemption::retry_held_by_network, "retry_held_by_network",
      "A write may execute again after its idempotency key has expired if the network can have held an attempt, which no member can tell."},
     {Exemption::erasure_waits_for_schema, "erasure_waits_for_schema",
@@ -245,8 +243,6 @@ constexpr ExemptionInfo kExemptions[] = {
      "The link to a standby uses TLS if the network corrupts bytes, because the client protocol has no checksums.", kNotCounted},
     {Exemption::standby_recopy_is_fast, "standby_recopy_is_fast",
      "Only a standby's first copy is slowed, because frequent compactions would otherwise keep it from catching up.", kNotCounted},
-    {Exemption::no_read_crash_before_skips, "no_read_crash_before_skips",
-     "Read handlers do not crash before the cluster can skip handlers, because it could not disable them.", kNotCounted},
 };
 
 }  // namespace

@@ -127,7 +127,6 @@ enum class Exemption : std::uint8_t {
   repeated_crashes_outside_log,
   series_of_kills_blames,
   old_note_blames,
-  no_wrong_write_with_crashes,
   retry_held_by_network,
   erasure_waits_for_schema,
   call_waits_for_state,
@@ -139,7 +138,6 @@ enum class Exemption : std::uint8_t {
   standby_keeps_quorums,
   standby_link_secured,
   standby_recopy_is_fast,
-  no_read_crash_before_skips,
 };
 
 struct ExemptionInfo {

@@ -187,7 +187,7 @@ base::Result<replica::Effect> Replay::apply_command(base::EntryId id, std::strin
     for (const std::string_view amendment : amendments) {
       if (gate->amended_entry(amendment) != id.index) return base::fail(base::Code::invalid, "this build does not know its amendment");
     }
-    const base::Result<bool> admitted = gate->admit({command, amendments, base::MemberId::none, id.index});
+    const base::Result<bool> admitted = gate->admit({command, amendments, base::MemberId::none});
     if (!admitted) return base::fail(admitted.error());
     if (!*admitted) return base::fail(base::Code::io, "the process has no file descriptor left");
   }

@@ -25,12 +25,12 @@ Answer Answer::decode(std::string bytes) {
   return Answer(std::move(bytes));
 }
 
-Answer::Kind Answer::kind() const {
-  switch (bytes_.front()) {
+Answer::Kind Answer::kind_of(std::string_view encoded) {
+  switch (encoded.front()) {
     case kWaitAnswer: return Kind::wait;
     case kSkipAnswer: return Kind::skip;
     case kEndAnswer: return Kind::end;
-    default: return node::is_ok(bytes_) ? Kind::response : Kind::error;
+    default: return node::is_ok(encoded) ? Kind::response : Kind::error;
   }
 }
 

@@ -36,7 +36,8 @@ class Answer {
   // Makes it an empty response. Append the serialized message to the result.
   std::string& begin_response() { return bytes_.assign(1, static_cast<char>(rpc::StatusCode::ok)); }
 
-  Kind kind() const;
+  static Kind kind_of(std::string_view encoded);
+  Kind kind() const { return kind_of(bytes_); }
   bool is(Kind wanted) const { return kind() == wanted; }
   bool is_error(const rpc::Status& status) const;
   // The serialized response, the error's text, or the ReadSet.

@@ -1,4 +1,5 @@
-// core/service/batch_limits.h: the limits by which one member batches a service's work. They change no entry's effect, so seeds draw them small.
+// core/service/batch_limits.h: the limits by which one member batches a service's work. Applying an entry does not depend on them, so seeds
+// draw them small.
 #pragma once
 
 #include <cstddef>
@@ -27,14 +28,15 @@ struct Limits {
   std::uint64_t overdue_attempts_max = 64;
   std::uint64_t overdue_attempts_per_request_max = 4;
 
-  // A member reports this many of its unconfirmed errors to its peers, the oldest first.
-  std::uint64_t reported_errors = 64;
+  // The size of one entry with its outcome. It is twice that of the largest row, and half that of a message between members.
+  std::uint64_t entry_bytes_max = 128U << 20U;
+  // A tick whose changes have reached this size leaves its other timers to the next one.
+  std::uint64_t tick_bytes_max = 1U << 20U;
+  // A leader evaluates no further command while its pending rows need this much memory.
+  std::uint64_t pending_bytes_max = 64U << 20U;
+
   // A slice of a comparison of this build's functions with the rows has at most this many steps. Its budget usually ends it sooner.
   std::uint64_t comparison_slice_steps = 4096;
-  // The changes whose hashes a member remembers: 8 MiB, which is more than a busy cluster makes between two comparisons.
-  std::uint64_t remembered_changes = 1U << 19U;
-  // It sends about this many of them in one response.
-  std::uint64_t excerpt_changes = 4096;
 };
 
 }  // namespace service

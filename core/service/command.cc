@@ -6,6 +6,7 @@
 #include "core/base/codec.h"
 #include "core/base/proto_wire.h"
 #include "core/base/varint.h"
+#include "core/service/outcome.h"
 
 namespace service::inline lockstep_internal {
 
@@ -21,6 +22,8 @@ constexpr std::uint64_t kByOperator = 2;
 
 // A schema precedes the hooks in the form of a hook of this version, at which earlier releases stop.
 constexpr std::uint64_t kSchemaMarker = std::uint64_t{1} << 32U;
+
+static_assert(kEntryWithOutcome == static_cast<std::uint8_t>(CommandKind::release_timers) + 1);
 
 void append_call_key(std::string& bytes, const CallKey& key) {
   base::append_varint(bytes, key.id);
@@ -50,7 +53,7 @@ std::string_view take_schema(std::string_view& payload) {
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::release_timers;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind{kEntryWithOutcome};
 }
 
 bool is_call(std::string_view bytes) {
@@ -84,7 +87,8 @@ std::string encode(const Command& command) {
 }
 
 std::optional<Command> decode(std::string_view bytes) {
-  if (!is_service_command(bytes)) return std::nullopt;
+  bytes = command_in(bytes);
+  if (!is_service_command(bytes) || has_outcome(bytes)) return std::nullopt;
   base::ByteReader reader(bytes);
   const auto kind = CommandKind{reader.u8()};
   const auto monotonic = static_cast<std::int64_t>(reader.u64());

@@ -1,4 +1,5 @@
-// core/service/command.h: the log entries of a service (docs/formats/service.md).
+// core/service/command.h: the commands of a service (docs/formats/service.md). From feature level 23 on, the log has each inside an
+// entry with its outcome (outcome.h).
 #pragma once
 
 #include <chrono>
@@ -24,10 +25,10 @@ enum class CommandKind : std::uint8_t {
   set_version = 68,    // all members run version `number` of the service `name`; `payload` names the hooks to run
   outbox_result = 69,  // a result of the outbox `name`, from feature level 13 on
   // These commands need feature level 14, and each is encoded as a CrashCommand. The first two amend the entry `number`
-  // (core/replica/amendments.h).
+  // (core/replica/amendments.h). This release only reads amendments.
   skip = 70,         // the handler of one step fails without running, and its crash is counted
   retry = 71,        // the member that drew the ID may run the entry again
-  count_crash = 72,  // the handler `name` has crashed outside the log
+  count_crash = 72,  // the handler `name` has crashed, in anything but a committed entry
   enable = 73,       // forgets the crashes of the handler `name`
   // These commands need feature level 17.
   retry_work = 74,    // runs the failed work `number` of the handler `name` again
@@ -87,16 +88,18 @@ struct Command {
   std::uint64_t retry_id() const { return key ? key->id : session; }
   // Of a call with a key: the cluster time, in milliseconds, that its member knew when the request arrived (request/known_time.h).
   std::uint64_t known_time() const { return number; }
-  // Of a command that runs work: the build of the member that has proposed it, which an exception is counted against.
+  // Of a command that runs work: the build of the member that has proposed it. Below feature level 23 an exception counts
+  // against that.
   std::uint64_t build() const { return session; }
 };
 
+// With or without an outcome.
 bool is_service_command(std::string_view bytes);
 bool is_call(std::string_view bytes);
 std::string encode(const Command& command);
-// The result points into `bytes`. nullopt: malformed, or of another kind.
+// It also finds the command in an entry with an outcome. The result points into `bytes`. nullopt: malformed, or of another kind.
 std::optional<Command> decode(std::string_view bytes);
-// Requires: decode() accepts the bytes.
+// Requires: decode() accepts the bytes, and they have no outcome.
 void write_stamp(std::span<char> bytes, const Stamp& stamp);
 
 // A handler of on_version(), or the start of an index. The leader's build decides which exist. So a hook that a later build adds for an
@@ -135,7 +138,7 @@ struct CrashCommand {
 std::string encode_crash_command(const CrashCommand& command);
 // The result points into `bytes`. nullopt: malformed, or of another kind.
 std::optional<CrashCommand> decode_crash_command(std::string_view bytes);
-// A skip, a retry or a confirmed error. Only a leader appends one, and none is ever forwarded.
+// A skip, a retry or a confirmed error. Only a leader of release 0.6.0 or earlier appends one, and none is ever forwarded.
 bool is_amendment(std::string_view bytes);
 
 }  // namespace service

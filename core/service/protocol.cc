@@ -123,6 +123,22 @@ rpc::Status handler_disabled() {
                  "this method is disabled because it has crashed twice; deploy a new build, or run `lockstep crashes enable`");
 }
 
+rpc::Status request_crashed() {
+  return failure(rpc::StatusCode::failed_precondition,
+                 "this method is disabled for this request, which has crashed it; deploy a new build, or run `lockstep crashes enable`");
+}
+
+rpc::Status command_void() { return failure(rpc::StatusCode::unavailable, "the request has had no effect; try again"); }
+
+rpc::Status outcome_too_large(std::size_t bytes_max) {
+  return failure(rpc::StatusCode::resource_exhausted, "the request, the changed rows and the response have more than " +
+                                                          std::to_string(bytes_max) + " bytes; split the work, or use a task");
+}
+
+rpc::Status leader_lacks_method(std::string_view method) {
+  return failure(rpc::StatusCode::unimplemented, "the leader's build has no write " + std::string(method) + "; finish the upgrade");
+}
+
 rpc::Status request_refused() {
   return failure(rpc::StatusCode::failed_precondition,
                  "this method is disabled for this request, which has crashed twice; deploy a new build, or run `lockstep crashes enable`");

@@ -29,6 +29,10 @@ class Schema {
   bool has_stale_reads() const { return has_stale_reads_; }
   // The position in definition().methods.
   std::optional<std::size_t> find_method(std::string_view name) const;
+  std::optional<std::size_t> find_write(std::string_view name) const {
+    const std::optional<std::size_t> method = find_method(name);
+    return method && definition_.methods[*method].is_write ? method : std::nullopt;
+  }
 
   // The service's tables come first, then these.
   TableId own_table_count() const { return definition_.tables.size(); }

@@ -37,6 +37,7 @@ struct Work {
   std::string key = {};       // a timer's key, or a result's lockstep::Delivery::key
   std::string request = {};   // set for a result
   std::string response = {};  // likewise
+  std::uint64_t id = 0;       // names it in a crash record
 };
 
 // Where work waits for its turn (state/deadlines.h).

@@ -44,13 +44,14 @@ base::Status replay_outcomes(Session& session, const std::function<base::Result<
     if (!opened) return base::fail(opened.error());
     Replay& replay = **opened;
     auto& machine = static_cast<service::Machine&>(replay.machine());
-    machine.state().set_change_observer([&outcome](const std::string& table, std::string_view key, std::optional<std::string_view> value) {
-      base::ByteWriter out(outcome.changes);
-      out.bytes(table);
-      out.bytes(key);
-      out.u8(value ? 1 : 0);
-      out.bytes(value.value_or(""));
-    });
+    machine.applier().set_change_observer(
+        [&outcome](const std::string& table, std::string_view key, std::optional<std::string_view> value) {
+          base::ByteWriter out(outcome.changes);
+          out.bytes(table);
+          out.bytes(key);
+          out.u8(value ? 1 : 0);
+          out.bytes(value.value_or(""));
+        });
     for (;; outcome.changes.clear()) {
       const base::LogIndex before = replay.index();
       const base::Result<bool> has_stepped = replay.step(&outcome.response);

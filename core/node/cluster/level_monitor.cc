@@ -5,6 +5,7 @@
 #include "core/api/level.pb.h"
 #include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
+#include "core/node/request/running_application.h"
 
 namespace node::inline lockstep_internal {
 
@@ -24,6 +25,13 @@ std::uint32_t understood_level(const std::optional<std::string>& response) {
   return to_number((response ? parse_level(*response) : std::nullopt).value_or(kFirstLevel));
 }
 
+bool waits_for_equal_states(const Context& context) {
+  if (context.application == nullptr || !context.application->needs_equal_states_for_level()) return false;
+  if (context.machine.alarms().is_active(etcdserverpb::CORRUPT)) return true;
+  const bool compares = context.replica.configuration().members.size() > 1 && context.tuning.state_check_interval > base::Duration();
+  return compares && !context.are_states_equal;
+}
+
 LevelMonitor::LevelMonitor(Context& context) : Agreement(context, kPeerLevelPath), context_(context) {}
 
 bool LevelMonitor::is_reached() const {
@@ -37,7 +45,7 @@ std::optional<std::string> LevelMonitor::next(const std::vector<std::optional<st
   for (const std::optional<std::string>& answer : answers) {
     lowest = std::min(lowest, understood_level(answer));
   }
-  if (lowest <= to_number(context_.machine.members().level())) return std::nullopt;
+  if (lowest <= to_number(context_.machine.members().level()) || waits_for_equal_states(context_)) return std::nullopt;
   return raise_level_command(lowest);
 }
 

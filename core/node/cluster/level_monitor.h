@@ -18,6 +18,9 @@ void log_raised_level(const Context& context);
 // The level that a member supports, given its response, or nullopt if it did not respond.
 std::uint32_t understood_level(const std::optional<std::string>& response);
 
+// See RunningApplication::needs_equal_states_for_level(). Requires: this member leads.
+bool waits_for_equal_states(const Context& context);
+
 class LevelMonitor final : public Agreement {
  public:
   explicit LevelMonitor(Context& context);

@@ -82,6 +82,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   const std::optional<StateDifference> difference =
       recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known, learners, copies));
   context_.world.observer.log(io::Level::debug, "compared state hashes", {{"members", static_cast<std::int64_t>(states.size())}});
+  context_.are_states_equal = !difference && states.size() == answers.size() + 1;
   if (!difference && known.contains(self)) hand_over(states);
   applied_before_ = context_.machine.applied();
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
@@ -96,14 +97,12 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
                                {"member-in-minority", std::string_view(difference->member == base::MemberId::none ? "unknown" : member)}});
   if (!difference->is_certain && ++undecided_count_ < kUndecidedMax) return;
   undecided_count_ = 0;
-  const base::LogIndex last_equal = last_equal_index(states, known);
-  const base::LogIndex agreed(context_.world.random.replay_hook().number(last_equal.value()));
+  const base::LogIndex agreed(context_.world.random.replay_hook().number(last_equal_index(states, known).value()));
   // A member that has settled an undecided difference may have a copy of either side, and may have restarted since.
   if (known.contains(base::MemberId::none) || !repair(*difference, reports, agreed)) alarm_.raise(difference->member, agreed);
-  if (!context_.is_stopping) context_.application->on_state_difference(difference->member, last_equal);
 }
 
-// Members that a crashed handler blocks may be waiting for this leader's snapshot, so a majority must have caught up without it.
+// Members that lag may be waiting for this leader's snapshot, so a majority must have caught up without it.
 void StateCheck::hand_over(const MemberStates& states) {
   const raft::Configuration& configuration = context_.replica.configuration();
   std::vector<base::MemberId> sound;
@@ -161,6 +160,7 @@ void StateCheck::on_damage_reported(bool is_confirmed) {
 }
 
 void StateCheck::break_off() {
+  context_.are_states_equal = false;
   undecided_count_ = 0;
   applied_before_ = {};
   notice_.stop();

@@ -78,20 +78,6 @@ std::optional<StateDifference> find_difference(const MemberStates& states, std::
   return found;
 }
 
-bool is_state_confirmed(base::MemberId member, base::LogIndex entry, const MemberStates& states, const CopiedStates& copies,
-                        const std::set<base::MemberId>& voters) {
-  const auto own = states.find(member);
-  if (own == states.end() || own->second.lower_bound(entry) == own->second.end()) return false;
-
-  const auto confirms = [&](base::MemberId voter) {
-    if (!states.contains(voter) || (copies.contains(voter) && copies.at(voter) >= entry)) return false;
-    const std::map<base::LogIndex, base::Hash128>& hashes = states.at(voter);
-    const auto common = std::find_if(hashes.rbegin(), hashes.rend(), [&](const auto& one) { return own->second.contains(one.first); });
-    return common != hashes.rend() && common->first.next() >= entry && own->second.at(common->first) == common->second;
-  };
-  return 2 * std::count_if(voters.begin(), voters.end(), confirms) > std::ssize(voters);
-}
-
 std::set<base::MemberId> agreeing_majority(const MemberStates& states, const std::set<base::MemberId>& voters) {
   std::set<base::MemberId> majority;
   for (const auto& [index, at_index] : by_index(states, {})) {

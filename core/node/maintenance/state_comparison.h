@@ -33,11 +33,6 @@ struct StateDifference {
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known,
                                                const std::set<base::MemberId>& learners = {}, const CopiedStates& copies = {});
 
-// Whether a majority of the voters confirms the state of `member`, which has applied `entry`. A voter confirms it if both have the same
-// hash at their newest common index, and that is not earlier than just before the entry.
-bool is_state_confirmed(base::MemberId member, base::LogIndex entry, const MemberStates& states, const CopiedStates& copies,
-                        const std::set<base::MemberId>& voters);
-
 // The voters that agree at the newest index that a majority of them remembers. Empty unless they are a majority.
 std::set<base::MemberId> agreeing_majority(const MemberStates& states, const std::set<base::MemberId>& voters);
 

@@ -73,25 +73,5 @@ TEST_CASE("a copy of one side of a difference makes no majority") {
   CHECK_EQ(find_difference(states, 3, {}, {}, {{kC, base::LogIndex(10)}})->member, kB);
 }
 
-TEST_CASE("a state after an entry is confirmed by a majority, after that entry or just before it") {
-  struct Case {
-    std::string_view other;
-    std::uint64_t copied_at;
-    bool is_confirmed;
-  };
-  for (const Case& one : {Case{"20=c", 0, true},
-                          {"9=b", 0, true},
-                          {"9=z", 0, false},
-                          {"8=a", 0, false},
-                          {"9=b 20=z", 0, false},
-                          {"15=c", 0, false},
-                          {"20=c", 10, false},
-                          {"20=c", 9, true}}) {
-    CAPTURE(one.other);
-    const MemberStates states = {{kA, marks("8=a 9=b 20=c")}, {kB, marks(one.other)}, {kD, marks("20=c")}};
-    CHECK_EQ(is_state_confirmed(kA, base::LogIndex(10), states, {{kB, base::LogIndex(one.copied_at)}}, {kA, kB, kC}), one.is_confirmed);
-  }
-}
-
 }  // namespace
 }  // namespace node

@@ -60,6 +60,7 @@ struct Context : MemberParts {
   bool is_serving = false;                    // the client listeners have been opened
   Repairs* repairs = nullptr;                 // null only in tests
   bool is_finalized = false;                  // an operator has let the cluster rise to this process's build
+  bool are_states_equal = false;              // this leader's last comparison has reached all members, and found no difference
   // Lineage::is_restored() and Lineage::is_resuming().
   std::function<bool()> is_restored = [] { return false; };
   std::function<bool()> is_resuming = [] { return false; };

@@ -49,8 +49,8 @@ class RunningApplication {
   virtual std::optional<ErrorId> refused_command(std::uint8_t /*kind*/) const { return std::nullopt; }
   // Is called like BackgroundTask::on_leader(), after all tasks have been notified.
   virtual void on_leader(base::MemberId /*leader*/) {}
-  // This member leads, and has found that the members' states differ. `member` is the one in the minority, or none.
-  virtual void on_state_difference(base::MemberId /*member*/, base::LogIndex /*last_equal*/) {}
+  // The next feature level makes all members rely on the leader's state, so it must wait while any may have diverged.
+  virtual bool needs_equal_states_for_level() const { return false; }
   virtual void add_metrics(MetricsText& text) = 0;
   // Adds the metrics for which it may have to read the disk.
   virtual void add_stored_metrics(MetricsText& /*text*/) {}

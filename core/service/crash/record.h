@@ -2,8 +2,7 @@
 //
 // A record is an empty file, and its name has all the facts. So it is never torn, and a signal handler can create it.
 //
-// Invariant: while a record exists, its member has completed no entry from `never_completed_from` on, and does not run `entry`. The member
-// removes the record durably before it breaks either promise (gate.h).
+// Only releases up to 0.6.0 write a record that names an entry. It is a promise not to run that entry (own_crashes.h).
 #pragma once
 
 #include <array>
@@ -28,30 +27,26 @@ enum class HandlerRole : std::uint8_t {
   delivery = 3,
   gauge = 4,
   lost_row = 5,  // only in a record, whose `request_id` is the generation of the damaged store. The handler is not to blame
+  write = 6,     // only in a record: a write's handler from feature level 23 on. It is counted as `method`
 };
 
 // Identifies a request among the crashes of its handler. It is never 0, which stands for a handler without requests.
 std::uint64_t request_hash(std::string_view caller, std::string_view request);
 
-// Outside the log, `request_id` is the request_hash() or 0, and `step` is the HandlerRole.
 struct CrashRecord {
   static constexpr base::LogIndex kNoPromise{UINT64_MAX};
-  // As kNoPromise, and the handler had returned: the process died while it stored the rows, perhaps after the client had its response.
-  static constexpr base::LogIndex kHasReturned{UINT64_MAX - 1};
 
-  base::LogIndex entry;          // 0: the handler ran outside the log, like a read
-  std::uint64_t request_id = 0;  // the request ID in the entry's command; it tells the entry from one of another history
-  std::uint64_t step = 0;        // the position of the handler in an entry that runs several
+  base::LogIndex entry;          // 0, unless an earlier release has written it. The next three fields then have other meanings
+  std::uint64_t request_id = 0;  // the request_hash(), the ID of some work, or 0
+  std::uint64_t step = 0;        // the HandlerRole
   base::LogIndex never_completed_from = kNoPromise;
   std::uint64_t build = 0;    // a hash of node::Config::build
   std::uint64_t handler = 0;  // a hash of the handler's name
 
   bool is_of_entry() const { return entry != base::LogIndex(); }
-  // The member has never completed the entry, so it cannot have acknowledged it.
-  bool is_first_attempt() const { return never_completed_from <= entry; }
-  // It comes from deaths that the process could not record itself (running_note.h). Requires: is_of_entry().
-  bool is_from_note() const { return never_completed_from >= kHasReturned; }
-  bool has_returned() const { return never_completed_from == kHasReturned; }
+  bool has_role(HandlerRole role) const { return !is_of_entry() && step == static_cast<std::uint64_t>(role); }
+  // It names a write or some work, which every leader would run in turn. One such crash is enough to stop that.
+  bool is_of_command() const { return has_role(HandlerRole::write) || (has_role(HandlerRole::uncalled) && request_id != 0); }
 
   friend auto operator<=>(const CrashRecord&, const CrashRecord&) = default;
 };
@@ -61,7 +56,7 @@ std::array<char, 128> path_of(const CrashRecord& record);
 // Returns nullopt if the name is not that of a crash record.
 std::optional<CrashRecord> parse_crash_record(std::string_view name);
 
-// The dying process need not sync: without the record, its successor only runs the entry once more.
+// The dying process need not sync: without the record, its successor only runs the handler once more.
 base::Status write_crash_record(io::Disk& disk, const CrashRecord& record);
 // The records are sorted, and durable.
 base::Result<std::vector<CrashRecord>> read_crash_records(io::Disk& disk);

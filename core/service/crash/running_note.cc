@@ -13,7 +13,7 @@ namespace {
 using NoteSlot = RunningNote::Slot;
 
 bool is_same_place(const CrashRecord& one, const CrashRecord& other) {
-  const auto place = [](const CrashRecord& at) { return std::tie(at.entry, at.request_id, at.step, at.build, at.handler); };
+  const auto place = [](const CrashRecord& at) { return std::tie(at.request_id, at.step, at.build, at.handler); };
   return place(one) == place(other);
 }
 
@@ -31,7 +31,7 @@ std::size_t gather_suspects(std::span<NoteSlot> slots) {
 
 RunningNote::RunningNote(Memory& memory) : memory_(memory) {
   const bool has_waited_for_disk = memory.series.is_running != 0;
-  for (const Activity activity : {Activity::handler, Activity::storing, Activity::delivery}) {
+  for (const Activity activity : {Activity::handler, Activity::delivery}) {
     if (last_death_.empty() && !has_waited_for_disk) count_death(slots_of(activity));
     if (activity == Activity::handler) count_series();
     suspect_counts_[static_cast<std::size_t>(activity)] = gather_suspects(slots_of(activity));
@@ -41,7 +41,6 @@ RunningNote::RunningNote(Memory& memory) : memory_(memory) {
 std::span<NoteSlot> RunningNote::slots_of(Activity activity) const {
   switch (activity) {
     case Activity::handler: break;
-    case Activity::storing: return memory_.storing;
     case Activity::delivery: return memory_.deliveries;
   }
   return memory_.loop;
@@ -49,7 +48,7 @@ std::span<NoteSlot> RunningNote::slots_of(Activity activity) const {
 
 void RunningNote::count_series() {
   const Slot before = std::exchange(memory_.series, {});
-  if (last_death_.size() != 1 || last_death_.front().place.is_of_entry()) return;
+  if (last_death_.size() != 1) return;
 
   const CrashRecord& place = last_death_.front().place;
   const bool continues = place.handler == before.place.handler && place.build == before.place.build;
@@ -59,7 +58,7 @@ void RunningNote::count_series() {
 void RunningNote::count_death(std::span<Slot> slots) {
   for (Slot& slot : slots) {
     const bool is_corrupted = slot.is_running > 1 || slot.deaths > kDeathsToBlameSeveral;
-    if (is_corrupted) slot = {};
+    if (is_corrupted || slot.place.is_of_entry()) slot = {};  // a death of release 0.6.0 in an entry has no place here
     if (slot.is_running == 0) continue;
 
     slot.deaths = std::min(slot.deaths + 1, kDeathsToBlameSeveral);
@@ -74,16 +73,13 @@ std::vector<CrashRecord> RunningNote::records() const {
   const std::uint64_t deaths_to_blame = suspect_count > 1 ? kDeathsToBlameSeveral : kDeathsToBlame;
   for (const Slot& slot : last_death_) {
     if (slot.deaths < deaths_to_blame && memory_.series.deaths < kDeathsToBlameSeveral) continue;
-    // A process that replays the write may die in its handler, where an earlier one had enough memory.
-    const auto has_stored_it = [&slot](const Slot& storing) { return storing.deaths > 0 && is_same_place(storing.place, slot.place); };
-    const bool has_returned = std::any_of(memory_.storing.begin(), memory_.storing.end(), has_stored_it);
-    records.emplace_back(slot.place).never_completed_from = has_returned ? CrashRecord::kHasReturned : CrashRecord::kNoPromise;
+    records.emplace_back(slot.place).never_completed_from = CrashRecord::kNoPromise;
   }
   return records;
 }
 
 RunningNote::Slot* RunningNote::enter(const CrashRecord& place, Activity activity) {
-  ASSERT(activity != Activity::delivery || !place.is_of_entry());
+  ASSERT(!place.is_of_entry());
   const std::span<Slot> slots = slots_of(activity);
   const std::size_t suspects = suspect_counts_[static_cast<std::size_t>(activity)];
   for (std::size_t i = 0; i < slots.size(); ++i) {
@@ -93,7 +89,7 @@ RunningNote::Slot* RunningNote::enter(const CrashRecord& place, Activity activit
     slot.is_running = 1;
     return &slot;
   }
-  ASSERT(activity == Activity::delivery);  // the others have one place at a time
+  ASSERT(activity == Activity::delivery);  // the loop has one place at a time
   return nullptr;
 }
 
@@ -108,7 +104,6 @@ bool RunningNote::is_suspect(const CrashRecord& delivery) const {
 }
 
 void RunningNote::acquit_unfinished() {
-  for (Slot& slot : memory_.storing) leave(slot);
   for (Slot& slot : memory_.deliveries) leave(slot);
 }
 

@@ -1,19 +1,16 @@
 // core/service/crash/running_note.h: notes which handlers are running, for deaths that can write no crash record, such as an OOM kill.
 //
-// The note lies in memory that a thread copies to a file (io/real/file_mirror.h). A *place* is one step of one entry, or one request of a
-// handler outside the log. Each slot of the note is in one of these states:
+// The note lies in memory that a thread copies to a file (io/real/file_mirror.h). A *place* is one request of a handler, or one piece
+// of its work. Each slot of the note is in one of these states:
 //
 //   free -> running -> free                 The handler has returned.
 //           running -> suspect              The process has died, and its successor has counted that.
 //           suspect -> running              The same place runs again, and keeps its count until it returns.
 //
 // Invariant: a slot counts only deaths at one place, between which that place has never returned. So kills that have nothing to do with a
-// handler do not add up. Clients can vary their requests, so the note also counts consecutive deaths in one handler outside the log.
+// handler do not add up. Clients can vary their requests, so the note also counts consecutive deaths in one handler.
 //
 // A death counts for no place while the loop waits for the disk in one of the store's reads.
-//
-// A kill does not prove that the handler has caused it, and a power loss can bring back an old note. So the records that come from a note
-// promise nothing about the past, and only an operator can skip their entries.
 #pragma once
 
 #include <array>
@@ -40,7 +37,6 @@ class RunningNote {
   // A death counts only for the first of these that was going on, because the later ones mostly wait.
   enum class Activity : std::uint8_t {
     handler,  // on the loop
-    storing,  // a handler has returned, and its many rows are not yet in the store's files
     delivery,
   };
   struct Slot {
@@ -51,7 +47,7 @@ class RunningNote {
   // All zeros are an empty note.
   struct Memory {
     std::array<Slot, 8> loop;
-    std::array<Slot, 4> storing;
+    std::array<Slot, 4> unused;
     Slot series;  // the last of the consecutive deaths in one handler, and their number; it is running during a wait for the disk
     std::array<Slot, 243> deliveries;
   };
@@ -72,7 +68,7 @@ class RunningNote {
   void set_waiting_for_disk(bool is_waiting) { memory_.series.is_running = is_waiting ? 1 : 0; }
   // An earlier process has died during this delivery, which has not returned since.
   bool is_suspect(const CrashRecord& delivery) const;
-  // The member stops for a known reason, so the deliveries and the storing that go on are not to blame.
+  // The member stops for a known reason, so the deliveries that go on are not to blame.
   void acquit_unfinished();
 
  private:
@@ -82,7 +78,7 @@ class RunningNote {
 
   Memory& memory_;
   std::vector<Slot> last_death_;
-  std::array<std::size_t, 3> suspect_counts_{};  // by activity; the slots after these have no deaths
+  std::array<std::size_t, 2> suspect_counts_{};  // by activity; the slots after these have no deaths
 };
 
 static_assert(sizeof(RunningNote::Slot) == 64);  // so no slot spans two sectors

@@ -63,4 +63,9 @@ bool is_wider_field(std::string_view before, std::string_view after);
 // the widths of integers.
 std::optional<std::string> wider_type(std::string_view one, std::string_view other);
 
+// Whether a build's oldest_version() excludes a state. The versions through which a new cluster passes do not count.
+inline bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredSchema& declared) {
+  return version > 0 && version < declared.oldest_version && (stored == nullptr || stored->oldest_version < declared.oldest_version);
+}
+
 }  // namespace service

@@ -44,7 +44,8 @@ RowCheck::RowCheck(const StoredSchema& schema, const std::vector<std::string>& t
   }
   for (const std::string& name : table_names) {
     const StoredTable* const table = schema.find(name);
-    tables_.push_back(table != nullptr ? Table{position_of(table->value), table->kind == TableKind::outbox} : Table());
+    tables_.push_back(table != nullptr ? Table{position_of(table->value), table->kind == TableKind::outbox}
+                                       : Table{std::nullopt, false, true});
   }
 }
 

@@ -28,6 +28,8 @@ class RowCheck {
   std::string fault_in(TableId table, std::string_view value) const;
   // Likewise for the request of a write, which the builds of the cluster's version must read as this one does. It needs `checks_widths`.
   std::string fault_in_request(std::string_view method, std::string_view request) const;
+  // Whether the stored schema lacks this table.
+  bool lacks(TableId table) const { return table < tables_.size() && tables_[table].is_missing; }
   // Whether a value of this size cannot have a fault if protobuf has serialized it.
   bool accepts_serialized(TableId table, std::size_t size) const;
 
@@ -50,6 +52,7 @@ class RowCheck {
   struct Table {
     std::optional<std::size_t> message;
     bool is_outbox = false;
+    bool is_missing = false;
   };
 
   static bool fits(Width width, std::string_view varints);

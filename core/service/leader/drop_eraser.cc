@@ -42,7 +42,7 @@ void DropEraser::pause_erasing() { context_.world.clock.arm(timer_, context_.wor
 void DropEraser::on_timer() {
   const Machine& machine = context_.machine;
   if (context_.is_stopped || context_.leadership.leader() != machine.member() || step_.is_pending()) return;
-  const bool may_propose = machine.has_accepted_build() && context_.machine.crash_gate().pending() == nullptr;
+  const bool may_propose = machine.has_accepted_build();
   const std::optional<std::string> command = may_propose ? next_erase_command(machine, context_.limits) : std::nullopt;
 
   // A row that goes may cost the store a whole page, which is far more than its step costs the loop.

@@ -148,7 +148,7 @@ base::Status OutboxSender::start(Request request) {
   }
 
   RunningHandler which{.kind = "delivery", .name = name(), .may_block = true};
-  which.record = context_.machine.crash_gate().record_outside_log(name(), HandlerRole::delivery, request_hash({}, request.row));
+  which.record = context_.machine.own_crashes().record_for(name(), HandlerRole::delivery, request_hash({}, request.row));
   HandlerWatch* const note = context_.machine.handlers().watch().get();
   const bool is_suspect = context_.world.random.replay_hook().verdict(note != nullptr && note->is_suspect(*which.record));
   if (is_suspect && now() < context_.suspect_runs_until) {
@@ -222,8 +222,7 @@ void OutboxSender::propose(Attempt& attempt) {
   if (attempt.lacks_space && !context_.quota->has_room_for(1)) context_.quota->begin_alarm();
   const bool lacks_index = attempt.lacks_index && !context_.machine.state().incomplete_fills().empty();
   if (is_paused || lacks_index || (attempt.lacks_space && !may_grow)) return defer(attempt);
-  const std::string command =
-      encode_result(name(), {attempt.request.row, attempt.response, may_grow}, context_.machine.crash_gate().build());
+  const std::string command = encode_result(name(), {attempt.request.row, attempt.response, may_grow}, context_.machine.build());
   if (!context_.replica.propose(command, {}, 0, attempt)) defer(attempt);
 }
 

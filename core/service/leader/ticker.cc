@@ -87,7 +87,7 @@ void Ticker::on_timer() {
   if (*at > now) return arm(*at);
   const bool may_grow = context_.allows(Growth::reserve);
   const auto tick = [&](std::uint64_t timer_count) {
-    return encode({CommandKind::tick, context_.machine.crash_gate().build(), timer_count, may_grow ? "" : kTickWithoutGrowth});
+    return encode({CommandKind::tick, context_.machine.build(), timer_count, may_grow ? "" : kTickWithoutGrowth});
   };
   // Near a limit, the next entry must wait until the size of this one is known.
   const bool is_near_limit = may_grow && (!context_.allows(Growth::rows) || context_.machine.is_short_of_space());

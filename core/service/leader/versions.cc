@@ -65,7 +65,7 @@ std::set<std::string> begun_tasks(const Machine& machine) {
 std::string version_command(const Machine& machine, std::uint32_t version, std::string_view schema) {
   const lockstep::detail::Definition& definition = machine.schema().definition();
   const std::string hooks = encode_hooks(hooks_up_to(definition, version), schema);
-  return encode({CommandKind::set_version, machine.crash_gate().build(), version, definition.name, hooks});
+  return encode({CommandKind::set_version, machine.build(), version, definition.name, hooks});
 }
 
 // The leader of a new cluster does not wait for absent founders, so it takes its own schema if their version is its own.
@@ -243,7 +243,7 @@ std::optional<std::string> next_upgrade_command(const Machine& machine) {
   const std::optional<FailedWork> hook = machine.work().pending_hook();
   if (!hook || awaits_fill(machine) || !machine.schema().has_handler(WorkKind::hook, hook->handler)) return std::nullopt;
   const bool waits = hook->parked ? machine.work().still_waits(*hook->parked, true) : has_crashed(machine, hook->handler);
-  return waits ? std::nullopt : std::optional(retry_command(*hook, machine.crash_gate().build()));
+  return waits ? std::nullopt : std::optional(retry_command(*hook, machine.build()));
 }
 
 }  // namespace service

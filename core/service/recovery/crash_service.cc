@@ -13,6 +13,12 @@ namespace {
 
 constexpr std::size_t kSkippedListedMax = 100;
 
+// Below feature level 23 each member runs the work, and one without its fix would diverge.
+rpc::Status upgrade_comes_first() {
+  return failure(rpc::StatusCode::failed_precondition,
+                 "failed work can run again only after the upgrade of Lockstep; run `lockstep upgrade finalize`");
+}
+
 // The key of a result is in its request's row, and reading many of those would take too long.
 class KeyTexts {
  public:
@@ -43,9 +49,6 @@ class KeyTexts {
 
 void CrashService::add_to(rpc::Server& server) {
   server.add_unary("/lockstep.Crashes/List", list_);
-  server.add_unary("/lockstep.Crashes/Skip", skip_);
-  server.add_unary("/lockstep.Crashes/Retry", retry_);
-  server.add_unary("/lockstep.Crashes/Trust", trust_);
   server.add_unary("/lockstep.Crashes/Enable", enable_);
   server.add_unary("/lockstep.Crashes/RetryWork", retry_work_);
   server.add_unary("/lockstep.Crashes/DiscardWork", discard_work_);
@@ -59,13 +62,6 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
   lockstep::ListCrashesResponse response;
   response.set_member_id(machine.member().value());
   response.set_applied(context_.replica.applied().value());
-  if (const CrashRecord* const pending = machine.crash_gate().pending()) {
-    lockstep::ListCrashesResponse::Blocked& blocked = *response.mutable_blocked();
-    blocked.set_entry(pending->entry.value());
-    blocked.set_handler(base::to_valid_utf8(recovery_.blocking_handler()));
-    blocked.set_waits_for(recovery_.waits_for());
-    blocked.set_unconfirmed_member(recovery_.unconfirmed_member().value());
-  }
   for (const SkippedHandler& one : machine.crash_tables().last_skipped(kSkippedListedMax)) {
     lockstep::ListCrashesResponse::Skipped& skipped = *response.add_skipped();
     skipped.set_entry(one.entry.value());
@@ -103,41 +99,13 @@ void CrashService::list(rpc::UnaryCall& call, const lockstep::ListCrashesRequest
   call.respond(response.SerializeAsString());
 }
 
-bool CrashService::is_blocked_by(rpc::UnaryCall& call, std::uint64_t entry) {
-  const CrashRecord* const pending = context_.machine.crash_gate().pending();
-  if (pending != nullptr && pending->entry.value() == entry) return true;
-  const std::string blocker = pending != nullptr ? "entry " + to_text(pending->entry) : "no entry";
-  call.fail(failure(rpc::StatusCode::failed_precondition, blocker + " blocks this member, not entry " + std::to_string(entry)));
-  return false;
-}
-
-void CrashService::skip(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request) {
-  if (!is_blocked_by(call, request.entry())) return;
-  const rpc::Status status = recovery_.skip_for_operator();
-  status.code == rpc::StatusCode::ok ? call.respond(std::string_view()) : call.fail(status);
-}
-
-void CrashService::retry(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request) {
-  if (!is_blocked_by(call, request.entry())) return;
-  context_.machine.crash_gate().retry();
-  call.respond(std::string_view());
-}
-
-void CrashService::trust(rpc::UnaryCall& call, const lockstep::TrustMemberRequest& request) {
-  if (!is_blocked_by(call, request.entry())) return;
-  const rpc::Status status = recovery_.trust_for_operator(base::MemberId(request.member_id()));
-  status.code == rpc::StatusCode::ok ? call.respond(std::string_view()) : call.fail(status);
-}
-
 void CrashService::enable(rpc::UnaryCall& call, const lockstep::EnableHandlerRequest& request) {
   const CrashedHandler handler = context_.machine.crash_tables().crashes_of(request.name());
   if (handler.crashes.empty()) {
     return call.fail(failure(rpc::StatusCode::not_found, "no crash of that handler is counted; `lockstep crashes list` shows the names"));
   }
-  // A member that crashes stops before it can diverge, but one that throws does not.
-  const std::string command = encode_crash_command({CommandKind::enable, {}, request.name()});
-  const bool needs_one_build = handler.builds.contains(kUnnamedBuilds) && !request.allow_other_builds();
-  needs_one_build ? work_retry_.start(call, command) : writes_.take(context_, writes_).start(call, command);
+  if (handler.builds.contains(kUnnamedBuilds) && !context_.machine.state().logs_outcomes()) return call.fail(upgrade_comes_first());
+  writes_.take(context_, writes_).start(call, encode_crash_command({CommandKind::enable, {}, request.name()}));
 }
 
 void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
@@ -151,8 +119,8 @@ void CrashService::retry_work(rpc::UnaryCall& call, const lockstep::FailedWorkRe
   if (!context_.allows(Growth::reserve)) {
     return call.fail(failure(rpc::StatusCode::failed_precondition, "the store is full; erase rows, or raise the quota"));
   }
-  const std::string command = retry_command(*failed, context_.machine.crash_gate().build());
-  request.allow_other_builds() ? writes_.take(context_, writes_).start(call, command) : work_retry_.start(call, command);
+  if (!context_.machine.state().logs_outcomes()) return call.fail(upgrade_comes_first());
+  writes_.take(context_, writes_).start(call, retry_command(*failed, context_.machine.build()));
 }
 
 void CrashService::discard_work(rpc::UnaryCall& call, const lockstep::FailedWorkRequest& request) {
@@ -179,32 +147,15 @@ void CrashService::release_timers(rpc::UnaryCall& call, const lockstep::ReleaseW
 }
 
 void add_crash_metrics(Machine& machine, node::MetricsText& text) {
-  const CrashRecord* const pending = machine.crash_gate().pending();
-  text.gauge("lockstep_service_blocked_entry",
-             "The log entry in which a handler has crashed, and which this member does not run; 0 if none.",
-             pending != nullptr ? pending->entry.value() : 0);
   const CrashTables tables = machine.crash_tables();
-  text.counter("lockstep_service_skipped_entries_total", "Runs of handlers that the cluster has skipped because they crashed.",
-               tables.skipped_count());
-  for (const SkippedHandler& last : tables.last_skipped(1)) {
-    text.gauge("lockstep_service_last_skipped_entry", "The last log entry in which the cluster has skipped a handler.", last.entry.value(),
-               {{"method", last.handler}, {"decided_by", last.is_by_operator ? "operator" : "cluster"}});
-  }
   for (const CrashedHandler& handler : tables.all_crashed()) {
     text.gauge("lockstep_service_disabled_method",
                "1 if a handler is disabled because it has crashed or failed twice, and 0 after the first time.",
                handler.is_disabled() ? 1 : 0, {{"method", handler.name}});
   }
   for (const CrashedHandler& handler : tables.all_crashed()) {
-    text.gauge("lockstep_service_refused_requests", "Distinct requests that a handler refuses because each has crashed it twice.",
+    text.gauge("lockstep_service_refused_requests", "Distinct requests that a handler refuses because each has crashed it.",
                handler.refused_request_count(), {{"method", handler.name}});
-  }
-}
-
-void add_crash_errors(Machine& machine, const CrashRecovery& recovery, etcdserverpb::StatusResponse& response) {
-  if (const CrashRecord* const pending = machine.crash_gate().pending()) {
-    response.add_errors(base::to_valid_utf8("the handler " + recovery.blocking_handler() + " has crashed in entry " +
-                                            to_text(pending->entry) + ", which blocks this member: " + recovery.waits_for()));
   }
 }
 

@@ -130,7 +130,7 @@ std::optional<rpc::Status> Methods::read_key(const rpc::CallContext& call, std::
 
   const auto lifetime = std::chrono::ceil<std::chrono::milliseconds>(definition.keys.lifetime);
   command.key = CallKey{*key, key_id(caller, *key), lifetime, definition.keys.count_max};
-  const KeyIndex& keys = context_.machine.state().store().key_index();
+  const KeyIndex& keys = context_.machine.store().key_index();
   const bool is_stored = keys.expiry_of(command.key->id).has_value();
   if (!is_stored && keys.count_of(caller) >= definition.keys.caller_count_max) return too_many_keys_of_caller();
 
@@ -199,8 +199,7 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   const std::size_t header_size = bytes.size();
   // Without unknown fields, protobuf's order is that of the numbers.
   lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
-  const std::string fault =
-      context_.machine.state().store().row_check().fault_in_request(method.name, std::string_view(bytes).substr(header_size));
+  const std::string fault = context_.machine.store().row_check().fault_in_request(method.name, std::string_view(bytes).substr(header_size));
   if (!fault.empty()) return call.fail(failure(rpc::StatusCode::invalid_argument, "earlier builds could not read this request: " + fault));
   writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.retry_id(), method.may_wait, key_lifetime);
 }

@@ -33,21 +33,33 @@ void WriteCall::attempt() {
   // While this call waited, another attempt may have been executed, and its key may have expired.
   if (too_old_at_ && context_.world.clock.now() > *too_old_at_) return fail(node::ErrorId::timeout);
 
-  // Only a trial tells whether a write needs space, which matters only if there is none.
-  const bool has_room = context_.allows(Growth::rows, command_.size());
-  bool needs_space = false;
-  if (is_call(command_) && (may_wait_ || !has_room)) {
-    base::Result<Calls::Trial> trial = context_.machine.calls().try_call(command_, caller_, !has_room);
-    if (!trial) {
-      fail(node::ErrorId::stopped);
-      return context_.failure.on_read_failed(trial.error());
-    }
-    if (trial->waits_for) return park(*trial->waits_for);
-    if (trial->refusal) return was_withdrawn_ ? fail(node::ErrorId::timeout) : node::respond(finish(), trial->refusal->encoded());
-    needs_space = !has_room && !context_.allows(trial->growth, command_.size());
-  }
+  if (may_wait_ && !passes_trial()) return;
+
+  // Below feature level 23 the leader cannot tell whether a write needs space, so only the NOSPACE alarm lets erasures through.
+  const bool needs_space = is_call(command_) && !context_.machine.state().logs_outcomes() &&
+                           !context_.machine.alarms().is_active(etcdserverpb::NOSPACE) && !context_.allows(Growth::rows, command_.size());
   if (session_ != 0) context_.leadership.wait(*this);
   propose(*call_, command_, needs_space ? command_.size() : 0);
+}
+
+bool WriteCall::passes_trial() {
+  const base::Result<Calls::Trial> trial = context_.machine.calls().try_call(command_, caller_);
+  if (!trial) {
+    fail(node::ErrorId::stopped);
+    context_.failure.on_read_failed(trial.error());
+    return false;
+  }
+  if (trial->waits_for) park(*trial->waits_for);
+  else if (trial->refusal) was_withdrawn_ ? fail(node::ErrorId::timeout) : node::respond(finish(), trial->refusal->encoded());
+  return !trial->waits_for && !trial->refusal;
+}
+
+void WriteCall::back_off() {
+  const std::optional<rpc::Status> refused = context_.held.hold(*this, *call_, caller_, command_.size());
+  if (refused) return on_cut_off(*refused);
+  context_.waiters.leave(*this);
+  call_->on_cancel(holder_);
+  context_.world.clock.arm(backoff_, context_.world.clock.now() + context_.config.heartbeat_interval);
 }
 
 void WriteCall::park(std::string_view reads) {
@@ -81,8 +93,10 @@ void WriteCall::applied(rpc::UnaryCall& call, std::string encoded) {
   LeaderWait::unlink();
   if (answer.is(Answer::Kind::wait)) {
     context_.world.observer.reached(base::Mark::service_wait_after_trial);
-    return park(answer.payload());
+    if (passes_trial()) back_off();
+    return;
   }
+  if (answer.is_error(command_void())) return back_off();
   // The client would conclude that this attempt had no effect.
   if (was_withdrawn_ && answer.is_error(session_expired())) return fail(node::ErrorId::timeout);
   if (answer.quotes_exception()) context_.move_exception_text_to_log(decode(command_)->name, answer);
@@ -98,6 +112,7 @@ void WriteCall::fail(node::ErrorId id) {
 }
 
 rpc::UnaryCall& WriteCall::stop() {
+  backoff_.disarm();
   Sliced::unlink();
   LeaderWait::unlink();
   context_.waiters.leave(*this);

@@ -3,10 +3,13 @@
 //   idle -> trying -> proposed -> idle
 //             ^  \        |
 //             |   v       v
-//             '-- parked
+//             '-- parked, or backing off
 //
 // A handler that may wait is first run as a trial on this member's state, and its call is proposed only if it would not wait. So a call
 // costs no entries while it is parked. The trial may see an old state, but every later entry can still wake the call.
+//
+// The outcome of a proposed call may say that it waits, but not for what. The call then repeats its trial. If that would not wait, the
+// leader's handler differs from this member's, and the call backs off before it is proposed again.
 #pragma once
 
 #include <cstdint>
@@ -57,7 +60,10 @@ class WriteCall final : private node::LogWrite,
   void on_large_answer_over() override { pool_.give_back(*this); }
 
   void attempt();
+  // Returns false if that has parked or ended the call.
+  bool passes_trial();
   void park(std::string_view reads);
+  void back_off();
   void fail(node::ErrorId id);
   // Both return the call, which the caller must end unless it has ended. finish() also returns to the pool.
   rpc::UnaryCall& stop();
@@ -67,6 +73,7 @@ class WriteCall final : private node::LogWrite,
   node::Pool<WriteCall>& pool_;
   node::LargeResponse large_;
   Holder holder_{*this};
+  io::Timer backoff_{[this] { context_.slices.add(*this); }};
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   std::string caller_;
   std::string command_;

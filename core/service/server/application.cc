@@ -7,6 +7,7 @@
 #include "core/node/server/options.h"
 #include "core/node/server/peer_service.h"
 #include "core/service/leader/schema_monitor.h"
+#include "core/service/recovery/build_monitor.h"
 #include "core/service/server/running_service.h"
 
 namespace service::inline lockstep_internal {
@@ -27,9 +28,9 @@ class ServiceApplication final : public node::Application {
         options_(with_caches(std::move(options))),
         schema_(std::move(service)),
         machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level,
-                 options_.config.build + options_.libraries, options_.limits) {
+                 options_.config.build + options_.libraries, options_.limits, options_.config.election_timeout) {
     machine_.handlers().set_watch(options_.handler_watch);
-    machine_.state().set_change_observer(options_.on_change);
+    machine_.applier().set_change_observer(options_.on_change);
     if (options_.checks_invariants) machine_.check_invariants_always();
     machine_.build_check().configure(options_.handler_watch != nullptr ? options_.handler_watch->applied_note() : nullptr,
                                      options_.skipped_checks);
@@ -60,10 +61,8 @@ class ServiceApplication final : public node::Application {
   void add_to(node::PeerService& peers) override {
     // At a feature level without a stored schema, a leader of 0.6.0 raises the version as far as these responses allow.
     peers.add_level(version_path_, schema_.definition().version, [this] { return static_cast<std::uint32_t>(machine_.header().version); });
-    peers.add(kPeerChangesPath, [this](rpc::UnaryCall& call, std::string_view request) { serve_changes(machine_, call, request); });
-    peers.add_ungated(kPeerCrashPath, [this](std::string_view request) {
-      return running_ != nullptr ? running_->crash_recovery().respond(request) : std::nullopt;
-    });
+    peers.add_ungated(kPeerCrashPath,
+                      [this](std::string_view /*request*/) { return running_ != nullptr ? running_->crash_report() : std::nullopt; });
     peers.add_ungated(kPeerSchemaPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->old_state().respond(request) : std::nullopt;
     });

@@ -32,7 +32,6 @@ struct Options {
   bool has_ui_rows = false;  // see ui/rows_endpoint.h
   Limits limits = {};
 
-  bool skips_crashed_entries = true;                 // automatically, if all members agree (crash/judgement.h)
   std::shared_ptr<HandlerWatch> handler_watch = {};  // null: a crash leaves no record
   ChangeObserver on_change = {};
   bool checks_invariants = false;  // after each entry (state/invariants.h)

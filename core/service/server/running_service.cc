@@ -59,15 +59,22 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       version_path_(version_path(machine.schema())),
       version_(service_version(context_, version_path_)),
       observer_(context_),
-      ticker_(context_),
-      search_(context_),
-      crash_recovery_(context_, options.skips_crashed_entries) {
+      ticker_(context_) {
   for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
-  machine.state().set_listener(this);
+  machine.applier().set_listener(this);
+  machine.calls().set_room(
+      [this](std::size_t bytes) { return context_.quota != nullptr ? context_.quota->room_for(bytes) : node::Room::enough; });
   context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
 }
 
-RunningService::~RunningService() { context_.machine.state().set_listener(nullptr); }
+RunningService::~RunningService() {
+  context_.machine.applier().set_listener(nullptr);
+  context_.machine.calls().set_room({});
+}
+
+std::optional<std::string> RunningService::crash_report() const {
+  return context_.is_stopped || context_.is_stopping ? std::nullopt : std::optional(own_crash_report(context_));
+}
 
 // Looks after the work whose wait can end without an entry.
 void RunningService::on_timer() {
@@ -82,17 +89,15 @@ void RunningService::on_timer() {
 
   // A new cluster may need its operator to finish its hooks and fills.
   const Machine& machine = context_.machine;
-  if (machine.build_check().is_comparing()) crash_recovery_.serve_administrators();
+  if (machine.build_check().is_comparing()) port_->serve_administrators();
   if (context_.is_below_floor() || !machine.has_accepted_build()) return;
   if (!machine.is_founded() && own_level() != nullptr) {
-    if (!version_.step(version_.supported)) crash_recovery_.serve_administrators();
+    if (!version_.step(version_.supported)) port_->serve_administrators();
     report_failed_hook();
   }
 
   const replica::Status status = context_.replica.status();
-  if (status.role != raft::Role::leader || may_refuse_build() || context_.machine.crash_gate().pending() != nullptr ||
-      upgrade_.is_pending())
-    return;
+  if (status.role != raft::Role::leader || may_refuse_build() || upgrade_.is_pending()) return;
   const std::optional<std::string> command = next_upgrade_command(machine);
   if (command) static_cast<void>(upgrade_.propose_in_term(*command));
 }
@@ -132,7 +137,7 @@ bool RunningService::may_refuse_build() const {
 
 bool RunningService::begin_initial_check(io::Completion& done) {
   start_check_.delay_serving([this, &done] {
-    if (!crash_recovery_.delay_serving(done)) done.complete({});
+    if (!crash_reporter_.delay_serving(done)) done.complete({});
   });
   return true;
 }
@@ -169,8 +174,6 @@ void RunningService::on_port_closing() {
   port_ = nullptr;
 }
 
-void RunningService::add_status(etcdserverpb::StatusResponse& response) { add_crash_errors(context_.machine, crash_recovery_, response); }
-
 void RunningService::add_upgrade_status(lockstep::UpgradeStatus& status) const { describe_upgrade(context_, status); }
 
 void RunningService::on_leader(base::MemberId leader) {
@@ -195,6 +198,11 @@ void RunningService::on_applied() {
   schedule_leader_work();
 }
 
+// A full disk raises no alarm.
+void RunningService::on_refused_for_room(std::size_t bytes) {
+  if (context_.quota != nullptr && !context_.is_stopping && !context_.quota->has_room_for(bytes)) context_.quota->begin_alarm();
+}
+
 void RunningService::on_all_changed() {
   context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
   context_.waiters.notify_all();
@@ -214,9 +222,8 @@ void RunningService::add_to(node::ClientPort& port) {
       return text.take();
     });
   }
-  crash_recovery_.use(port);
   port.add<Methods>(context_);
-  port.add<CrashService>(context_, crash_recovery_, senders_);
+  port.add<CrashService>(context_, senders_);
   port.add<EditService>(context_, has_edits_);
   if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
   port.add<Reflection>(context_.world.loop.budget());
@@ -283,8 +290,7 @@ void RunningService::stop() {
   timer_.disarm();
   upgrade_.cancel();
   ticker_.stop();
-  search_.stop();
-  crash_recovery_.stop();
+  crash_reporter_.stop();
   old_state_.stop();
   start_check_.stop();
   for (OutboxSender& sender : senders_) sender.stop();

@@ -3,6 +3,7 @@
 
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,11 +11,10 @@
 #include "core/node/request/running_application.h"
 #include "core/node/tracing/request_observer.h"
 #include "core/rpc/health.h"
-#include "core/service/leader/divergence_search.h"
 #include "core/service/leader/outbox_sender.h"
 #include "core/service/leader/ticker.h"
+#include "core/service/recovery/crash_reporter.h"
 #include "core/service/recovery/old_state.h"
-#include "core/service/recovery/recovery.h"
 #include "core/service/recovery/start_check.h"
 #include "core/service/request/callers.h"
 #include "core/service/server/application.h"
@@ -30,7 +30,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
   RunningService(const node::MemberParts& parts, Machine& machine, const Options& options);
   ~RunningService() override;
 
-  CrashRecovery& crash_recovery() { return crash_recovery_; }
+  // The response on kPeerCrashPath, or nullopt if the member cannot respond now.
+  std::optional<std::string> crash_report() const;
   OldStateRecovery& old_state() { return old_state_; }
 
  private:
@@ -56,9 +57,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
   bool begin_initial_check(io::Completion& done) override;
   void on_held_below_floor() override { open_local_port(); }
   base::Status on_serving() override;
-  void add_status(etcdserverpb::StatusResponse& response) override;
   void add_upgrade_status(lockstep::UpgradeStatus& status) const override;
-  void on_state_difference(base::MemberId member, base::LogIndex last_equal) override { search_.start(member, last_equal); }
+  bool needs_equal_states_for_level() const override { return true; }
   void add_metrics(node::MetricsText& text) override;
   void add_stored_metrics(node::MetricsText& text) override;
   bool has_data_for_backup() const override { return context_.machine.is_founded(); }
@@ -70,8 +70,9 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_leader(base::MemberId leader) override;
 
   void on_changed(TableId table, std::string_view key, bool is_put) override { context_.waiters.on_changed(table, key, is_put); }
-  void on_notified(const std::string& condition) override { context_.waiters.on_notified(condition); }
+  void on_notified(std::string_view condition) override { context_.waiters.on_notified(condition); }
   void on_session_changed(std::uint64_t session) override { context_.waiters.wake_session(session); }
+  void on_refused_for_room(std::size_t bytes) override;
   void on_applied() override;
   void on_all_changed() override;
 
@@ -96,8 +97,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   Observer observer_;
   Ticker ticker_;
   std::list<OutboxSender> senders_;  // one for each outbox
-  DivergenceSearch search_;
-  CrashRecovery crash_recovery_;
+  CrashReporter crash_reporter_{context_};
   OldStateRecovery old_state_{context_};
   StartCheck start_check_{context_, [this] { schedule_leader_work(); }};
   node::Reconciler upgrade_{context_, [](const node::Reconciler::Result& /*result*/) {}};  // on_timer() looks again

@@ -23,7 +23,8 @@ std::string_view stored_part(const Answer& answer, const EarlierRules* earlier) 
 
 // A key does not remember such an answer, because a retry must succeed once the handler is enabled again.
 bool is_from_disabled_handler(const Answer& answer) {
-  return answer.is(Answer::Kind::error) && (answer.is_error(handler_disabled()) || answer.is_error(request_refused()));
+  return answer.is(Answer::Kind::error) &&
+         (answer.is_error(handler_disabled()) || answer.is_error(request_refused()) || answer.is_error(request_crashed()));
 }
 
 }  // namespace
@@ -39,7 +40,7 @@ base::Status Calls::call(EntryContext& entry) {
   const Command& command = entry.command;
   Answer& answer = entry.answer;
   Sessions sessions(state_.schema(), entry.rows, entry.caller, state_.header().now);
-  IdempotencyKeys keys(state_.schema(), state_.store().key_index(), entry.rows, state_.header().now);
+  IdempotencyKeys keys(state_, entry.rows);
   std::optional<Answer> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
   if (command.key) known = keys.begin_write(command, entry.caller);
   if (!known && command.key && is_void(command, state_.header().keys_erased_until)) known = Answer::error(command_too_old());
@@ -49,25 +50,46 @@ base::Status Calls::call(EntryContext& entry) {
     answer = std::move(*known);
     return entry.rows.status();
   }
-  if (base::Status ran = handlers_.run_method(entry, *state_.schema().find_method(command.name), command.payload); !ran) return ran;
+  const std::optional<std::size_t> method = state_.schema().find_write(command.name);
+  if (!method) return entry.refuse(leader_lacks_method(command.name));
+  if (base::Status ran = handlers_.run_method(entry, *method, command.payload); !ran) return ran;
 
   // Writes that free space must still work. The refusal is not the session's answer, so a retry can succeed later.
-  const base::Result<Growth> grown = state_.has_alarm(etcdserverpb::NOSPACE) ? growth(entry.earlier) : Growth::none;
+  const bool has_alarm = state_.has_alarm(etcdserverpb::NOSPACE);
+  const bool asks_for_room = entry.place == RunPlace::before_log && room_for_;
+  const node::Room room = asks_for_room ? room_for_(state_.tables().row_bytes()) : node::Room::enough;
+  const base::Result<Growth> grown = has_alarm || room != node::Room::enough ? growth(entry.earlier) : Growth::none;
   if (!grown) return base::fail(grown.error());
-  if (*grown == Growth::rows) {
-    handlers_.roll_back();
-    answer = Answer::error(status_of(node::ErrorId::no_space));
-  } else if (answer.is(Answer::Kind::wait)) {
+  if ((has_alarm && *grown == Growth::rows) || !allows(room, *grown)) return refuse_for_room(entry);
+
+  remember(entry, sessions, keys);
+  const base::Result<bool> needs_reserve = room == node::Room::none ? has_costly_response(state_.schema(), state_.tables()) : false;
+  if (!needs_reserve) return base::fail(needs_reserve.error());
+  if (*needs_reserve) return refuse_for_room(entry);
+  if (!entry.rows.exceeds_entry(answer.encoded().size())) return {};
+  handlers_.roll_back();
+  return entry.refuse(outcome_too_large(state_.limits().entry_bytes_max));
+}
+
+void Calls::remember(EntryContext& entry, Sessions& sessions, IdempotencyKeys& keys) {
+  const Command& command = entry.command;
+  const Answer& answer = entry.answer;
+  if (answer.is(Answer::Kind::wait)) {
     if (command.session != 0) sessions.renew_if_needed(command.session);
   } else if (command.key) {
     if (!is_from_disabled_handler(answer)) keys.end_write(command, entry.caller, stored_part(answer, entry.earlier));
   } else if (command.session != 0) {
     sessions.end_write(command, stored_part(answer, entry.earlier));
   }
-  return {};
 }
 
-base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string_view caller, bool measures_growth) {
+base::Status Calls::refuse_for_room(EntryContext& entry) {
+  if (entry.place == RunPlace::before_log) entry.reports.refused_bytes = std::max<std::size_t>(state_.tables().row_bytes(), 1);
+  handlers_.roll_back();
+  return entry.refuse(status_of(node::ErrorId::no_space));
+}
+
+base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string_view caller) {
   Transaction rows = handlers_.begin();
   Command decoded = *decode(command);
   decoded.stamp.wall = world_.clock.wall_now();
@@ -75,16 +97,14 @@ base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string
   Answer answer;
   EntryContext entry{.rows = rows, .earlier = state_.earlier(), .command = decoded, .caller = caller, .answer = answer};
   handlers_.take_lack_of_memory();
-  if (const base::Status called = call(entry); !called) return base::fail(called.error());
-  const base::Result<Growth> grown = measures_growth ? growth(entry.earlier) : Growth::none;
-  const base::Result<bool> stores_response = measures_growth ? has_costly_response(state_.schema(), state_.tables()) : false;
+  const base::Status called = call(entry);
   handlers_.roll_back();
 
-  if (!grown) return base::fail(grown.error());
-  if (!stores_response) return base::fail(stores_response.error());
+  if (!called) return base::fail(called.error());
   if (answer.is(Answer::Kind::wait)) return renews ? Trial{} : Trial{std::string(answer.payload())};
-  if (handlers_.take_lack_of_memory()) return Trial{std::nullopt, Growth::none, std::move(answer)};  // in the log it would end every member
-  return Trial{std::nullopt, *stores_response ? std::max(*grown, Growth::reserve) : *grown};
+  // In a committed entry it would end every member.
+  if (handlers_.take_lack_of_memory() && !state_.logs_outcomes()) return Trial{std::nullopt, std::move(answer)};
+  return Trial{};
 }
 
 // --- sessions -----------------------------------------------------------------------------------------
@@ -130,9 +150,9 @@ base::Status Calls::edit(EntryContext& entry) {
     return entry.refuse(failure(rpc::StatusCode::failed_precondition, "a unique index is being filled; try again later"));
 
   // No handler has run that could notify a Condition.
-  if (state_.listener() != nullptr && state_.definition().condition_count > 0) state_.listener()->on_all_changed();
-  world_.observer.log(io::Level::warn, "an operator has edited rows",
-                      {{"rows", std::int64_t{request.rows_size()}}, {"called-by", entry.caller}});
+  entry.wakes_all = state_.definition().condition_count > 0;
+  entry.log(lockstep::LogLevel::warn, "an operator has edited rows",
+            {{"rows", std::int64_t{request.rows_size()}}, {"called-by", entry.caller}});
   return {};
 }
 

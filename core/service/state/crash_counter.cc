@@ -11,20 +11,28 @@
 namespace service::inline lockstep_internal {
 
 std::uint64_t request_of(const RunningHandler& which) {
-  return which.role == HandlerRole::method ? request_hash(which.sees_caller ? which.caller : "", which.request) : 0;
+  return which.role == HandlerRole::method ? request_hash(which.sees_caller ? which.caller : "", which.request) : which.work;
 }
 
 bool CrashCounter::may_run_outside_log(std::string_view handler, HandlerRole role) const {
-  const std::vector<CrashRecord>& uncounted = gate_.uncounted();
+  const std::vector<CrashRecord>& uncounted = own_.uncounted();
   const auto is_its = [handler](const CrashRecord& record) { return record.handler == base::hash64(handler); };
   return !state_.crash_tables().is_disabled(handler, role) && std::none_of(uncounted.begin(), uncounted.end(), is_its);
+}
+
+const std::vector<CrashCommand>& CrashCounter::skips_of(const EntryContext* entry) const {
+  static const std::vector<CrashCommand> kNone;
+  return entry != nullptr && entry->place == RunPlace::after_commit ? amended_.skips() : kNone;
+}
+
+bool CrashCounter::has_confirmed_error(const EntryContext& entry) const {
+  return entry.place == RunPlace::after_commit && amended_.has_confirmed_error(entry.step);
 }
 
 // The rows get an entry's crashes only at its end, but its later timers must not crash again.
 CrashedHandler CrashCounter::crashes_of(std::string_view handler, HandlerRole role, const EntryContext* entry) const {
   CrashedHandler crashed = state_.crash_tables().crashes_of(handler);
-  if (entry == nullptr || !entry->is_in_log()) return crashed;
-  for (const CrashCommand& skip : gate_.skips()) {
+  for (const CrashCommand& skip : skips_of(entry)) {
     if (skip.handler == handler && skip.step < entry->step)
       crashed.crashes.emplace(skip.id, crash_now(static_cast<std::uint64_t>(role), 0));
   }
@@ -32,20 +40,21 @@ CrashedHandler CrashCounter::crashes_of(std::string_view handler, HandlerRole ro
 }
 
 bool CrashCounter::is_disabled(std::string_view handler, HandlerRole role, const EntryContext* entry) const {
-  const bool has_any = state_.crash_tables().has_crashes() || !gate_.skips().empty();
+  const bool has_any = state_.crash_tables().has_crashes() || !skips_of(entry).empty();
   return has_any && crashes_of(handler, role, entry).is_disabled(role);
 }
 
 bool CrashCounter::skips_step(EntryContext& entry, const RunningHandler& which) const {
   const auto is_of_step = [&entry](const CrashCommand& skip) { return skip.step == entry.step; };
-  if (!entry.is_in_log() || std::none_of(gate_.skips().begin(), gate_.skips().end(), is_of_step)) return false;
+  if (std::ranges::none_of(skips_of(&entry), is_of_step)) return false;
 
-  entry.skipped_steps[entry.step] = {std::string(which.key), crash_now(static_cast<std::uint64_t>(which.role), request_of(which))};
-  world_.observer.log(io::Level::warn, "skipped a handler that has crashed, as the cluster has decided; it fails with INTERNAL",
-                      {{"log-index", to_text(entry.logged->id.index)},
-                       {"handler", which.name},
-                       {"key", which.key_text != nullptr ? which.key_text(which.key) : ""},
-                       {"called-by", which.caller}});
+  const std::uint64_t request = which.role == HandlerRole::method ? request_of(which) : 0;
+  entry.skipped_steps[entry.step] = {std::string(which.key), crash_now(static_cast<std::uint64_t>(which.role), request)};
+  entry.log(lockstep::LogLevel::warn, "skipped a handler that has crashed, as the cluster has decided; it fails with INTERNAL",
+            {{"log-index", to_text(entry.index)},
+             {"handler", which.name},
+             {"key", which.key_text != nullptr ? which.key_text(which.key) : ""},
+             {"called-by", which.caller}});
   return true;
 }
 
@@ -58,30 +67,29 @@ base::Status CrashCounter::check_skip_was_seen(std::string_view command) const {
 }
 
 void CrashCounter::add_skips(EntryContext& entry) {
-  for (const CrashCommand& skip : gate_.skips()) {
-    ASSERT(skip.entry == entry.logged->id.index);
+  for (const CrashCommand& skip : skips_of(&entry)) {
+    ASSERT(skip.entry == entry.index);
     const EntryContext::SkippedStep& step = entry.skipped_steps[skip.step];
     state_.crash_tables().add_skipped(entry.rows, skip, step.key);
-    count(entry.rows, skip, step.crash);
+    count(entry, skip, step.crash);
   }
 }
 
 void CrashCounter::count_error(EntryContext& entry, std::string_view handler, std::uint64_t id) {
-  const CrashCommand error{
-      .kind = CommandKind::count_crash, .entry = {}, .handler = handler, .id = id, .builds = {entry.command.build(), kUnnamedBuilds}};
-  count(entry.rows, error, crash_now(static_cast<std::uint64_t>(HandlerRole::uncalled), 0));
+  CrashCommand error{.kind = CommandKind::count_crash, .entry = {}, .handler = handler, .id = id, .builds = {own_.build()}};
+  if (entry.place == RunPlace::after_commit) error.builds = {entry.command.build(), kUnnamedBuilds};
+  count(entry, error, crash_now(static_cast<std::uint64_t>(HandlerRole::uncalled), 0));
 }
 
-void CrashCounter::count_crash(EntryContext& entry) {
-  const CrashCommand crash = *decode_crash_command(entry.logged->bytes);
-  count(entry.rows, crash, crash_now(crash.step, crash.request));
+void CrashCounter::count_crash(EntryContext& entry, const CrashCommand& crash) {
+  count(entry, crash, crash_now(crash.step, crash.request));
 }
 
 void CrashCounter::enable(EntryContext& entry) {
   const std::string_view handler = entry.command.name;
   const CrashedHandler crashed = state_.crash_tables().crashes_of(handler);
   if (crashed.is_disabled() || crashed.refused_request_count() > 0)
-    world_.observer.log(io::Level::info, "enabled a handler again", {{"handler", handler}});
+    entry.log(lockstep::LogLevel::info, "enabled a handler again", {{"handler", handler}});
   state_.crash_tables().forget_crashes(entry.rows, handler);
 }
 
@@ -91,20 +99,18 @@ Crash CrashCounter::crash_now(std::uint64_t role, std::uint64_t request) const {
   return {static_cast<HandlerRole>(role), request, state_.header().now};
 }
 
-void CrashCounter::count(Transaction& rows, const CrashCommand& command, const Crash& crash) {
+void CrashCounter::count(EntryContext& entry, const CrashCommand& command, const Crash& crash) {
   const CrashTables tables = state_.crash_tables();
   const CrashedHandler before = tables.crashes_of(command.handler);
-  tables.add_crash(rows, command, crash);
+  tables.add_crash(entry.rows, command, crash);
   const CrashedHandler after = tables.crashes_of(command.handler);
   ASSERT(after.is_disabled() || !before.is_disabled());
 
   const bool disables = after.is_disabled(crash.role) && !before.is_disabled(crash.role);
   if (!disables && after.refuses(crash.request) == before.refuses(crash.request)) return;
-  const std::string what = disables ? "disabled a handler" : "refusing a request";
-  world_.observer.log(
-      io::Level::error,
-      what + " that has crashed twice, or whose work has failed twice; deploy a new build, or run `lockstep crashes enable`",
-      {{"handler", command.handler}});
+  const std::string what = disables ? "disabled a handler that has crashed twice, or whose work has failed twice"
+                                    : "refusing a request that has crashed its handler";
+  entry.log(lockstep::LogLevel::error, what + "; deploy a new build, or run `lockstep crashes enable`", {{"handler", command.handler}});
 }
 
 }  // namespace service

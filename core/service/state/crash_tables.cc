@@ -60,7 +60,13 @@ bool CrashedHandler::is_disabled(HandlerRole role) const {
   });
 }
 
+bool CrashedHandler::has_crashed_command(std::uint64_t request) const {
+  const auto found = crashes.find(request);
+  return request != 0 && found != crashes.end() && found->second.request == request;
+}
+
 bool CrashedHandler::refuses(std::uint64_t request) const {
+  if (has_crashed_command(request)) return crashes.at(request).role == HandlerRole::method;  // work is parked instead
   return request != 0 && has_crash_pair(*this, [request](const Crash& one, const Crash& other) {
            return one.request == request && other.request == request;
          });
@@ -102,7 +108,9 @@ CrashedHandler CrashTables::crashes_of(std::string_view handler) const {
   for (const std::string& key : keys_with_prefix(schema_.crashes(), crash_prefix(handler))) {
     const std::optional<CrashRow> row = decode_crash_row(key);
     if (!row) continue;
-    crashed.crashes.emplace(row->id, row->crash);
+    // Some work may have both thrown and crashed.
+    Crash& crash = crashed.crashes.emplace(row->id, row->crash).first->second;
+    if (row->crash.request == row->id) crash.request = row->id;
     crashed.builds.insert(row->build);
   }
   return crashed;

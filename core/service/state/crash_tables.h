@@ -20,7 +20,7 @@ namespace service::inline lockstep_internal {
 
 // Two crashes add up only within this much cluster time. What they have caused lasts until the handler is enabled.
 inline constexpr lockstep::Duration kCrashLifetime = std::chrono::hours(1);
-// An entry names only its proposer's build. This stands for the other builds in which it has thrown an exception.
+// Below feature level 23, an entry names only its proposer's build. This stands for the other builds in which it has thrown an exception.
 inline constexpr std::uint64_t kUnnamedBuilds = 0;
 inline constexpr std::size_t kSkippedKeyBytesMax = 256;
 
@@ -35,11 +35,13 @@ struct SkippedHandler {
 // Below feature level 16 a crash has only the default values, so any two disable all handlers of their name.
 struct Crash {
   HandlerRole role = HandlerRole::unknown;
-  std::uint64_t request = 0;  // request_hash(); 0: the handler has no request
+  std::uint64_t request = 0;  // request_hash(), or the ID of some work; 0: neither
   lockstep::Time at = {};
 };
 
 // The handlers of one name. Two crashes in the same request refuse that request, and any other two disable their handler.
+//
+// The crash of a command has its request as its ID. So it counts once, however many members report it, and that command never runs again.
 struct CrashedHandler {
   std::string name;
   std::map<std::uint64_t, Crash> crashes = {};  // by ID
@@ -47,6 +49,7 @@ struct CrashedHandler {
 
   // The default asks about any role.
   bool is_disabled(HandlerRole role = HandlerRole::unknown) const;
+  bool has_crashed_command(std::uint64_t request) const;
   bool refuses(std::uint64_t request) const;
   std::size_t refused_request_count() const;
 };
@@ -57,7 +60,7 @@ std::string restored_skip_key(std::string_view key, std::uint64_t position);
 
 class CrashTables {
  public:
-  CrashTables(const Schema& schema, const Tables& tables) : schema_(schema), tables_(tables) {}
+  CrashTables(const Schema& schema, const TableKeys& tables) : schema_(schema), tables_(tables) {}
 
   bool was_skipped(base::LogIndex entry, std::uint64_t step) const;
   std::size_t skipped_count() const { return tables_.size(schema_.skipped()); }
@@ -82,7 +85,7 @@ class CrashTables {
   std::vector<std::string> keys_with_prefix(TableId table, std::string_view prefix) const;
 
   const Schema& schema_;
-  const Tables& tables_;
+  const TableKeys& tables_;
 };
 
 }  // namespace service

@@ -16,7 +16,7 @@ namespace {
 using DeadlineKey = std::tuple<lockstep::Time, std::string, std::string>;             // with the table and the key
 using ParkedKey = std::tuple<std::string, std::string, lockstep::Time, std::string>;  // table, reason, deadline, key
 
-std::optional<Deadline> parked_from(const Schema& schema, const Tables& tables, std::string_view first) {
+std::optional<Deadline> parked_from(const Schema& schema, const TableKeys& tables, std::string_view first) {
   const std::optional<std::string> found = tables.seek(schema.parked(), first, lockstep::detail::Seek::at_or_after);
   ParkedKey parts;
   if (!found || !lockstep::detail::decode(*found, parts)) return std::nullopt;
@@ -25,7 +25,7 @@ std::optional<Deadline> parked_from(const Schema& schema, const Tables& tables, 
 }
 
 // The first one behind `after` that has the table and the reason of `first`.
-std::optional<Deadline> parked_after(const Schema& schema, const Tables& tables, const Deadline& first, const Deadline& after) {
+std::optional<Deadline> parked_after(const Schema& schema, const TableKeys& tables, const Deadline& first, const Deadline& after) {
   Deadline from{after.at, first.table, {}, first.reason};
   if (first.table == after.table) from.key = after.key + '\0';
   if (first.table < after.table) from.at += lockstep::Duration(1);
@@ -51,7 +51,7 @@ std::string scheduled_table(const RowParts& row) {
   return {};
 }
 
-std::vector<Deadline> all_deadlines(const Schema& schema, const Tables& tables) {
+std::vector<Deadline> all_deadlines(const Schema& schema, const TableKeys& tables) {
   std::vector<Deadline> all;
   const auto waits = [](const Deadline& /*parked*/) { return true; };
   while (std::optional<Deadline> ready = first_deadline(schema, tables, waits, all.empty() ? nullptr : &all.back()))
@@ -61,7 +61,7 @@ std::vector<Deadline> all_deadlines(const Schema& schema, const Tables& tables) 
   return all;
 }
 
-std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables) {
+std::vector<Deadline> first_parked(const Schema& schema, const TableKeys& tables) {
   std::vector<Deadline> firsts;
   if (tables.size(schema.parked()) == 0) return firsts;
 
@@ -73,7 +73,7 @@ std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables) {
   return firsts;
 }
 
-std::optional<Deadline> find_parked(const Schema& schema, const Tables& tables, Deadline work) {
+std::optional<Deadline> find_parked(const Schema& schema, const TableKeys& tables, Deadline work) {
   for (Deadline& first : first_parked(schema, tables)) {
     work.reason = std::move(first.reason);
     if (first.table == work.table && tables.contains(schema.parked(), key_of(work))) return work;
@@ -87,7 +87,7 @@ std::uint64_t id_of(const Deadline& parked) {
   return kFirstId + base::hash64(key_of({parked.at, parked.table, parked.key})) % kFirstId;
 }
 
-std::vector<FailedWork> failed_work(const Schema& schema, const Tables& tables) {
+std::vector<FailedWork> failed_work(const Schema& schema, const TableKeys& tables) {
   std::vector<Deadline> parked;
   for (const Deadline& first : first_parked(schema, tables)) {
     if (first.owner == WorkOwner::fill || !(is_failure(first.reason) || first.owner == WorkOwner::hook)) continue;
@@ -111,8 +111,8 @@ std::vector<FailedWork> failed_work(const Schema& schema, const Tables& tables) 
   return all;
 }
 
-std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const std::function<bool(const Deadline&)>& still_waits,
-                                       const Deadline* after) {
+std::optional<Deadline> first_deadline(const Schema& schema, const TableKeys& tables,
+                                       const std::function<bool(const Deadline&)>& still_waits, const Deadline* after) {
   std::optional<Deadline> earliest;
   const std::string passed = after != nullptr ? key_of({after->at, after->table, after->key}) : std::string();
   const std::optional<std::string> found = tables.seek(schema.deadlines(), passed, lockstep::detail::Seek::after);

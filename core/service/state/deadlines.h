@@ -14,7 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/service/state/tables.h"
+#include "core/service/state/row_format.h"
+#include "core/service/state/table_keys.h"
 #include "core/service/work.h"
 
 namespace service::inline lockstep_internal {
@@ -37,23 +38,25 @@ std::string key_of(const Deadline& deadline);
 // The table of the work that such a row schedules. Empty for any other row.
 std::string scheduled_table(const RowParts& row);
 
-std::vector<Deadline> all_deadlines(const Schema& schema, const Tables& tables);
+std::vector<Deadline> all_deadlines(const Schema& schema, const TableKeys& tables);
 // The first parked timer of each table and reason.
-std::vector<Deadline> first_parked(const Schema& schema, const Tables& tables);
+std::vector<Deadline> first_parked(const Schema& schema, const TableKeys& tables);
 
 // The row in `$parked` that has the deadline, the table and the key of `work`, whatever its reason.
-std::optional<Deadline> find_parked(const Schema& schema, const Tables& tables, Deadline work);
+std::optional<Deadline> find_parked(const Schema& schema, const TableKeys& tables, Deadline work);
 
 // Only the first of each handler are listed. It takes an operator, or an hour, for each two to fail.
 inline constexpr std::size_t kListedWorkMax = 1000;
 // Stays the same while the work is parked, and is above those of the earlier list.
 std::uint64_t id_of(const Deadline& parked);
+// Names a hook in a crash record. Its id_of() would differ with each attempt to start it.
+inline std::uint64_t hook_id(std::string_view name) { return id_of({{}, std::string(name), {}}); }
 // The work that has failed, and the hooks that wait: first what earlier feature levels have left, then hooks in their order, then the rest
 // by deadline. Fills are left out, because no operator may discard one.
-std::vector<FailedWork> failed_work(const Schema& schema, const Tables& tables);
+std::vector<FailedWork> failed_work(const Schema& schema, const TableKeys& tables);
 
 // The first timer that is not parked, or whose reason has ended. With `after`, the first one behind that.
-std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const std::function<bool(const Deadline&)>& still_waits,
-                                       const Deadline* after);
+std::optional<Deadline> first_deadline(const Schema& schema, const TableKeys& tables,
+                                       const std::function<bool(const Deadline&)>& still_waits, const Deadline* after);
 
 }  // namespace service

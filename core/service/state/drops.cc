@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kHasFailedWork = "it has failed work; retry or discard that, as `lockstep crashes list` shows it";
 
-std::size_t rows_in(const Tables& tables, std::string_view name) { return tables.find(name) ? tables.size(*tables.find(name)) : 0; }
+std::size_t rows_in(const TableKeys& tables, std::string_view name) { return tables.find(name) ? tables.size(*tables.find(name)) : 0; }
 
 struct Unfinished {
   std::vector<FailedWork> failed;
@@ -19,7 +19,7 @@ struct Unfinished {
 };
 
 // Nothing says which tables a task reads, so any may be a migration of this one. That includes tasks that the same version discards.
-std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& tables, const StoredSchema& after,
+std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const TableKeys& tables, const StoredSchema& after,
                                           const std::string& name) {
   const auto may_need_it = [&](const std::string& handler) {
     const StoredTable* const tasks = after.find(handler);
@@ -43,7 +43,7 @@ std::optional<DropObstacle> why_rows_stay(const Unfinished& work, const Tables& 
   return DropObstacle{name, "failed work is lost, and may have been its migration; see `lockstep crashes list`" + loss};
 }
 
-std::optional<DropObstacle> why_work_stays(const Unfinished& work, const Tables& tables, const StoredSchema& after,
+std::optional<DropObstacle> why_work_stays(const Unfinished& work, const TableKeys& tables, const StoredSchema& after,
                                            const std::string& name) {
   if (std::ranges::count(work.failed, name, &FailedWork::handler) > 0) return DropObstacle{name, std::string(kHasFailedWork)};
   if (!after.find(name)->discards_work && rows_in(tables, name) > 0) {
@@ -61,7 +61,7 @@ std::optional<DropObstacle> why_unknown_table_stays(const Unfinished& work, cons
 }
 
 // A leader never asks for this while the migration runs. But a cluster without a stored schema may have passed its version without it.
-std::optional<DropObstacle> why_migration_stays(const Tables& tables, const StoredSchema& after, const std::string& name) {
+std::optional<DropObstacle> why_migration_stays(const TableKeys& tables, const StoredSchema& after, const std::string& name) {
   const std::optional<TableId> state = tables.find("$" + name + ".state");
   if (after.find(name)->dropped_since <= after.oldest_version) return std::nullopt;
   if ((state && tables.contains(*state, lockstep::detail::kFillCompleteRow)) || after.is_abandoned(name)) return std::nullopt;
@@ -72,7 +72,7 @@ std::optional<DropObstacle> why_migration_stays(const Tables& tables, const Stor
 
 }  // namespace
 
-std::string loss_text(const Tables& tables, const StoredSchema& planned, std::uint32_t version) {
+std::string loss_text(const TableKeys& tables, const StoredSchema& planned, std::uint32_t version) {
   std::string rows;
   for (const auto& [name, table] : planned.tables) {
     const std::size_t count = rows_in(tables, name);
@@ -84,7 +84,7 @@ std::string loss_text(const Tables& tables, const StoredSchema& planned, std::ui
 }
 
 // Tables come first, because the advice for the tasks of their migration would cost their rows.
-std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& tables, const StoredSchema* before,
+std::optional<DropObstacle> drop_obstacle(const Schema& schema, const TableKeys& tables, const StoredSchema* before,
                                           const StoredSchema& after) {
   std::optional<Unfinished> work;  // decoded once, and only for a drop
   std::optional<DropObstacle> first;
@@ -101,7 +101,7 @@ std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& ta
   return first;
 }
 
-std::vector<TableId> unerased_tables(const Tables& tables, const StoredSchema& stored) {
+std::vector<TableId> unerased_tables(const TableKeys& tables, const StoredSchema& stored) {
   std::vector<TableId> found;
   for (TableId table = 0; table < tables.table_count(); ++table) {
     if (tables.size(table) > 0 && stored.is_dropped(tables.name(table))) found.push_back(table);
@@ -114,7 +114,7 @@ bool has_deadlines(const StoredSchema& stored, std::string_view table) {
   return found != nullptr ? found->kind == TableKind::timers || found->kind == TableKind::tasks : table.ends_with(".fill");
 }
 
-void erase_dropped(Transaction& rows, const Tables& tables, const StoredSchema& stored, std::string_view table, std::uint64_t count) {
+void erase_dropped(Transaction& rows, const TableKeys& tables, const StoredSchema& stored, std::string_view table, std::uint64_t count) {
   const std::optional<TableId> id = tables.find(table);
   if (!id || !stored.is_dropped(table)) return;
   const bool are_timers = has_deadlines(stored, table);

@@ -24,17 +24,17 @@ struct DropObstacle {
 };
 
 // What keeps the state from going from the schema `before`, which may be null, to `after`.
-std::optional<DropObstacle> drop_obstacle(const Schema& schema, const Tables& tables, const StoredSchema* before,
+std::optional<DropObstacle> drop_obstacle(const Schema& schema, const TableKeys& tables, const StoredSchema* before,
                                           const StoredSchema& after);
 
 // A sentence that names the rows which this version and the later ones drop, to follow a reason. Empty if there are none.
-std::string loss_text(const Tables& tables, const StoredSchema& planned, std::uint32_t version);
+std::string loss_text(const TableKeys& tables, const StoredSchema& planned, std::uint32_t version);
 
 // The dropped tables that still have rows.
-std::vector<TableId> unerased_tables(const Tables& tables, const StoredSchema& stored);
+std::vector<TableId> unerased_tables(const TableKeys& tables, const StoredSchema& stored);
 // Whether erasing a row of this table reads the disk.
 bool has_deadlines(const StoredSchema& stored, std::string_view table);
 // Has no effect unless the table is dropped. `rows` is a transaction on `tables`.
-void erase_dropped(Transaction& rows, const Tables& tables, const StoredSchema& stored, std::string_view table, std::uint64_t count);
+void erase_dropped(Transaction& rows, const TableKeys& tables, const StoredSchema& stored, std::string_view table, std::uint64_t count);
 
 }  // namespace service

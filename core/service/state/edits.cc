@@ -25,7 +25,7 @@ std::string why_not_editable(const StoredSchema& schema, const std::string& tabl
 
 namespace {
 
-lockstep::detail::Outcome check_edited_row(const StoredSchema& stored, const Tables& tables, Transaction& rows,
+lockstep::detail::Outcome check_edited_row(const StoredSchema& stored, const TableKeys& tables, Transaction& rows,
                                            const lockstep::EditRequest::Row& row, bool is_put) {
   if (const std::string why = why_not_editable(stored, row.table(), !is_put); !why.empty()) {
     return lockstep::Error{lockstep::Code::failed_precondition, "lockstep: " + why};
@@ -38,7 +38,7 @@ lockstep::detail::Outcome check_edited_row(const StoredSchema& stored, const Tab
 
 }  // namespace
 
-lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& stored, const Tables& tables, Transaction& rows,
+lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& stored, const TableKeys& tables, Transaction& rows,
                                      const lockstep::EditRequest& edit) {
   const auto follow = [&schema](TableId table, std::string_view key, std::optional<std::string_view> value) {
     if (table < schema.own_table_count()) follow_edit(schema.definition(), table, key, value);

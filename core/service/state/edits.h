@@ -23,7 +23,7 @@ std::string row_digest(TableKind kind, std::optional<std::string_view> value);
 std::string why_not_editable(const StoredSchema& schema, const std::string& table, bool erases);
 
 // Runs as a handler in `rows`, which is a transaction on `tables`.
-lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& stored, const Tables& tables, Transaction& rows,
+lockstep::detail::Outcome apply_edit(const Schema& schema, const StoredSchema& stored, const TableKeys& tables, Transaction& rows,
                                      const lockstep::EditRequest& edit);
 
 }  // namespace service

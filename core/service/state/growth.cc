@@ -2,7 +2,7 @@
 
 namespace service::inline lockstep_internal {
 
-base::Result<Growth> measure_growth(const Schema& schema, Tables& tables) {
+base::Result<Growth> measure_growth(const Schema& schema, Draft& tables) {
   const auto is_own = [&schema](TableId table) { return table < schema.own_table_count(); };
   const auto has_no_tasks = [&](TableId table) { return is_own(table) && !schema.definition().tables[table].has_tasks; };
   const base::Result<std::size_t> bytes = tables.added_bytes(is_own);
@@ -21,7 +21,7 @@ base::Result<Growth> measure_growth(const Schema& schema, Tables& tables) {
   return *other_bytes == 0 ? Growth::none : Growth::reserve;
 }
 
-base::Result<bool> has_costly_response(const Schema& schema, Tables& tables) {
+base::Result<bool> has_costly_response(const Schema& schema, Draft& tables) {
   if (tables.growth(schema.keys() + 1) > tables.growth(schema.keys())) return true;
   const base::Result<std::size_t> bytes =
       tables.added_bytes([&schema](TableId table) { return table < schema.own_table_count() || table == schema.sessions(); });

@@ -7,8 +7,8 @@
 //   reserve    timers, tasks, results, retries, edits and stored responses    allowed       allowed          refused or parked
 //   rows       any other write                                                allowed       refused          refused
 //
-// The member that proposes a command asks allows(). It refuses a call itself, and marks a tick or a result. So the outcome of an entry
-// depends only on that mark, the NOSPACE alarm and the sizes of rows, which are the same on all members.
+// The leader decides by its own room. It refuses a call when it evaluates that, and counts its pending rows. It marks a tick or a result
+// when it proposes that. Under the NOSPACE alarm, a call gets at most the reserve.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 
 #include "core/node/request/room.h"
 #include "core/service/schema.h"
-#include "core/service/state/tables.h"
+#include "core/service/state/draft.h"
 
 namespace service::inline lockstep_internal {
 
@@ -32,8 +32,8 @@ constexpr bool allows(node::Room room, Growth growth) {
 
 // These two measure the open transaction, and fail only on a disk error.
 // What it adds to the service's tables. The start of a task may use the reserve for a few other rows.
-base::Result<Growth> measure_growth(const Schema& schema, Tables& tables);
+base::Result<Growth> measure_growth(const Schema& schema, Draft& tables);
 // It adds an idempotency key, or a session's response that is much larger than what it frees.
-base::Result<bool> has_costly_response(const Schema& schema, Tables& tables);
+base::Result<bool> has_costly_response(const Schema& schema, Draft& tables);
 
 }  // namespace service

@@ -69,9 +69,10 @@ void HandlerReports::warn_of_renamed() const {
   }
 }
 
-void HandlerReports::report(const lockstep::detail::Effects& effects) {
-  for (const lockstep::detail::Effects::Line& line : effects.lines) log(line);
-  for (const lockstep::detail::Effects::Sample& sample : effects.samples) add(sample);
+void HandlerReports::report(std::span<const lockstep::detail::Effects::Line> lines,
+                            std::span<const lockstep::detail::Effects::Sample> samples) {
+  for (const lockstep::detail::Effects::Line& line : lines) log(line);
+  for (const lockstep::detail::Effects::Sample& sample : samples) add(sample);
 }
 
 void HandlerReports::log(const lockstep::detail::Effects::Line& line) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,7 @@ class HandlerReports {
   HandlerReports(const io::World& world, const lockstep::detail::Definition& definition);
 
   // Writes the log lines and records the metric samples of a handler that has succeeded.
-  void report(const lockstep::detail::Effects& effects);
+  void report(std::span<const lockstep::detail::Effects::Line> lines, std::span<const lockstep::detail::Effects::Sample> samples);
   void add_to(node::MetricsText& text) const;
   // A histogram `items` takes names such as `items_count`, and Prometheus rejects a series that appears twice.
   const std::string& exported_name(const std::string& name) const;

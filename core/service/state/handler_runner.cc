@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <set>
 #include <variant>
 
@@ -9,6 +10,7 @@
 #include "core/base/log_text.h"
 #include "core/base/overloaded.h"
 #include "core/service/engine/cursor.h"
+#include "core/service/outcome.h"
 #include "core/service/protocol.h"
 #include "io/work_list.h"
 #include "lockstep/outbox.h"
@@ -18,25 +20,30 @@ namespace service::inline lockstep_internal {
 using lockstep::detail::is_success;
 using lockstep::detail::Outcome;
 
-HandlerRunner::HandlerRunner(const io::World& world, node::Machine& machine, State& state, CrashGate& gate, const CrashCounter& crashes)
-    : world_(world), machine_(machine), state_(state), gate_(gate), crashes_(crashes), reports_(world, state.definition()) {
+HandlerRunner::HandlerRunner(const io::World& world, const node::Machine& machine, State& state, const OwnCrashes& own_crashes,
+                             const CrashCounter& crashes, base::Duration election_timeout)
+    : world_(world),
+      machine_(machine),
+      state_(state),
+      own_crashes_(own_crashes),
+      crashes_(crashes),
+      reports_(world, state.definition()),
+      slow_(election_timeout) {
   for (const Method& method : state.definition().methods) requests_.emplace_back(method.request->New());
 }
 
 // --- transactions -------------------------------------------------------------------------------------
 
 Transaction HandlerRunner::begin() {
-  const RowCheck* const row_check = state_.follows_schema() ? &state_.store().row_check() : nullptr;
-  return {state_.schema(), state_.tables(), world_.loop.budget(), this, row_check, work_observer_, watch_.get()};
+  return {state_.schema(), state_.tables(), world_.loop.budget(), this, state_.row_check(), work_observer_, watch_.get()};
 }
 
-void HandlerRunner::commit(std::uint16_t method) {
+void HandlerRunner::commit(EntryContext& entry) {
   ASSERT(!watched_);
-  state_.commit(method);
-  for (const std::string& condition : effects_.notified) {
-    if (state_.listener() != nullptr) state_.listener()->on_notified(condition);
-  }
-  reports_.report(effects_);
+  state_.pending().commit(entry.earlier == nullptr);
+  for (const std::string& condition : effects_.notified) append_condition(entry.conditions, condition);
+  std::ranges::move(effects_.lines, std::back_inserter(entry.reports.lines));
+  std::ranges::move(effects_.samples, std::back_inserter(entry.reports.samples));
   drop_effects();
 }
 
@@ -88,14 +95,18 @@ void HandlerRunner::describe(lockstep::Write& at, const EntryContext& entry, std
 // Returns the outcome of a handler that must not run.
 std::optional<Outcome> HandlerRunner::refusal(EntryContext& entry, const RunningHandler& which) const {
   if (crashes_.skips_step(entry, which)) return lockstep::Error{lockstep::Code::internal, handler_crashed().message};
-  if (entry.is_in_log() && gate_.has_confirmed_error(entry.step))
+  if (crashes_.has_confirmed_error(entry))
     return lockstep::Error{lockstep::Code::internal, "it has failed on a majority of the members, so this one has not run it"};
+  const CrashTables tables = state_.crash_tables();
+  if (tables.has_crashes() && tables.crashes_of(which.name).has_crashed_command(request_of(which))) {
+    entry.crashed_step = entry.step;
+    return lockstep::Error{lockstep::Code::failed_precondition, request_crashed().message};
+  }
   if (crashes_.is_disabled(which.name, which.role, &entry)) {
     const bool is_work = entry.is_in_log() && which.role == HandlerRole::uncalled;
     if (is_work) return lockstep::Wait{std::string(kParkedWhileDisabled)};
     return lockstep::Error{lockstep::Code::failed_precondition, handler_disabled().message};
   }
-  const CrashTables tables = state_.crash_tables();
   if (tables.has_crashes() && tables.crashes_of(which.name).refuses(request_of(which))) {
     return lockstep::Error{lockstep::Code::failed_precondition, request_refused().message};
   }
@@ -103,14 +114,24 @@ std::optional<Outcome> HandlerRunner::refusal(EntryContext& entry, const Running
 }
 
 Outcome HandlerRunner::run_watched(const EntryContext& entry, RunningHandler which, const std::function<Outcome()>& handler) {
-  which.record = entry.is_in_log() ? gate_.record_in_log(which.name, *entry.logged, entry.step)
-                                   : gate_.record_outside_log(which.name, which.role, request_of(which));
-  which.entry = which.record->entry;
+  which.entry = entry.index;
+  which.step = entry.step;
+  if (entry.place != RunPlace::after_commit) {
+    const bool is_write = (which.kind == "write" || which.kind == "trial") && which.role == HandlerRole::method && state_.logs_outcomes();
+    which.record = own_crashes_.record_for(which.name, is_write ? HandlerRole::write : which.role, request_of(which));
+  }
+  const bool is_timed = entry.place == RunPlace::before_log;
+  const base::Instant began = is_timed ? world_.clock.moment() : base::Instant();
+  const base::Duration spent_before = world_.loop.budget().spent();
+
   watched_.emplace(watch_.get(), which);
-  // An exception that ends the process must do so while the watch knows the handler.
-  Outcome outcome = lockstep::detail::catch_exceptions(handler, entry.is_in_log() ? nullptr : &lacked_memory_);
-  if (entry.is_in_log()) watch_large_write(*which.record);
+  // An exception that ends the process must do so while the watch knows the handler. In a committed entry a lack of memory does, because
+  // the other members may have enough.
+  Outcome outcome = lockstep::detail::catch_exceptions(handler, entry.place == RunPlace::after_commit ? nullptr : &lacked_memory_);
   watched_.reset();
+
+  // Simulated time stands still within a turn, so there only the estimate counts.
+  if (is_timed) slow_.note(which.name, began, std::max(world_.clock.moment(), began + (world_.loop.budget().spent() - spent_before)));
   return outcome;
 }
 
@@ -127,29 +148,8 @@ void HandlerRunner::warn_if_slow(std::string_view handler, base::Duration spent_
 void HandlerRunner::on_row_lost(const base::Error& error) {
   if (!watched_) return;
   RunningHandler reader{.kind = "unreadable row", .name = "(the store)", .role = HandlerRole::lost_row};
-  if (error.code == base::Code::damaged) reader.record = gate_.record_outside_log(reader.name, reader.role, machine_.generation().value());
+  if (error.code == base::Code::damaged) reader.record = own_crashes_.record_for(reader.name, reader.role, machine_.generation().value());
   watched_.emplace(watch_.get(), reader);
-}
-
-// Storing many rows needs more memory than their handler did, so the process may be killed only then. Of several writes the largest counts.
-void HandlerRunner::watch_large_write(const CrashRecord& place) {
-  constexpr std::size_t kLargeWriteBytes = 8U << 20U;
-  if (watch_ == nullptr) return;
-  const std::size_t bytes = state_.tables().changed_bytes();
-  if (bytes <= std::max(kLargeWriteBytes, storing_bytes_)) return;
-
-  storing_bytes_ = bytes;
-  CommitWait::unlink();  // on_applied() waits for this entry's batch instead
-  watch_->set_storing(place);
-}
-
-void HandlerRunner::on_applied() {
-  if (storing_bytes_ > 0 && !CommitWait::is_linked() && !machine_.wait_for_commit(*this)) on_committed();
-}
-
-void HandlerRunner::on_committed() {
-  storing_bytes_ = 0;
-  watch_->set_storing(std::nullopt);
 }
 
 // --- methods ------------------------------------------------------------------------------------------
@@ -174,8 +174,8 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
                              .role = HandlerRole::method,
                              .request = request,
                              .sees_caller = handler.is_write || handler.sees_caller};
-  // Only the member that has the call needs its read set.
-  const bool tracks_reads = (handler.may_wait || handler.is_stream) && entry.has_client;
+  // A read set has the table IDs of one build, so the member that has the call makes its own, in a trial.
+  const bool tracks_reads = (handler.may_wait || handler.is_stream) && !entry.is_in_log();
   reads_.clear();
   const base::Result<Outcome> outcome = run(entry, which, std::cref(parse_and_run), handler.is_write, tracks_reads ? &reads_ : nullptr);
   if (!outcome) return base::fail(outcome.error());
@@ -185,7 +185,7 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
       reads_.clear();
       reads_.add_condition(wait.condition);
     }
-    answer = Answer::wait(reads_.encode());
+    answer = entry.is_in_log() ? Answer::wait() : Answer::wait(reads_.encode());
   };
   const auto on_error = [&](const lockstep::Error& error) {
     answer = Answer::error({static_cast<rpc::StatusCode>(error.code), error.message});
@@ -206,7 +206,7 @@ base::Result<Answer> HandlerRunner::read(std::size_t method, std::string& reques
   EntryContext entry{
       .rows = rows, .earlier = state_.earlier(), .command = no_command, .caller = caller, .answer = answer, .is_reported = true};
   if (base::Status ran = run_method(entry, method, request); !ran) return base::fail(ran.error());
-  reports_.report(effects_);
+  reports_.report(effects_.lines, effects_.samples);
   drop_effects();
   const bool has_moved = state_.definition().methods[method].cursor && (answer.is(Answer::Kind::response) || answer.is(Answer::Kind::skip));
   if (has_moved) request = lockstep::detail::encode(*requests_[method], lockstep::detail::FieldOrder::unknown_last);
@@ -222,6 +222,7 @@ base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& w
   RunningHandler which{.kind = work.kind == WorkKind::hook ? "version" : "result", .name = work.handler};
   if (timers != nullptr)
     which = {.kind = timers->has_tasks ? "task" : "timer", .name = work.handler, .key = work.key, .key_text = timers->key_text};
+  which.work = work.id;
 
   const base::Duration spent_before = world_.loop.budget().spent();
   const auto handler = [&](lockstep::Write& at) -> Outcome {
@@ -239,10 +240,9 @@ base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& w
   if (work_observer_ != nullptr) work_observer_->on_work(which, error != nullptr ? &error->message : nullptr);
   if (is_success(*outcome)) note_begun_tasks(entry, work);
   if (error != nullptr) {
-    if (entry.earlier == nullptr && !entry.is_step_skipped()) gate_.on_error(entry.step);
     const std::string whose = work.kind == WorkKind::result ? "an outbox's result" : "a " + std::string(which.kind) + "'s";
-    world_.observer.log(io::Level::error, whose + " handler failed, and its changes were dropped",
-                        {{"table", which.name}, {"error", error->message}});
+    entry.log(lockstep::LogLevel::error, whose + " handler failed, and its changes were dropped",
+              {{"table", which.name}, {"error", error->message}});
   }
   warn_if_slow(which.name, spent_before);
   return outcome;
@@ -250,7 +250,7 @@ base::Result<Outcome> HandlerRunner::run_work(EntryContext& entry, const Work& w
 
 // If the step is dropped for lack of space, its own table keeps the version waiting, and the entry's end removes the empty ones.
 void HandlerRunner::note_begun_tasks(const EntryContext& entry, const Work& work) {
-  std::optional<std::set<std::string>>& begun = state_.header().begun_tasks;
+  std::optional<std::set<std::string>>& begun = state_.changed_header().begun_tasks;
   if (!begun || (work.kind != WorkKind::hook && !begun->contains(work.handler))) return;
   for (const TableId table : entry.rows.started_tasks()) begun->insert(state_.tables().name(table));
 }

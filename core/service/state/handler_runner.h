@@ -4,8 +4,8 @@
 //
 // Invariants:
 //   - After a handler that has not succeeded, the transaction has no changes and there are no effects.
-//   - A handler that the cluster has skipped or disabled does not run, and neither does one whose error it has confirmed.
-//   - If the process dies while a handler runs, the watch has that handler's crash record.
+//   - A disabled handler does not run, and neither does a request or some work whose crash is counted, or a step that an amendment names.
+//   - If the process dies while a handler runs, the watch has that handler's crash record, unless the entry is committed already.
 #pragma once
 
 #include <cstddef>
@@ -22,29 +22,31 @@
 #include "core/service/state/crash_counter.h"
 #include "core/service/state/handler_reports.h"
 #include "core/service/state/read_set.h"
+#include "core/service/state/slow_handlers.h"
 #include "core/service/work.h"
 
 namespace service::inline lockstep_internal {
 
-class HandlerRunner final : private RowLossListener, private node::CommitWait {
+class HandlerRunner final : private RowLossListener {
  public:
   using Outcome = lockstep::detail::Outcome;
 
   // All references outlive it.
-  HandlerRunner(const io::World& world, node::Machine& machine, State& state, CrashGate& gate, const CrashCounter& crashes);
+  HandlerRunner(const io::World& world, const node::Machine& machine, State& state, const OwnCrashes& own_crashes,
+                const CrashCounter& crashes, base::Duration election_timeout);
 
   // Either may be null.
   void set_watch(std::shared_ptr<HandlerWatch> watch) { watch_ = std::move(watch); }
   void set_work_observer(WorkObserver* observer) { work_observer_ = observer; }
   const std::shared_ptr<HandlerWatch>& watch() const { return watch_; }
+  HandlerReports& reports() { return reports_; }
   const HandlerReports& reports() const { return reports_; }
+  const SlowHandlers& slow_handlers() const { return slow_; }
 
   Transaction begin();
-  // Makes the changes and the effects final.
-  void commit(std::uint16_t method = ChangeHistory::kNoMethod);
+  // Makes the changes and the effects a part of the entry.
+  void commit(EntryContext& entry);
   void roll_back();
-  // Call it after each entry.
-  void on_applied();
 
   // Each error below is the disk's, and the member must stop.
 
@@ -77,21 +79,19 @@ class HandlerRunner final : private RowLossListener, private node::CommitWait {
   void drop_effects();
   void note_begun_tasks(const EntryContext& entry, const Work& work);
   void warn_if_slow(std::string_view handler, base::Duration spent_before);
-  void watch_large_write(const CrashRecord& place);
   void on_row_lost(const base::Error& error) override;
-  void on_committed() override;
 
   const io::World& world_;
-  node::Machine& machine_;
+  const node::Machine& machine_;
   State& state_;
-  CrashGate& gate_;
+  const OwnCrashes& own_crashes_;
   const CrashCounter& crashes_;
   std::shared_ptr<HandlerWatch> watch_;
   WorkObserver* work_observer_ = nullptr;
   HandlerReports reports_;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
   std::optional<base::Instant> warned_at_;
-  std::size_t storing_bytes_ = 0;  // the size of the large write that the watch knows; 0: none
+  SlowHandlers slow_;
 
   // These belong to the running handler, or to the last one.
   std::optional<WatchedHandler> watched_;

@@ -1,6 +1,7 @@
 #include "core/service/state/header.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/base/codec.h"
 
@@ -17,6 +18,10 @@ constexpr std::uint8_t kKeptWorkHeaderFormat = 3;
 
 constexpr std::uint8_t kOutboxesHeld = 2;
 
+auto decisions_in(auto& header) {
+  return std::tie(header.name, header.version, header.is_held, header.holds_only_outboxes, header.keys_erased_until, header.begun_tasks);
+}
+
 std::uint8_t format_of(const Header& header) {
   if (header.level != 0) return header.begun_tasks ? kHeaderFormat : kLevelHeaderFormat;
   if (header.is_held) return kHeldHeaderFormat;
@@ -30,6 +35,10 @@ void Header::advance(base::Instant stamp) {
   if (last_stamp) now += stamp - *last_stamp;
   last_stamp = stamp;
 }
+
+bool Header::has_decisions_of(const Header& other) const { return decisions_in(*this) == decisions_in(other); }
+
+void Header::take_decisions(const Header& other) { decisions_in(*this) = decisions_in(other); }
 
 void Header::resume(std::uint64_t wall_microseconds) {
   // If this clock is behind that of an earlier resumption, the count leaps over two years of a thousand writes per second.

@@ -42,6 +42,9 @@ struct Header {
   bool has_kept_work = false;  // a timer is parked, or the list of failed work is not empty
 
   void advance(base::Instant stamp);
+  // The *decisions* are the fields that an evaluation may change in any way: the name, the version, the hold, the erased keys and the tasks.
+  bool has_decisions_of(const Header& other) const;
+  void take_decisions(const Header& other);
   // The history resumes from this state, which another one may have continued. So it holds all work, and moves `write_count` beyond the
   // values that the other can have reached. No cluster writes once per microsecond, so the wall clock is such a value.
   void resume(std::uint64_t wall_microseconds);

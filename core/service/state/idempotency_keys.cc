@@ -11,13 +11,13 @@
 #include "core/service/fingerprint.h"
 #include "core/service/protocol.h"
 #include "core/service/state/sessions.h"
+#include "core/service/state/state.h"
 #include "core/service/state/transaction.h"
 
 namespace service::inline lockstep_internal {
 
 namespace {
 
-using ExpiryAndId = std::pair<lockstep::Time, std::uint64_t>;
 using KeyRow = std::tuple<std::string, std::string, std::uint64_t, std::string>;
 
 // These are part of the replicated rules.
@@ -28,13 +28,14 @@ constexpr lockstep::Duration kKeyTimerMax = std::chrono::minutes(1);            
 // Within this time the store has deleted the rows of erased keys.
 constexpr lockstep::Duration kKeyBytesDelay = std::chrono::seconds(5);
 
-// A malformed row counts as expired.
-ExpiryAndId split_row_key(std::string_view row_key) {
+}  // namespace
+
+std::string key_row(const ExpiryAndId& parts) { return lockstep::detail::encode(parts); }
+
+ExpiryAndId split_key_row(std::string_view row_key) {
   ExpiryAndId parts;
   return lockstep::detail::decode(row_key, parts) ? parts : ExpiryAndId();
 }
-
-}  // namespace
 
 std::uint64_t key_id(std::string_view caller, std::string_view key) {
   node::Sha256 hash;
@@ -45,7 +46,7 @@ std::uint64_t key_id(std::string_view caller, std::string_view key) {
 }
 
 void KeyIndex::on_stored(std::string_view row_key, std::string_view value, std::size_t omitted_bytes) {
-  const auto [expiry, id] = split_row_key(row_key);
+  const auto [expiry, id] = split_key_row(row_key);
   expiries_.emplace(id, expiry);
   const std::uint64_t size = row_key.size() + value.size() + omitted_bytes;
   // Most keys expire in the last second.
@@ -59,8 +60,8 @@ void KeyIndex::on_stored(std::string_view row_key, std::string_view value, std::
   if (callers_.emplace(id, caller).second) ++counts_[caller];
 }
 
-lockstep::Time KeyIndex::on_erased(std::string_view row_key) {
-  const auto [expiry, id] = split_row_key(row_key);
+void KeyIndex::on_erased(std::string_view row_key) {
+  const auto [expiry, id] = split_key_row(row_key);
   expiries_.erase(id);
   while (!bytes_.empty() && bytes_.begin()->first + kKeyBytesDelay < expiry) total_bytes_ -= bytes_.extract(bytes_.begin()).mapped();
 
@@ -68,7 +69,6 @@ lockstep::Time KeyIndex::on_erased(std::string_view row_key) {
     if (--counts_[caller->second] == 0) counts_.erase(caller->second);
     callers_.erase(caller);
   }
-  return expiry;
 }
 
 std::optional<lockstep::Time> KeyIndex::expiry_of(std::uint64_t id) const {
@@ -94,13 +94,18 @@ bool is_void(const Command& command, lockstep::Time keys_erased_until) {
          static_cast<std::uint64_t>(until.count()) >= command.known_time();
 }
 
+IdempotencyKeys::IdempotencyKeys(const State& state, Transaction& rows)
+    : state_(state), schema_(state.schema()), rows_(rows), now_(state.header().now) {}
+
+bool IdempotencyKeys::is_full(const Command& command) const { return state_.tables().size(schema_.keys()) >= command.key->count_max; }
+
 IdempotencyKeys::Oldest IdempotencyKeys::oldest() {
   const std::optional<std::string_view> row_key = rows_.seek(schema_.keys(), {}, lockstep::detail::Seek::at_or_after);
-  return row_key ? Oldest{std::string(*row_key), split_row_key(*row_key).first} : Oldest();
+  return row_key ? Oldest{std::string(*row_key), split_key_row(*row_key).first} : Oldest();
 }
 
 std::optional<Answer> IdempotencyKeys::begin_write(const Command& command, std::string_view caller) {
-  const std::optional<lockstep::Time> expiry = index_.expiry_of(command.key->id);
+  const std::optional<lockstep::Time> expiry = state_.expiry_of_key(command.key->id);
   if (!expiry) {
     if (is_full(command) && oldest().expiry > now_) return Answer::error(too_many_keys());
     return std::nullopt;
@@ -108,7 +113,7 @@ std::optional<Answer> IdempotencyKeys::begin_write(const Command& command, std::
 
   // If the disk cannot read the row, the transaction fails.
   KeyRow row;
-  const std::string row_key = lockstep::detail::encode(ExpiryAndId(*expiry, command.key->id));
+  const std::string row_key = key_row({*expiry, command.key->id});
   const bool is_read = lockstep::detail::decode(rows_.get(schema_.keys(), row_key).value_or(""), row);
   auto& [owner, key, hash, answer] = row;
   const bool is_own_key = is_read && owner == caller && key == command.key->text;
@@ -122,7 +127,7 @@ void IdempotencyKeys::end_write(const Command& command, std::string_view caller,
 
   const lockstep::Time expiry = now_ + command.key->lifetime;
   const KeyRow row(caller, command.key->text, request_hash(command), answer);
-  rows_.put(schema_.keys(), lockstep::detail::encode(ExpiryAndId(expiry, command.key->id)), lockstep::detail::encode(row));
+  rows_.put(schema_.keys(), key_row({expiry, command.key->id}), lockstep::detail::encode(row));
   if (rows_.size(schema_.key_timer()) == 0) set_timer(expiry);
 }
 

@@ -20,28 +20,33 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/service/answer.h"
 #include "core/service/command.h"
 #include "core/service/schema.h"
-#include "core/service/state/tables.h"
 
 namespace service::inline lockstep_internal {
 
+class State;
 class Transaction;
+
+// The key of a row of `$keys`, and its parts. A malformed one counts as expired.
+using ExpiryAndId = std::pair<lockstep::Time, std::uint64_t>;
+std::string key_row(const ExpiryAndId& parts);
+ExpiryAndId split_key_row(std::string_view row_key);
 
 // A cryptographic hash, so that no caller can occupy the ID of another caller's key. It is never 0.
 std::uint64_t key_id(std::string_view caller, std::string_view key);
 
-// Has exactly the committed rows of `$keys`.
+// Has exactly the applied rows of `$keys`.
 class KeyIndex {
  public:
   explicit KeyIndex(const lockstep::KeyOptions& options) : counts_callers_(options.caller_count_max != UINT32_MAX) {}
 
   // While the store opens, a large `value` lacks `omitted_bytes`, and with them its caller.
   void on_stored(std::string_view row_key, std::string_view value, std::size_t omitted_bytes = 0);
-  // Returns the key's expiry.
-  lockstep::Time on_erased(std::string_view row_key);
+  void on_erased(std::string_view row_key);
 
   std::optional<lockstep::Time> expiry_of(std::uint64_t id) const;
   std::size_t size() const { return expiries_.size(); }
@@ -72,8 +77,7 @@ bool is_void(const Command& command, lockstep::Time keys_erased_until);
 // The keys within one transaction. Each command must have a key.
 class IdempotencyKeys {
  public:
-  IdempotencyKeys(const Schema& schema, const KeyIndex& index, Transaction& rows, lockstep::Time now)
-      : schema_(schema), index_(index), rows_(rows), now_(now) {}
+  IdempotencyKeys(const State& state, Transaction& rows);
 
   // Returns the answer if the write must not run: it is a retry, its key is another request's, or there are too many keys.
   std::optional<Answer> begin_write(const Command& command, std::string_view caller);
@@ -90,10 +94,10 @@ class IdempotencyKeys {
 
   Oldest oldest();
   void set_timer(lockstep::Time expiry);
-  bool is_full(const Command& command) const { return index_.size() >= command.key->count_max; }
+  bool is_full(const Command& command) const;
 
+  const State& state_;
   const Schema& schema_;
-  const KeyIndex& index_;
   Transaction& rows_;
   const lockstep::Time now_;
 };

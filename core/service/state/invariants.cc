@@ -14,7 +14,7 @@ namespace {
 
 void check_work(const State& state) {
   const Schema& schema = state.schema();
-  const Tables& tables = state.tables();
+  const TableKeys& tables = state.tables();
   std::map<std::string, std::set<std::string>> scheduled;  // the keys, by table
   for (const Deadline& work : all_deadlines(schema, tables)) {
     const bool is_first = scheduled[work.table].insert(work.key).second;
@@ -34,21 +34,23 @@ void check_work(const State& state) {
 
 }  // namespace
 
-void check_invariants(const State& state) {
+void check_invariants(const State& state, Store& store) {
   const Schema& schema = state.schema();
-  const Tables& tables = state.tables();
+  const Tables& tables = store.tables();
   ASSERT(schema.definition().run.rows == nullptr);
-  ASSERT(tables.changed_bytes() == 0);
+  ASSERT(store.scratch().changes().empty());
+  ASSERT(!store.pending().is_empty() || store.pending().rows().changes().empty());
+  store.pending().rows().check_invariants();
   tables.check_invariants();
   check_work(state);
   ASSERT(tables.size(schema.sessions()) == tables.size(schema.session_timeouts()));
-  ASSERT(tables.size(schema.keys()) == state.store().key_index().size());
+  ASSERT(tables.size(schema.keys()) == store.key_index().size());
   ASSERT(tables.size(schema.keys()) == 0 || tables.size(schema.key_timer()) == 1);
   ASSERT(tables.size(schema.stored_schema()) <= 1);
   for (const std::string& name : state.header().begun_tasks.value_or(std::set<std::string>())) {
     ASSERT(tables.size(*tables.find(name)) > 0 || tables.size(schema.failed()) > 0);
   }
-  ASSERT(state.header().level == (state.earlier() == nullptr ? node::to_number(state.store().members().level()) : 0));
+  ASSERT(state.header().level == (state.earlier() == nullptr ? node::to_number(store.members().level()) : 0));
 }
 
 }  // namespace service

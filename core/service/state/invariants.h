@@ -8,10 +8,11 @@
 #pragma once
 
 #include "core/service/state/state.h"
+#include "core/service/state/store.h"
 
 namespace service::inline lockstep_internal {
 
 // Asserts them. It reads no disk, but visits every timer.
-void check_invariants(const State& state);
+void check_invariants(const State& state, Store& store);
 
 }  // namespace service

@@ -15,8 +15,9 @@
 
 namespace service::inline lockstep_internal {
 
-KeptIndexCheck::KeptIndexCheck(io::Budget& budget, State& state, HandlerRunner& handlers, const CrashCounter& crashes)
-    : budget_(budget), state_(state), handlers_(handlers), crashes_(crashes) {}
+KeptIndexCheck::KeptIndexCheck(io::Budget& budget, State& state, OutcomeApplier& applier, HandlerRunner& handlers,
+                               const CrashCounter& crashes)
+    : budget_(budget), state_(state), applier_(applier), handlers_(handlers), crashes_(crashes) {}
 
 bool KeptIndexCheck::has_rows_left() const {
   return std::ranges::any_of(scans_, [](const auto& one) { return one.second.has_rows_left(); });
@@ -68,7 +69,7 @@ base::Result<bool> KeptIndexCheck::advance() {
       scans_.erase(position);
       continue;
     }
-    state_.set_key_observer([this](TableId table, std::string_view key) { on_changed(table, key); });
+    applier_.set_key_observer([this](TableId table, std::string_view key) { on_changed(table, key); });
     Scan& scan = scans_[position];
     if (!scan.fault.empty()) {
       const base::Result<std::string> fault = fault_at(rewrite, scan.wrong_key);
@@ -81,7 +82,7 @@ base::Result<bool> KeptIndexCheck::advance() {
     }
     holds = holds && scan.fault.empty() && !scan.has_rows_left();
   }
-  if (scans_.empty()) state_.set_key_observer({});
+  if (scans_.empty()) applier_.set_key_observer({});
   return holds;
 }
 

@@ -21,6 +21,7 @@
 #include "core/base/result.h"
 #include "core/service/state/crash_counter.h"
 #include "core/service/state/handler_runner.h"
+#include "core/service/state/outcome_applier.h"
 #include "core/service/state/state.h"
 #include "io/budget.h"
 
@@ -38,7 +39,7 @@ class KeptIndexCheck {
   };
 
   // All references outlive it.
-  KeptIndexCheck(io::Budget& budget, State& state, HandlerRunner& handlers, const CrashCounter& crashes);
+  KeptIndexCheck(io::Budget& budget, State& state, OutcomeApplier& applier, HandlerRunner& handlers, const CrashCounter& crashes);
 
   // Visits rows for one slice, and returns whether all due claims hold now. An error is the disk's. Call it between two entries.
   base::Result<bool> advance();
@@ -68,6 +69,7 @@ class KeptIndexCheck {
 
   io::Budget& budget_;
   State& state_;
+  OutcomeApplier& applier_;
   HandlerRunner& handlers_;
   const CrashCounter& crashes_;
   std::map<std::size_t, Scan> scans_;

@@ -18,14 +18,16 @@ struct RunningHandler {
   std::string_view kind;  // `write`, `read`, `timer` and so on
   std::string_view name;  // the name of the method, table, hook or gauge
   std::string_view caller = {};
-  base::LogIndex entry = {};                                  // 0: it runs outside the log
+  base::LogIndex entry = {};                                  // for which it runs; 0: outside the log
   std::string_view key = {};                                  // set for a timer or a task
   std::string (*key_text)(std::string_view bytes) = nullptr;  // null: it has no key
   bool may_block = false;                                     // it runs on a thread of its own
-  std::optional<CrashRecord> record = {};                     // to write if the process dies here
+  std::optional<CrashRecord> record = {};                     // to write if the process dies here; none in a committed entry
   HandlerRole role = HandlerRole::uncalled;
   std::string_view request = {};  // set for a method
   bool sees_caller = true;
+  std::uint64_t work = 0;  // Work::id
+  std::uint64_t step = 0;  // its position among the handlers of the entry
 };
 
 class HandlerWatch {
@@ -34,9 +36,7 @@ class HandlerWatch {
   // Any thread may call these, in pairs that do not nest. `handler` lives until leave().
   virtual void enter(const RunningHandler& handler) = 0;
   virtual void leave() = 0;
-  // The loop calls the others. The many rows of this place are on their way to the store's files; nullopt: they have arrived.
-  virtual void set_storing(const std::optional<CrashRecord>& /*place*/) {}
-  // The store reads a row, and may wait for its disk. That time is not the handler's.
+  // The loop calls the others. The store reads a row, and may wait for its disk. That time is not the handler's.
   virtual void set_reading(bool /*is_reading*/) {}
   // Returns what RunningNote::is_suspect() says about this delivery.
   virtual bool is_suspect(const CrashRecord& /*delivery*/) { return false; }
@@ -78,7 +78,7 @@ class WorkObserver {
   ~WorkObserver() = default;
 };
 
-// Sees each change that an entry commits. An erased row has no value.
+// Sees each change that an entry applies. An erased row has no value.
 using ChangeObserver = std::function<void(const std::string& table, std::string_view key, std::optional<std::string_view> value)>;
 
 }  // namespace service

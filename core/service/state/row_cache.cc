@@ -62,6 +62,7 @@ RowCache::OwnedRow RowCache::make_row(TableId table, std::string_view key, std::
   row->key_size_ = static_cast<std::uint32_t>(key.size());
   row->value_size_ = static_cast<std::uint32_t>(value.size());
   std::ranges::copy(value, std::ranges::copy(key, row->bytes()).out);
+  row->checksum_ = row->current_checksum();
   bytes_ += estimated_bytes(*row);
   queue_.push_back(*row);
   return row;
@@ -76,11 +77,12 @@ CachedRow& RowCache::add(TableId table, std::string_view key, std::string_view v
   return *shards_[shard_of(wanted)].insert(Slot{wanted.hash, make_row(table, key, value)}).first->row;
 }
 
-void RowCache::set_value(CachedRow& row, std::string_view value) {
+CachedRow& RowCache::set_value(CachedRow& row, std::string_view value) {
   if (allocated_size(row.key_size_, value.size()) == allocated_size(row.key_size_, row.value_size_)) {
     row.value_size_ = static_cast<std::uint32_t>(value.size());
     std::ranges::copy(value, row.bytes() + row.key_size_);
-    return;
+    row.checksum_ = row.current_checksum();
+    return row;
   }
   OwnedRow moved = make_row(row.table_, row.key(), value);
   moved->id = row.id;
@@ -88,7 +90,9 @@ void RowCache::set_value(CachedRow& row, std::string_view value) {
   moved->was_found_ = row.was_found_;
   bytes_ -= estimated_bytes(row);
   const Wanted wanted(row.table_, row.key());
-  shards_[shard_of(wanted)].find(wanted)->row = std::move(moved);
+  OwnedRow& slot = shards_[shard_of(wanted)].find(wanted)->row;
+  slot = std::move(moved);
+  return *slot;
 }
 
 // If all rows have been found, an unlimited search would visit every one of them in a single turn.

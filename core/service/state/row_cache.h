@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/hash.h"
 #include "core/base/intrusive_list.h"
 #include "lockstep/definition.h"
 
@@ -29,6 +30,9 @@ class CachedRow : public base::ListNode<CachedRow> {
   std::string_view key() const { return {bytes(), key_size_}; }
   std::string_view value() const { return {bytes() + key_size_, value_size_}; }
 
+  // Whether the value still has the checksum with which it was cached.
+  bool is_intact() const { return checksum_ == current_checksum(); }
+
   std::uint64_t id = 0;            // of the store's row with this value
   bool is_ahead_of_index = false;  // the index of keys still has an earlier ID in the place of this one
 
@@ -36,8 +40,10 @@ class CachedRow : public base::ListNode<CachedRow> {
   friend class RowCache;
   char* bytes() { return reinterpret_cast<char*>(this + 1); }
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
+  std::uint16_t current_checksum() const { return static_cast<std::uint16_t>(base::hash64(value())); }
 
   bool was_found_ = false;
+  std::uint16_t checksum_ = 0;
   std::uint32_t table_ = 0;
   std::uint32_t key_size_ = 0;
   std::uint32_t value_size_ = 0;
@@ -49,9 +55,9 @@ class RowCache {
   CachedRow* find(TableId table, std::string_view key);
   CachedRow* peek(TableId table, std::string_view key) const;
 
-  // The key and the value have less than 4 GiB each. set_value() may move the row.
+  // The key and the value have less than 4 GiB each. set_value() may move the row, and returns it.
   CachedRow& add(TableId table, std::string_view key, std::string_view value);
-  void set_value(CachedRow& row, std::string_view value);
+  CachedRow& set_value(CachedRow& row, std::string_view value);
   // Requires: it is not empty.
   CachedRow& next_to_evict();
   void erase(CachedRow& row);

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/service/protocol.h"
+#include "core/service/state/idempotency_keys.h"
 #include "core/service/state/sessions.h"
 #include "lockstep/outbox.h"
 
@@ -17,7 +18,7 @@ Scheduler::Scheduler(const io::World& world, State& state, HandlerRunner& handle
       state_(state),
       handlers_(handlers),
       crashes_(crashes),
-      earlier_(world, state, handlers, crashes),
+      earlier_(state, handlers, crashes),
       costs_(state.schema().table_names().size(), io::kTurnShare) {}
 
 // --- what may run -------------------------------------------------------------------------------------
@@ -70,7 +71,7 @@ base::Result<std::string> Scheduler::attempt(EntryContext& entry, const Work& wo
   if (const auto* const wait = std::get_if<lockstep::Wait>(&*outcome)) return wait->condition;
   if (const auto* const failure = std::get_if<lockstep::Error>(&*outcome)) {
     if (error != nullptr) *error = failure->message;
-    return std::string(entry.is_step_skipped() ? kParkedAfterCrash : kParkedAfterError);
+    return std::string(entry.has_step_crashed() ? kParkedAfterCrash : kParkedAfterError);
   }
   if (!allowed_bytes || (entry.earlier != nullptr && !entry.earlier->has_precise_limits())) return std::string();
 
@@ -90,17 +91,17 @@ void Scheduler::park(EntryContext& entry, const Work& work, const Deadline& plac
   else entry.rows.put(state_.schema().parked(), key_of(place), work.response);
   if (!is_failure(place.reason)) return;
 
-  // The end of the entry counts a crash.
+  // A crash is counted already, or will be at the end of the entry.
   if (place.reason == kParkedAfterError) crashes_.count_error(entry, place.table, id_of(place));
-  world_.observer.log(io::Level::warn, "parked a handler's work, because it has failed; see `lockstep crashes list`",
-                      {{"handler", work.handler}, {"id", std::to_string(id_of(place))}});
+  entry.log(lockstep::LogLevel::warn, "parked a handler's work, because it has failed; see `lockstep crashes list`",
+            {{"handler", work.handler}, {"id", std::to_string(id_of(place))}});
 }
 
 // --- timers and tasks ---------------------------------------------------------------------------------
 
 // Requires: the timer's removal is committed.
 base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
-  const Work work{WorkKind::timer, timer.table, timer.key};
+  const Work work{.kind = WorkKind::timer, .handler = timer.table, .key = timer.key, .id = id_of(timer)};
   if (!state_.schema().has_handler(WorkKind::timer, timer.table)) {
     // That fails like any other handler, so most such timers wait for a build that has it.
     const bool is_disabled = entry.earlier == nullptr && crashes_.is_disabled(timer.table, HandlerRole::uncalled, &entry);
@@ -118,6 +119,12 @@ base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
   return {};
 }
 
+// A timer should have nearly a whole entry for its changes. And only the first timer of a tick can get a pause announced.
+bool Scheduler::must_end_tick(const Deadline& next) const {
+  return state_.pending().entry_bytes() >= state_.limits().tick_bytes_max ||
+         handlers_.slow_handlers().pause_for(next.table) > base::Duration();
+}
+
 // Each timer is atomic by itself.
 base::Status Scheduler::tick(EntryContext& entry) {
   const Schema& schema = state_.schema();
@@ -125,20 +132,21 @@ base::Status Scheduler::tick(EntryContext& entry) {
   for (entry.step = 0; entry.step < entry.command.number; ++entry.step) {
     const std::optional<Deadline> due = next(entry.command.name != kTickWithoutGrowth, nullptr, &entry);
     if (!due || due->at > now) break;
+    entry.is_cut_short = entry.place == RunPlace::before_log && entry.step > 0 && must_end_tick(*due);
+    if (entry.is_cut_short) break;
     const base::Duration spent_before = world_.loop.budget().spent();
     entry.rows.remove(*due);
-    handlers_.commit();
+    handlers_.commit(entry);
 
     const std::optional<TableId> table = state_.tables().find(due->table);
     if (table == schema.session_timeouts()) {
-      const std::optional<std::uint64_t> expired = Sessions(schema, entry.rows, {}, now).on_timer(due->key);
-      if (expired && state_.listener() != nullptr) state_.listener()->on_session_changed(*expired);
+      Sessions(schema, entry.rows, {}, now).on_timer(due->key);
     } else if (table == schema.key_timer()) {
-      IdempotencyKeys(schema, state_.store().key_index(), entry.rows, now).on_timer();
+      IdempotencyKeys(state_, entry.rows).on_timer();
     } else if (!state_.is_dropped(due->table)) {  // a drop discards its table's work
       if (base::Status fired = fire(entry, *due); !fired) return fired;
     }
-    handlers_.commit();
+    handlers_.commit(entry);
     // The estimate rises at once, and halves with each cheaper timer.
     if (table && *table < costs_.size()) costs_[*table] = std::max(world_.loop.budget().spent() - spent_before, costs_[*table] / 2);
   }
@@ -148,7 +156,7 @@ base::Status Scheduler::tick(EntryContext& entry) {
 // --- hooks and results --------------------------------------------------------------------------------
 
 base::Status Scheduler::start_hook(EntryContext& entry, std::string_view name) {
-  const Work work{WorkKind::hook, std::string(name)};
+  const Work work{.kind = WorkKind::hook, .handler = std::string(name), .id = hook_id(name)};
   const bool must_queue = (entry.earlier == nullptr || entry.earlier->keeps_work()) && pending_hook();
   const base::Result<std::string> reason = must_queue ? std::string(kParkedWhileQueued) : attempt(entry, work, std::nullopt);
   if (!reason) return base::fail(reason.error());
@@ -169,7 +177,7 @@ base::Status Scheduler::take_result(EntryContext& entry) {
   if (!request) return {};
 
   entry.rows.erase(table, result.row);
-  const Work work{WorkKind::result, name, request->key, request->request, std::string(result.response)};
+  const Work work{WorkKind::result, name, request->key, request->request, std::string(result.response), id_of({{}, name, result.row})};
   const base::Result<std::string> reason = attempt(entry, work, result.may_grow ? std::nullopt : std::optional<std::size_t>(0));
   if (!reason) return base::fail(reason.error());
   if (is_failure(*reason)) park(entry, work, {{}, name, result.row, *reason});
@@ -201,6 +209,7 @@ base::Status Scheduler::retry(EntryContext& entry) {
   if (is_pending_hook && pending_hook()->parked != place) return entry.refuse(earlier_hook_first());
 
   Work work{state_.schema().kind_of_work(place->table), place->table, place->key};
+  work.id = work.kind == WorkKind::hook ? hook_id(place->table) : id_of(*place);
   if (work.kind == WorkKind::result) {
     work.response = entry.rows.get(state_.schema().parked(), key_of(*place)).value_or("");
     const std::string_view row = entry.rows.get(*state_.tables().find(place->table), place->key).value_or("");
@@ -208,9 +217,11 @@ base::Status Scheduler::retry(EntryContext& entry) {
     work.request = lockstep::detail::decode_outbox_row(row)->request;
   }
 
-  // Unless the handler succeeds, these two changes are dropped with its own. So retrying all that has thrown enables the handler again.
+  // Unless the handler succeeds, these changes are dropped with its own. So retrying all that has thrown enables the handler again.
   entry.rows.remove(*place);
   state_.crash_tables().forget_crash(entry.rows, place->table, id_of(*place));
+  // The leader itself retries a hook that only waits, and must not forget its crash.
+  if (work.kind == WorkKind::hook && is_failure(place->reason)) state_.crash_tables().forget_crash(entry.rows, place->table, work.id);
   std::string error;
   const base::Result<std::string> reason = attempt(entry, work, std::nullopt, &error);
   if (!reason) return base::fail(reason.error());
@@ -227,12 +238,12 @@ void Scheduler::discard(EntryContext& entry) {
   const std::optional<Deadline> place = find_failed(entry.command.number).value_or(FailedWork()).parked;
   if (!place) return earlier_.discard_work(entry);
   entry.rows.remove(*place);
-  world_.observer.log(io::Level::warn, "an operator has discarded failed work",
-                      {{"handler", place->table}, {"id", std::to_string(id_of(*place))}});
+  entry.log(lockstep::LogLevel::warn, "an operator has discarded failed work",
+            {{"handler", place->table}, {"id", std::to_string(id_of(*place))}});
 }
 
 void Scheduler::release(const Command& command) {
-  Header& header = state_.header();
+  Header& header = state_.changed_header();
   if (command.kind == CommandKind::release) header.is_held = false;
   header.holds_only_outboxes = header.is_held;
 }

@@ -45,7 +45,7 @@ class Scheduler {
   // They may not run, because a restore holds them, or a new cluster still lacks the rows and indexes of its last version.
   bool holds_outboxes() const { return state_.header().is_held || !state_.is_founded(); }
   bool holds_timers() const { return (state_.header().is_held && !state_.header().holds_only_outboxes) || is_founding(); }
-  // Whether the reason of parked work still holds. `entry` is the one that is being applied, if any.
+  // Whether the reason of parked work still holds. `entry` is the one that is being evaluated, if any.
   bool still_waits(const Deadline& parked, bool may_grow, const EntryContext* entry = nullptr) const;
   // The work that a tick would run first, or that behind `after`. nullopt if all is parked, or if an alarm keeps it from running.
   std::optional<Deadline> next(bool may_grow, const Deadline* after = nullptr, const EntryContext* entry = nullptr) const;
@@ -58,7 +58,7 @@ class Scheduler {
   EarlierWork& earlier() { return earlier_; }
   const EarlierWork& earlier() const { return earlier_; }
 
-  // These apply commands, and leave their last changes in the entry's transaction. An error is the disk's.
+  // These evaluate commands, and leave their last changes in the entry's transaction. An error is the disk's.
   base::Status tick(EntryContext& entry);
   base::Status take_result(EntryContext& entry);
   base::Status retry(EntryContext& entry);
@@ -69,6 +69,7 @@ class Scheduler {
 
  private:
   bool is_founding() const { return !state_.is_founded() && (state_.earlier() == nullptr || state_.earlier()->keeps_work()); }
+  bool must_end_tick(const Deadline& next) const;
   base::Status fire(EntryContext& entry, Deadline timer);
   base::Result<std::string> attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes,
                                     std::string* error = nullptr);

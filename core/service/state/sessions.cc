@@ -46,15 +46,14 @@ void Sessions::close(std::uint64_t id) {
   rows_.set_timer(schema_.session_timeouts(), key_of(id), std::nullopt);
 }
 
-std::optional<std::uint64_t> Sessions::on_timer(std::string_view key) {
+void Sessions::on_timer(std::string_view key) {
   std::uint64_t id = 0;
   const std::optional<Session> session = lockstep::detail::decode(key, id) ? find(id) : std::nullopt;
   if (session && session->last_used + session->timeout > now_) {
     rows_.set_timer(schema_.session_timeouts(), key, session->last_used + session->timeout);
-    return std::nullopt;
+    return;
   }
   rows_.erase(schema_.sessions(), key);
-  return id;
 }
 
 std::optional<Answer> Sessions::begin_write(const Command& command) {

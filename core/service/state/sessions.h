@@ -38,8 +38,8 @@ class Sessions {
   std::optional<std::uint64_t> open(std::uint64_t wanted, lockstep::Duration timeout);
   // No effect unless the session is the caller's.
   void close(std::uint64_t id);
-  // The session's timer has fired and was removed. Returns the ID if the session has expired.
-  std::optional<std::uint64_t> on_timer(std::string_view key);
+  // The session's timer has fired and was removed.
+  void on_timer(std::string_view key);
 
   // Returns the answer if the write must not run: it is a retry, or does not fit the session.
   std::optional<Answer> begin_write(const Command& command);

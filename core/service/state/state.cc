@@ -1,8 +1,44 @@
 #include "core/service/state/state.h"
 
-#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/node/level_list.h"
+#include "core/service/state/store.h"
 
 namespace service::inline lockstep_internal {
+
+State::Evaluation::Evaluation(State& state) : state_(state) {
+  ASSERT(state.pending_ == nullptr);
+  ASSERT(state.definition().run.rows == nullptr);
+  state.pending_ = &state.store().pending();
+  state.pending_->begin_entry(state.store().header());
+}
+
+Store& State::store() const { return static_cast<Store&>(stores_.current()); }
+
+PendingState& State::pending() const {
+  ASSERT(pending_ != nullptr);
+  return *pending_;
+}
+
+const Header& State::header() const { return pending_ != nullptr ? pending_->header() : store().header(); }
+
+Draft& State::tables() const { return pending_ != nullptr ? pending_->rows() : store().scratch(); }
+
+const SchemaInUse& State::schema_in_use() const {
+  return pending_ != nullptr && pending_->schema() != nullptr ? *pending_->schema() : store().schema_in_use();
+}
+
+void State::use_schema(std::optional<StoredSchema> stored) { pending().use_schema(store().prepare_schema(std::move(stored))); }
+
+std::optional<lockstep::Time> State::expiry_of_key(std::uint64_t id) const {
+  if (pending_ == nullptr) return store().key_index().expiry_of(id);
+  const std::optional<lockstep::Time> expiry = pending_->expiry_of_key(id).or_else([&] { return store().key_index().expiry_of(id); });
+  return expiry && tables().contains(schema_.keys(), key_row({*expiry, id})) ? expiry : std::nullopt;
+}
+
+bool State::logs_outcomes() const { return stores_.current().members().level() >= node::Level::release_0_7; }
 
 // The comparison makes every build agree with a stored schema on these two. Without one, the version says that all members declare them.
 bool State::is_dropped(std::string_view table) const {
@@ -41,27 +77,6 @@ std::vector<Fill> State::incomplete_fills() const {
       incomplete.push_back({migration.name, migration.fill, true, !declared_.is_abandoned(migration.name)});
   }
   return incomplete;
-}
-
-void State::on_key_changed(std::string_view row_key, std::optional<std::string_view> value) {
-  if (value) return store().key_index().on_stored(row_key, *value);
-  const lockstep::Time expiry = store().key_index().on_erased(row_key);
-  if (earlier() == nullptr) header().keys_erased_until = std::max(header().keys_erased_until, expiry);
-}
-
-void State::commit(std::uint16_t method) {
-  Store& own = store();
-  Header& header = own.header();
-  const base::LogIndex entry = own.backend().applied().next();
-  ++header.write_count;
-  own.tables().commit([&](TableId table, std::string_view key, std::optional<std::string_view> value, std::uint64_t hash) {
-    if (on_key_) on_key_(table, key);
-    if (on_change_) on_change_(own.tables().name(table), key, value);
-    if (table == schema_.keys()) on_key_changed(key, value);
-    header.changes = base::mix64(header.changes, hash);
-    history_.add(entry, method, table, hash);
-    if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, value.has_value());
-  });
 }
 
 }  // namespace service

@@ -1,39 +1,24 @@
-// core/service/state/state.h: the replicated state of a service, in whichever store is current, and the one way to commit a change of it.
+// core/service/state/state.h: the replicated state of a service, as the running code may see it.
 //
-// Every result here is the same on all members that have applied the same entries.
+// Within an Evaluation, every function here shows the pending state (pending_state.h), and only that can be changed. At any other time they
+// show the applied state. So the code that runs handlers needs neither the store nor the applied tables, and must not include them.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "core/node/state/store_switch.h"
-#include "core/service/state/change_history.h"
+#include "core/service/batch_limits.h"
 #include "core/service/state/crash_tables.h"
 #include "core/service/state/earlier/earlier_rules.h"
-#include "core/service/state/observers.h"
-#include "core/service/state/store.h"
+#include "core/service/state/pending_state.h"
 
 namespace service::inline lockstep_internal {
 
-// Called from within the machine, which is not reentrant.
-class MachineListener {
- public:
-  virtual void on_changed(TableId table, std::string_view key, bool is_put) = 0;
-  virtual void on_notified(const std::string& condition) = 0;
-  // The session has executed a write, or has ended. The ID of an idempotency key counts as a session (Command::retry_id).
-  virtual void on_session_changed(std::uint64_t session) = 0;
-  virtual void on_applied() = 0;
-  // Any handler may now have another result: a snapshot was installed, or the version has risen.
-  virtual void on_all_changed() = 0;
-
- protected:
-  ~MachineListener() = default;
-};
+class Store;
 
 // The task that fills an index, or performs a migration (core/service/engine/fill.h).
 struct Fill {
@@ -49,6 +34,18 @@ class State {
   State(const Schema& schema, node::StoreSwitch& stores, const Limits& limits)
       : schema_(schema), declared_(service::declared_schema(schema)), stores_(stores), limits_(limits) {}
 
+  // Its lifetime is the evaluation of one entry. Unless that ends with PendingState::end_entry(), the caller must clear the pending state.
+  class Evaluation {
+   public:
+    explicit Evaluation(State& state);
+    ~Evaluation() { state_.pending_ = nullptr; }
+    Evaluation(const Evaluation&) = delete;
+    Evaluation& operator=(const Evaluation&) = delete;
+
+   private:
+    State& state_;
+  };
+
   const Limits& limits() const { return limits_; }
 
   // This build's.
@@ -56,21 +53,28 @@ class State {
   const lockstep::detail::Definition& definition() const { return schema_.definition(); }
   const StoredSchema& declared_schema() const { return declared_; }
 
-  Store& store() { return static_cast<Store&>(stores_.current()); }
-  const Store& store() const { return static_cast<const Store&>(stores_.current()); }
-  Header& header() { return store().header(); }
-  const Header& header() const { return store().header(); }
-  Tables& tables() { return store().tables(); }
-  const Tables& tables() const { return store().tables(); }
+  const Header& header() const;
+  // Outside an evaluation, its changes can only be rolled back.
+  Draft& tables() const;
   CrashTables crash_tables() const { return {schema_, tables()}; }
+  // Returns null if the state has none, or if a release without schemas has raised the version since.
+  const StoredSchema* stored_schema() const { return schema_in_use().stored ? &*schema_in_use().stored : nullptr; }
+  // Returns null if the rules of the current feature level check no rows.
+  const RowCheck* row_check() const { return follows_schema() ? &schema_in_use().row_check : nullptr; }
+  // Returns nullopt if no idempotency key has this ID.
+  std::optional<lockstep::Time> expiry_of_key(std::uint64_t id) const;
 
-  // The rules of the current feature level, or null if they are today's.
-  const EarlierRules* earlier() const { return EarlierRules::at(store().members().level()); }
-  bool has_alarm(etcdserverpb::AlarmType type) const { return store().alarms().is_active(type); }
+  // No entry that changes these is ever pending.
+  // The rules of the current feature level, or null if they are those since 0.6.0.
+  const EarlierRules* earlier() const { return EarlierRules::at(stores_.current().members().level()); }
+  // The leader evaluates each command before the log. Otherwise all members do after the commit.
+  bool logs_outcomes() const;
+  bool has_alarm(etcdserverpb::AlarmType type) const { return stores_.current().alarms().is_active(type); }
   // Some member has begun to serve clients.
-  bool is_founded() const { return store().members().is_founded(); }
+  bool is_founded() const { return stores_.current().members().is_founded(); }
+
   // The stored schema, if all members follow it. A cluster that 0.5.0 has restored has one before it has the feature level.
-  const StoredSchema* binding_schema() const { return follows_schema() ? store().stored_schema() : nullptr; }
+  const StoredSchema* binding_schema() const { return follows_schema() ? stored_schema() : nullptr; }
   bool follows_schema() const { return earlier() == nullptr || earlier()->follows_schema(); }
   bool is_dropped(std::string_view table) const;
   bool is_retired(std::string_view method) const;
@@ -81,28 +85,20 @@ class State {
   // The indexes and the migrations that have begun, but are not complete.
   std::vector<Fill> incomplete_fills() const;
 
-  // Makes the changes of the open transaction final. `method` is for the history.
-  void commit(std::uint16_t method);
-  ChangeHistory& history() { return history_; }
-  const ChangeHistory& history() const { return history_; }
-
-  // The listener may be null, and the observers empty.
-  void set_listener(MachineListener* listener) { listener_ = listener; }
-  MachineListener* listener() const { return listener_; }
-  void set_change_observer(ChangeObserver on_change) { on_change_ = std::move(on_change); }
-  void set_key_observer(std::function<void(TableId, std::string_view key)> on_key) { on_key_ = std::move(on_key); }
+  // These require an Evaluation.
+  PendingState& pending() const;
+  Header& changed_header() { return pending().header(); }
+  void use_schema(std::optional<StoredSchema> stored);
 
  private:
-  void on_key_changed(std::string_view row_key, std::optional<std::string_view> value);
+  Store& store() const;
+  const SchemaInUse& schema_in_use() const;
 
   const Schema& schema_;
   const StoredSchema declared_;
   node::StoreSwitch& stores_;
   const Limits limits_;
-  ChangeHistory history_{limits_};
-  MachineListener* listener_ = nullptr;
-  ChangeObserver on_change_;
-  std::function<void(TableId, std::string_view key)> on_key_;
+  PendingState* pending_ = nullptr;  // the store's, within an Evaluation
 };
 
 }  // namespace service

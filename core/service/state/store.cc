@@ -21,10 +21,6 @@ std::shared_ptr<void> Store::retire() {
   return std::make_shared<Retired>(std::move(tables_), std::move(key_index_), backend().retire());
 }
 
-bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredSchema& declared) {
-  return version > 0 && version < declared.oldest_version && (stored == nullptr || stored->oldest_version < declared.oldest_version);
-}
-
 void Store::on_row(const sqlite::RowView& row) {
   if (row.bucket == sqlite::Bucket::members || row.bucket == sqlite::Bucket::alarm) return node::Store::on_row(row);
   if (row.bucket == sqlite::Bucket::key && tables_.load(row)) {
@@ -66,22 +62,21 @@ base::Status Store::load_schema() {
   use_schema(std::move(*stored));
   if (declared_ == nullptr) return {};
   // A member applies no command to a state that is too old, and a snapshot may replace it.
-  return is_too_old(header_.version, &*stored_, *declared_) ? base::Status() : check_fit(*stored_, *declared_);
+  return is_too_old(header_.version, stored_schema(), *declared_) ? base::Status() : check_fit(*stored_schema(), *declared_);
 }
 
-void Store::use_schema(std::optional<StoredSchema> stored) {
-  stored_ = std::move(stored);
-  row_check_ = {};
-  if (!stored_) return;
+SchemaInUse Store::prepare_schema(std::optional<StoredSchema> stored) {
+  if (!stored) return {};
 
   // An edit may put a row into a table that this build lacks, and must get the same verdict here.
-  for (const auto& [name, table] : stored_->tables) {
-    if (!stored_->is_dropped(name) && !table.is_migration()) tables_.find_or_add(name);
+  for (const auto& [name, table] : stored->tables) {
+    if (!stored->is_dropped(name) && !table.is_migration()) tables_.find_or_add(name);
   }
   std::vector<std::string> names;
   names.reserve(tables_.table_count());
   for (TableId table = 0; table < tables_.table_count(); ++table) names.push_back(tables_.name(table));
-  row_check_ = RowCheck(*stored_, names, schema_.definition().version > stored_->version);
+  RowCheck row_check(*stored, names, schema_.definition().version > stored->version);
+  return {std::move(stored), std::move(row_check)};
 }
 
 void Store::write_header() {

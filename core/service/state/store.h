@@ -1,4 +1,4 @@
-// core/service/state/store.h: one generation of a service's store: its header and its tables.
+// core/service/state/store.h: one generation of a service's store: its header, its tables, and the changes that are not applied.
 #pragma once
 
 #include <memory>
@@ -11,12 +11,10 @@
 #include "core/service/schema.h"
 #include "core/service/state/header.h"
 #include "core/service/state/idempotency_keys.h"
+#include "core/service/state/pending_state.h"
 #include "core/service/state/tables.h"
 
 namespace service::inline lockstep_internal {
-
-// Whether a build's oldest_version() excludes a state. The versions through which a new cluster passes do not count.
-bool is_too_old(std::uint64_t version, const StoredSchema* stored, const StoredSchema& declared);
 
 class Store final : public node::Store {
  public:
@@ -31,10 +29,17 @@ class Store final : public node::Store {
   KeyIndex& key_index() { return key_index_; }
   const KeyIndex& key_index() const { return key_index_; }
   // Returns null if the state has none, or if a release without schemas has raised the version since.
-  const StoredSchema* stored_schema() const { return stored_ ? &*stored_ : nullptr; }
-  const RowCheck& row_check() const { return row_check_; }
+  const StoredSchema* stored_schema() const { return in_use_.stored ? &*in_use_.stored : nullptr; }
+  const RowCheck& row_check() const { return in_use_.row_check; }
+  const SchemaInUse& schema_in_use() const { return in_use_; }
+  // Gives each of its tables an ID, and changes nothing else.
+  SchemaInUse prepare_schema(std::optional<StoredSchema> stored);
   // Call it when the row of the schema or the version changes.
-  void use_schema(std::optional<StoredSchema> stored);
+  void use_schema(std::optional<StoredSchema> stored) { in_use_ = prepare_schema(std::move(stored)); }
+
+  PendingState& pending() { return pending_; }
+  // For a read or a trial. It is empty between them.
+  Draft& scratch() { return scratch_; }
 
   // Call it at the end of each entry that changed either.
   void write_header();
@@ -49,12 +54,13 @@ class Store final : public node::Store {
 
   const Schema& schema_;
   const StoredSchema* const declared_;
-  std::optional<StoredSchema> stored_;
-  RowCheck row_check_;
+  SchemaInUse in_use_;
   Header header_;
   std::optional<base::Hash128> header_hash_;  // the hash of the row, if there is one
   Tables tables_;
   KeyIndex key_index_;
+  PendingState pending_{tables_, schema_.keys()};
+  Draft scratch_{tables_};
   bool has_foreign_rows_ = false;
 };
 

@@ -86,7 +86,11 @@ std::optional<std::uint64_t> Tables::newest_row(TableId table, std::string_view 
 }
 
 base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::string_view key, ReadKind kind) {
-  if (const CachedRow* const cached = cache_->find(table, key)) return cached->value();
+  if (const CachedRow* const cached = cache_->find(table, key)) {
+    // A leader would pass what it computes from such a row on to all members.
+    if (cached->is_intact()) return cached->value();
+    return base::fail(base::Code::io, "a cached row of the table \"" + name(table) + "\" has changed in memory; check this machine's RAM");
+  }
   const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
   if (!encoded) return std::nullopt;
   const std::uint64_t newest = RowIds::decode(*encoded).newest();
@@ -117,7 +121,6 @@ void Tables::set_newest_row(TableId table, std::string_view key, std::uint64_t i
 }
 
 base::Result<std::string_view> Tables::value_in(std::uint64_t id, TableId table, std::string_view key, ReadKind kind) {
-  if (id >= next_row_) return changes_[id - next_row_].value();
   const base::Result<std::optional<std::string_view>> row = backend_.read_appended(id, kind);
   if (!row) return base::fail(row.error());
   const std::optional<RowParts> parts = *row ? decode_row(**row) : std::nullopt;
@@ -130,7 +133,6 @@ void Tables::note_size(std::uint64_t row, std::size_t bytes) {
 }
 
 std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view key) const {
-  ASSERT(changes_.empty());
   const std::optional<std::uint64_t> newest = newest_row(table, key);
   const auto large = newest ? large_rows_.find(*newest) : large_rows_.end();
   return large == large_rows_.end() ? std::nullopt : std::optional(large->second);
@@ -138,163 +140,74 @@ std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view
 
 // --- writing ------------------------------------------------------------------------------------------
 
-// The key or the value may be a view into the cache, so the callers use only the change's copies afterwards.
-Tables::Change& Tables::add_change(TableId table, std::string_view key, std::string_view value) {
-  const RowParts parts{name(table), key, value};
-  const std::size_t size = encoded_size(parts);
-  Change& change = changes_.emplace_back();
-  change.table = static_cast<std::uint32_t>(table);
-  change.key_size = key.size();
-  change.value_size = value.size();
-  if (size > small_row_bytes_max_) change.large_row = std::make_unique<std::string>(size, '\0');
-  const std::span<char> row = change.large_row ? std::span<char>(*change.large_row) : changed_rows_.allocate(size);
-  encode_row(parts, row);
-  change.row = {row.data(), row.size()};
-  return change;
-}
-
-// The index learns only here that garbage has been deleted.
-RowIds Tables::undeleted_rows(TableId table, std::string_view encoded, const CachedRow* cached) const {
+// Decides the fate of a key's rows. Some stay as garbage, and are added to `kept`, unless that is null. The others become obsolete.
+void Tables::supersede(Table& table, std::string_view encoded, const CachedRow* cached, RowIds* kept) {
+  const auto keeps = [&](std::uint64_t id) {
+    const bool is_kept =
+        kept != nullptr && kept->all().size() < rows_per_key_max_ && !backend_.is_in_open_batch(id) && !large_rows_.contains(id);
+    if (is_kept) kept->add_older(id);
+    else obsolete_.push_back(id);
+    return is_kept;
+  };
   const RowIds rows = RowIds::decode(encoded);
-  RowIds undeleted;
-  undeleted.add_older(cached != nullptr ? cached->id : rows.newest());
+  const std::uint64_t newest = cached != nullptr ? cached->id : rows.newest();
+  if (keeps(newest)) table.garbage.insert(newest);
+  // The index learns only here that garbage has been deleted.
   for (const std::uint64_t id : rows.all().subspan(1)) {
-    if (tables_[table].garbage.contains(id)) undeleted.add_older(id);
+    if (table.garbage.contains(id) && !keeps(id)) table.garbage.erase(id);
   }
-  return undeleted;
 }
 
-// Sets `is_kept`, and returns the key's rows after a put of the row `id`.
-RowIds Tables::choose_garbage(Change& change, std::uint64_t id) const {
-  RowIds after;
-  after.add_older(id);
-  for (std::size_t i = 0; i < change.before.all().size(); ++i) {
-    const std::uint64_t older = change.before.all()[i];
-    const bool is_deleted_now = is_unwritten(older) || large_rows_.contains(older);
-    change.is_kept[i] = !is_deleted_now && after.all().size() < rows_per_key_max_;
-    if (change.is_kept[i]) after.add_older(older);
-  }
-  return after;
+bool Tables::put_in_index(TableId table, std::string_view key, std::uint64_t id, const CachedRow* cached) {
+  bool existed = false;
+  RowIds::Bytes bytes;
+  tables_[table].keys.update(key, [&](std::optional<std::string_view> encoded) {
+    RowIds after;
+    after.add_older(id);
+    existed = encoded.has_value();
+    if (existed) supersede(tables_[table], *encoded, cached, &after);
+    return after.encode(bytes);
+  });
+  if (!existed) ++row_count_;
+  sweep(tables_[table]);
+  return existed;
 }
 
-void Tables::put(TableId table, std::string_view key, std::string_view value) {
-  const std::uint64_t id = next_row_ + changes_.size();
-  Change& change = add_change(table, key, value);
-  change.is_put = true;
-  CachedRow* const cached = cache_->peek(table, change.key());
-  const bool stays_cached = cached != nullptr && may_cache(change.key(), change.value());
+bool Tables::put(TableId table, const RowParts& parts, std::string_view row, bool caches) {
+  const std::uint64_t id = next_row_++;
+  CachedRow* cached = cache_->peek(table, parts.key);
+  const bool is_cached = (caches || cached != nullptr) && may_cache(parts.key, parts.value);
 
   // The new row takes the place of one that the store will never see, so the key's garbage stays the same.
-  change.is_only_cached = stays_cached && is_unwritten(cached->id);
-  if (change.is_only_cached) change.before.add_older(cached->id);
-  else put_in_index(change, id, cached);
+  const bool is_only_cached = is_cached && cached != nullptr && backend_.is_in_open_batch(cached->id);
+  if (is_only_cached) obsolete_.push_back(cached->id);
+  const bool existed = is_only_cached || put_in_index(table, parts.key, id, cached);
 
-  if (stays_cached) {
+  if (cached != nullptr && !is_cached) cache_->erase(*cached);
+  if (is_cached) {
+    cached = cached != nullptr ? &cache_->set_value(*cached, parts.value) : &cache_->add(table, parts.key, parts.value);
     cached->id = id;
-    cached->is_ahead_of_index = change.is_only_cached;
-    cache_->set_value(*cached, change.value());
+    cached->is_ahead_of_index = is_only_cached;
     evict_excess(ReadKind::lookup);
-  } else if (cached != nullptr) {
-    cache_->erase(*cached);
   }
-}
 
-void Tables::put_in_index(Change& change, std::uint64_t id, const CachedRow* cached) {
-  RowIds::Bytes bytes;
-  tables_[change.table].keys.update(change.key(), [&](std::optional<std::string_view> encoded) {
-    if (encoded) change.before = undeleted_rows(change.table, *encoded, cached);
-    return choose_garbage(change, id).encode(bytes);
-  });
-  if (change.before.is_empty()) ++row_count_;
-  else update_garbage(change, false);
+  note_size(id, row.size());
+  if (row.size() > small_row_bytes_max_) backend_.append_owned(id, std::string(row));
+  else backend_.append(id, row);
+  return existed;
 }
 
 bool Tables::erase(TableId table, std::string_view key) {
+  ++next_row_;
   const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
   if (!encoded) return false;
-  Change& change = add_change(table, key, {});
   CachedRow* const cached = cache_->peek(table, key);
-  change.before = undeleted_rows(table, *encoded, cached);
+  supersede(tables_[table], *encoded, cached, nullptr);
   if (cached != nullptr) cache_->erase(*cached);
-  tables_[table].keys.erase(change.key());
+  tables_[table].keys.erase(key);
   --row_count_;
-  update_garbage(change, false);
+  sweep(tables_[table]);
   return true;
-}
-
-// The key's last row becomes garbage if the key still lists it. Garbage that it no longer lists is deleted with the commit.
-void Tables::update_garbage(const Change& change, bool is_undone) {
-  RowSet& garbage = tables_[change.table].garbage;
-  for (std::size_t i = 0; i < change.before.all().size(); ++i) {
-    const std::uint64_t id = change.before.all()[i];
-    const bool was_garbage = i > 0;
-    const bool is_garbage = change.is_kept[i];
-    if (was_garbage == is_garbage) continue;
-    if (is_undone ? was_garbage : is_garbage) garbage.insert(id);
-    else garbage.erase(id);
-  }
-}
-
-// --- the open transaction -----------------------------------------------------------------------------
-
-std::int64_t Tables::growth(TableId end) const {
-  std::int64_t rows = 0;
-  for (const Change& change : changes_) {
-    if (change.table < end) rows += !change.is_put ? -1 : change.before.is_empty() ? 1 : 0;
-  }
-  return rows;
-}
-
-base::Result<std::size_t> Tables::added_bytes(const std::function<bool(TableId)>& counts) {
-  std::size_t added = 0;
-  for (const Change& change : changes_) {
-    if (change.is_put && counts(change.table)) added += change.key().size() + change.value().size();
-  }
-  for (const Change& change : changes_) {
-    if (added == 0) break;
-    if (change.before.is_empty() || !counts(change.table)) continue;
-    const base::Result<std::string_view> replaced = value_in(change.before.newest(), change.table, change.key(), ReadKind::scan);
-    if (!replaced) return base::fail(replaced.error());
-    added -= std::min(added, change.key().size() + replaced->size());
-  }
-  return added;
-}
-
-std::size_t Tables::changed_bytes() const {
-  std::size_t bytes = 0;
-  for (const Change& change : changes_) bytes += sizeof change + change.row.size();
-  return bytes;
-}
-
-std::uint64_t Tables::key_memory_bytes() const {
-  std::uint64_t bytes = 0;
-  for (const Table& table : tables_) bytes += table.keys.memory_bytes();
-  return bytes;
-}
-
-void Tables::roll_back() {
-  for (auto change = changes_.rbegin(); change != changes_.rend(); ++change) undo(*change);
-  end_transaction();
-}
-
-// The cache has lost the old value, so the row leaves it, and the index gets the old ID.
-void Tables::undo(const Change& change) {
-  const std::string_view key = change.key();
-  if (CachedRow* const cached = cache_->peek(change.table, key)) cache_->erase(*cached);
-  if (change.is_only_cached) return set_newest_row(change.table, key, change.before.newest());
-
-  base::KeyMap& keys = tables_[change.table].keys;
-  row_count_ -= keys.size();
-  RowIds::Bytes bytes;
-  if (change.before.is_empty()) keys.erase(key);
-  else keys.update(key, [&](std::optional<std::string_view> /*encoded*/) { return change.before.encode(bytes); });
-  row_count_ += keys.size();
-  update_garbage(change, true);
-}
-
-void Tables::end_transaction() {
-  changes_.clear();
-  changed_rows_.clear();
 }
 
 // A change makes at most one garbage row, so two deletions for each keep up.
@@ -305,29 +218,18 @@ void Tables::sweep(Table& table) {
   }
 }
 
-void Tables::commit() {
-  for (Change& change : changes_) {
-    for (std::size_t i = 0; i < change.before.all().size(); ++i) {
-      if (!change.is_kept[i]) obsolete_.push_back(change.before.all()[i]);
-    }
-    if (change.is_put) {
-      note_size(next_row_, change.row.size());
-      if (change.large_row) backend_.append_owned(next_row_, std::move(*change.large_row));
-      else backend_.append(next_row_, change.row);
-    }
-    ++next_row_;
-    if (!change.is_only_cached) sweep(tables_[change.table]);
-  }
-  end_transaction();
-}
-
 void Tables::delete_obsolete_rows() {
-  ASSERT(changes_.empty());
   for (const std::uint64_t row : obsolete_) {
     backend_.discard(sqlite::Bucket::key, row);
     if (!large_rows_.empty()) large_rows_.erase(row);
   }
   obsolete_.clear();
+}
+
+std::uint64_t Tables::key_memory_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const Table& table : tables_) bytes += table.keys.memory_bytes();
+  return bytes;
 }
 
 // --- invariants ---------------------------------------------------------------------------------------
@@ -337,31 +239,20 @@ void Tables::check_invariants() const {
   for (const Table& table : tables_) key_count += table.keys.size();
   ASSERT(key_count == row_count_);
   ASSERT(cache_->row_count() <= row_count_);
-  std::uint64_t id = next_row_;
-  for (const Change& change : changes_) check_changed_key(change, id++);
 }
 
-// `id` is the change's. A later change of the same key may have superseded it.
-void Tables::check_changed_key(const Change& change, std::uint64_t id) const {
-  const Table& table = tables_[change.table];
-  const std::optional<std::string_view> encoded = table.keys.find(change.key());
-  const CachedRow* const cached = cache_->peek(change.table, change.key());
+void Tables::check_key(TableId table, std::string_view key) const {
+  const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
+  const CachedRow* const cached = cache_->peek(table, key);
   ASSERT(encoded || cached == nullptr);
   if (!encoded) return;
 
-  // The key exists, so its newest row is this put or a later one.
-  const RowIds indexed = RowIds::decode(*encoded);
-  const std::uint64_t newest = cached != nullptr ? cached->id : indexed.newest();
-  ASSERT(newest >= id);
-  ASSERT(newest < next_row_ + changes_.size());
-  const Change& put = changes_[newest - next_row_];
-  ASSERT(put.is_put);
-  ASSERT(put.table == change.table);
-  ASSERT(put.key() == change.key());
-  ASSERT(!table.garbage.contains(indexed.newest()));
+  const std::uint64_t indexed = RowIds::decode(*encoded).newest();
+  ASSERT(indexed < next_row_);
+  ASSERT(!tables_[table].garbage.contains(indexed));
   if (cached == nullptr) return;
-  ASSERT(cached->value() == put.value());
-  ASSERT(cached->is_ahead_of_index == (indexed.newest() != newest));
+  ASSERT(cached->id >= indexed);
+  ASSERT(cached->is_ahead_of_index == (cached->id != indexed));
 }
 
 }  // namespace service

@@ -1,4 +1,4 @@
-// core/service/state/tables.h: the rows of a service's tables: an index of their keys in memory, and one open transaction.
+// core/service/state/tables.h: the applied rows of a service's tables, and an index of their keys in memory.
 //
 // Each put appends a row to the store, and never rewrites one. The row that it supersedes becomes garbage, which later writes delete in the
 // order of the row IDs. So a page of SQLite's is read and written once for several deletions, not once for each write to a random key.
@@ -7,23 +7,20 @@
 // batch. So a key may have several garbage rows. Erasing the key deletes them all, so no tombstones are needed, and of the rows with the same
 // key the last one counts. Members may delete garbage at different times, because deletions are not part of the state hash.
 //
-// Invariants, which include the open transaction:
+// Invariants:
 //   - The index has exactly the keys that exist.
 //   - A cached row has its key's value and newest ID. The index has that ID too, unless the row is ahead of the index.
 //   - The other IDs in the index are garbage, or have been deleted.
 #pragma once
 
 #include <absl/container/btree_map.h>
-#include <bitset>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "core/base/byte_arena.h"
 #include "core/base/key_map.h"
 #include "core/base/key_sorter.h"
 #include "core/base/result.h"
@@ -31,7 +28,7 @@
 #include "core/service/state/row_format.h"
 #include "core/service/state/row_ids.h"
 #include "core/service/state/row_set.h"
-#include "lockstep/definition.h"
+#include "core/service/state/table_keys.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/recent_rows.h"
 
@@ -39,7 +36,7 @@ namespace service::inline lockstep_internal {
 
 using sqlite::ReadKind;
 
-class Tables {
+class Tables final : public TableKeys {
  public:
   // The tables get their IDs in this order. Tables that exist only in the store get later ones. `options` are the backend's. A row above
   // `small_row_bytes_max` is deleted as soon as it is superseded.
@@ -52,52 +49,39 @@ class Tables {
   // Call it once all members can read a store with more than two rows for a key.
   void allow_several_garbage_rows() { rows_per_key_max_ = kRowsPerKeyMax; }
 
-  std::size_t table_count() const { return tables_.size(); }
-  const std::string& name(TableId table) const { return tables_[table].name; }
-  std::optional<TableId> find(std::string_view name) const;
+  // TableKeys
+  std::size_t table_count() const override { return tables_.size(); }
+  const std::string& name(TableId table) const override { return tables_[table].name; }
+  std::optional<TableId> find(std::string_view name) const override;
+  std::size_t size(TableId table) const override { return tables_[table].keys.size(); }
+  bool contains(TableId table, std::string_view key) const override { return tables_[table].keys.find(key).has_value(); }
+  std::optional<std::string> seek(TableId table, std::string_view key, lockstep::detail::Seek where) const override;
+
   TableId find_or_add(std::string_view name);
   std::uint64_t row_count() const { return row_count_; }
   std::uint64_t key_memory_bytes() const;
   const RowCache& cache() const { return *cache_; }
 
-  // Reads see the open transaction. A view is valid until the next call.
-  std::size_t size(TableId table) const { return tables_[table].keys.size(); }
-  bool contains(TableId table, std::string_view key) const { return tables_[table].keys.find(key).has_value(); }
-  std::optional<std::string> seek(TableId table, std::string_view key, lockstep::detail::Seek where) const;
-  // An error is the disk's.
+  // A view is valid until the next call. An error is the disk's.
   base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key, ReadKind kind = ReadKind::scan);
-  // The size of the stored row if it exceeds `small_row_bytes_max`, without reading it. Requires: the open transaction has no changes.
+  // The size of the stored row if it exceeds `small_row_bytes_max`, without reading it.
   std::optional<std::size_t> size_if_large(TableId table, std::string_view key) const;
 
-  // The ID of the next row. The store records it, because the highest row may be erased.
+  // The ID of the next change. The store records it, because the highest row may be erased.
   std::uint64_t next_row() const { return next_row_; }
   void set_next_row(std::uint64_t row) { next_row_ = row; }
 
-  void put(TableId table, std::string_view key, std::string_view value);
+  // Call these within an entry. Both return whether the key has existed. `row` is the encoding of `parts`. With `caches`, the row enters
+  // the cache as if it had been read.
+  bool put(TableId table, const RowParts& parts, std::string_view row, bool caches);
   bool erase(TableId table, std::string_view key);
-  // The rows that the open transaction adds to the tables below `end`, minus those that it erases.
-  std::int64_t growth(TableId end) const;
-  // Returns the bytes of keys and values that the open transaction adds to the tables that `counts` selects, or 0 if they do not grow. It
-  // reads replaced rows, but only until they outweigh the new ones. It fails only on a disk error.
-  base::Result<std::size_t> added_bytes(const std::function<bool(TableId)>& counts);
-  // An estimate of the memory that the open transaction holds.
-  std::size_t changed_bytes() const;
-  void roll_back();
-  // Calls `visit(table, key, value, hash)` for each change, and passes the new rows to the store. Call it within an entry.
-  template <typename Visit>
-  void commit(const Visit& visit) {
-    for (const Change& change : changes_) {
-      const std::optional<std::string_view> value = change.is_put ? std::optional(change.value()) : std::nullopt;
-      visit(TableId{change.table}, change.key(), value, base::hash64(change.row, change.is_put ? 0 : 1));
-    }
-    commit();
-  }
-  // Deletes the rows that commits have made obsolete. The entry must have put a row already: otherwise the store could make a deletion
+  // Deletes the rows that changes have made obsolete. The entry must have put a row already: otherwise the store could make a deletion
   // durable without the entry that caused it.
   void delete_obsolete_rows();
 
-  // Asserts the invariants for the counts, and for each key that the open transaction has changed. It reads no disk.
+  // These assert the invariants for the counts, and for one key. They read no disk.
   void check_invariants() const;
+  void check_key(TableId table, std::string_view key) const;
 
  private:
   struct Table {
@@ -107,21 +91,6 @@ class Tables {
     RowSet garbage{};
     std::uint64_t swept_to = 0;
   };
-  // A batch has thousands of these, which should stay in the processor's cache.
-  struct Change {
-    std::string_view row;                    // without a value unless it is a put
-    std::unique_ptr<std::string> large_row;  // has its bytes, unless `changed_rows_` does
-    std::size_t key_size = 0;
-    std::size_t value_size = 0;
-    RowIds before;  // none of them is deleted
-    std::uint32_t table = 0;
-    std::bitset<kRowsPerKeyMax> is_kept;  // by position in `before`: the row stays as garbage
-    bool is_put = false;
-    bool is_only_cached = false;  // it has left the index alone, and `before` lacks the garbage
-
-    std::string_view key() const { return {row.data() + row.size() - value_size - key_size, key_size}; }
-    std::string_view value() const { return {row.data() + row.size() - value_size, value_size}; }
-  };
 
   // Returns nullopt if the key does not exist.
   std::optional<std::uint64_t> newest_row(TableId table, std::string_view key) const;
@@ -129,18 +98,10 @@ class Tables {
   bool may_cache(std::string_view key, std::string_view value) const { return key.size() + value.size() <= options_.recent_value_bytes; }
   void evict_excess(ReadKind kind);
   void set_newest_row(TableId table, std::string_view key, std::uint64_t id);
-  Change& add_change(TableId table, std::string_view key, std::string_view value);
-  bool is_unwritten(std::uint64_t id) const { return id >= next_row_ || backend_.is_in_open_batch(id); }
-  RowIds undeleted_rows(TableId table, std::string_view encoded, const CachedRow* cached) const;
-  RowIds choose_garbage(Change& change, std::uint64_t id) const;
-  void put_in_index(Change& change, std::uint64_t id, const CachedRow* cached);
-  void update_garbage(const Change& change, bool is_undone);
-  void undo(const Change& change);
-  void commit();
-  void end_transaction();
+  bool put_in_index(TableId table, std::string_view key, std::uint64_t id, const CachedRow* cached);
+  void supersede(Table& table, std::string_view encoded, const CachedRow* cached, RowIds* kept);
   void sweep(Table& table);
   void note_size(std::uint64_t row, std::size_t bytes);
-  void check_changed_key(const Change& change, std::uint64_t id) const;
 
   sqlite::Backend& backend_;
   const sqlite::BackendOptions options_;
@@ -153,8 +114,6 @@ class Tables {
   std::string loaded_key_;
   std::uint64_t row_count_ = 0;  // the number of rows in all tables
   std::uint64_t next_row_ = 1;
-  std::vector<Change> changes_;  // the one at position i has the row ID next_row_ + i
-  base::ByteArena changed_rows_;
   absl::btree_map<std::uint64_t, std::size_t> large_rows_;  // the sizes of the large rows in the store, by ID
   std::vector<std::uint64_t> obsolete_;                     // rows that delete_obsolete_rows() must delete
 };

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/utf8.h"
+#include "core/service/protocol.h"
 #include "core/service/state/earlier/failed_list.h"
 #include "io/work_list.h"
 #include "lockstep/encoding.h"
@@ -19,10 +20,16 @@ using lockstep::detail::Outcome;
 constexpr std::size_t kRowBytesMax = 64U << 20U;
 constexpr std::size_t kErrorBytesMax = 2000;  // gRPC clients reject trailers above 8 KiB, and a byte may take three there
 
+// An upper limit for the size of all changes in the log.
+std::size_t logged_bytes(const Draft& draft) {
+  constexpr std::size_t kChangePrefixBytesMax = 5;
+  return draft.row_bytes() + kChangePrefixBytesMax * draft.changes().size();
+}
+
 }  // namespace
 
-Transaction::Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener,
-                         const RowCheck* row_check, WorkObserver* observer, HandlerWatch* watch)
+Transaction::Transaction(const Schema& schema, Draft& tables, io::Budget& budget, RowLossListener* loss_listener, const RowCheck* row_check,
+                         WorkObserver* observer, HandlerWatch* watch)
     : schema_(schema),
       tables_(tables),
       budget_(budget),
@@ -105,13 +112,33 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
   budget_.pay(io::Work::row_added);
   budget_.pay(io::Work::kilobyte, value.size() / 1024);
   tables_.put(table, key, value);
+  if (!entry_limit_ || at == nullptr) return;
+  check_outcome_size();
+  const bool is_of_author = table < schema_.own_table_count() && !schema_.definition().tables[table].is_internal;
+  if (is_of_author && row_check_ != nullptr && row_check_->lacks(table))
+    refuse(lockstep::Code::failed_precondition, table, "is new, and the cluster's schema lacks it; finish the upgrade before using it");
+}
+
+void Transaction::prepare_outcome(std::size_t used_bytes, std::size_t bytes_max) {
+  entry_limit_ = {bytes_max, logged_bytes(tables_) + bytes_max - std::min(used_bytes, bytes_max)};
+}
+
+bool Transaction::exceeds_entry(std::size_t further_bytes) const {
+  return entry_limit_ && logged_bytes(tables_) + further_bytes > entry_limit_->draft_bytes_max;
+}
+
+void Transaction::check_outcome_size() {
+  if (at != nullptr && entry_limit_ && !interruption && exceeds_entry())
+    interrupt(lockstep::Error{lockstep::Code::resource_exhausted, outcome_too_large(entry_limit_->bytes_max).message});
 }
 
 bool Transaction::erase(TableId table, std::string_view key) noexcept {
   if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
   if (reads_ != nullptr) reads_->add_row(table, key);  // the result says whether the row existed
   budget_.pay(io::Work::row_added);
-  return tables_.erase(table, key);
+  const bool existed = tables_.erase(table, key);
+  check_outcome_size();
+  return existed;
 }
 
 bool Transaction::set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) {

@@ -9,9 +9,9 @@
 #include "core/service/evolution/row_check.h"
 #include "core/service/schema.h"
 #include "core/service/state/deadlines.h"
+#include "core/service/state/draft.h"
 #include "core/service/state/observers.h"
 #include "core/service/state/read_set.h"
-#include "core/service/state/store.h"
 
 namespace service::inline lockstep_internal {
 
@@ -27,7 +27,7 @@ class RowLossListener {
 class Transaction final : public lockstep::detail::Rows {
  public:
   // The service's tables use it until it is destroyed, which drops the changes that were not committed. The pointers may be null.
-  Transaction(const Schema& schema, Tables& tables, io::Budget& budget, RowLossListener* loss_listener = nullptr,
+  Transaction(const Schema& schema, Draft& tables, io::Budget& budget, RowLossListener* loss_listener = nullptr,
               const RowCheck* row_check = nullptr, WorkObserver* observer = nullptr, HandlerWatch* watch = nullptr);
   ~Transaction();
   Transaction(const Transaction&) = delete;
@@ -42,6 +42,12 @@ class Transaction final : public lockstep::detail::Rows {
 
   // From now on, a put may have any bytes instead of a message that this process has serialized.
   void expect_raw_values() { has_raw_values_ = true; }
+  void use_row_check(const RowCheck* row_check) { row_check_ = row_check; }
+  // From now on, the changes are for an outcome, in an entry that has `used_bytes` of its `bytes_max` already. A handler then fails if
+  // they do not fit, or if the stored schema lacks their table.
+  void prepare_outcome(std::size_t used_bytes, std::size_t bytes_max);
+  // Whether that entry would be too large with so many further bytes.
+  bool exceeds_entry(std::size_t further_bytes = 0) const;
 
   // The author's tables in which the last handler has started a task.
   const std::vector<TableId>& started_tasks() const { return started_tasks_; }
@@ -68,18 +74,24 @@ class Transaction final : public lockstep::detail::Rows {
 
  private:
   void note_start(TableId table);
+  void check_outcome_size();
   void refuse(lockstep::Code code, TableId table, std::string_view why);
 
   const Schema& schema_;
-  Tables& tables_;
+  Draft& tables_;
   io::Budget& budget_;
   bool may_write_ = true;
   bool has_raw_values_ = false;
+  struct EntryLimit {
+    std::size_t bytes_max = 0;
+    std::size_t draft_bytes_max = 0;  // the same limit, in terms of logged_bytes()
+  };
+  std::optional<EntryLimit> entry_limit_;  // nullopt: the changes are for no outcome
   std::vector<TableId> started_tasks_;
   base::Status status_;
   ReadSet* reads_ = nullptr;
   RowLossListener* const loss_listener_;
-  const RowCheck* const row_check_;
+  const RowCheck* row_check_;
   WorkObserver* const observer_;
   HandlerWatch* const watch_;
   std::optional<std::string> sought_key_;  // the result of the last seek()

@@ -16,7 +16,7 @@ namespace service::inline lockstep_internal {
 bool VersionKeeper::is_frozen() const { return state_.has_alarm(etcdserverpb::CORRUPT); }
 
 void VersionKeeper::report_schema() const {
-  const StoredSchema* const stored = state_.store().stored_schema();
+  const StoredSchema* const stored = state_.stored_schema();
   if (handlers_.watch() != nullptr) handlers_.watch()->on_schema(stored != nullptr ? to_text(*stored) : "");
 }
 
@@ -24,7 +24,7 @@ void VersionKeeper::report_schema() const {
 
 std::uint64_t VersionKeeper::too_old_version() const {
   const std::uint64_t version = state_.header().version;
-  return is_too_old(version, state_.store().stored_schema(), state_.declared_schema()) ? version : held_version_;
+  return is_too_old(version, state_.stored_schema(), state_.declared_schema()) ? version : held_version_;
 }
 
 void VersionKeeper::look_ahead(std::string_view command) {
@@ -51,13 +51,13 @@ bool VersionKeeper::sets_too_old_version(const Command& command) const {
 
 // The leader has made the command from its state, which other entries may have changed since.
 bool VersionKeeper::takes_effect(const StoredSchema& next) const {
-  const StoredSchema* const stored = state_.store().stored_schema();
+  const StoredSchema* const stored = state_.stored_schema();
   const std::uint64_t generation = stored != nullptr ? stored->generation : 0;
   return next.generation == generation + 1 && next.version >= state_.header().version && !is_frozen() &&
          !drop_obstacle(state_.schema(), state_.tables(), stored, next);
 }
 
-base::Status VersionKeeper::check(const Command& command) const {
+base::Status VersionKeeper::check(const Command& command, bool runs_hooks) const {
   const std::string_view text = schema_in(command.payload);
   const base::Result<StoredSchema> next = parse_schema(text);
   if (!text.empty() && (!next || next->version != command.number)) return state_.schema().foreign_command();
@@ -66,7 +66,7 @@ base::Status VersionKeeper::check(const Command& command) const {
 
   base::Status fits = state_.schema().check_data("the cluster", command.name, command.number);
   if (fits && next && !build_check_.skipped().schema) fits = check_fit(*next, state_.declared_schema(), SchemaAge::any);
-  return fits ? check_hooks(command) : fits;
+  return fits && runs_hooks ? check_hooks(command) : fits;
 }
 
 base::Status VersionKeeper::check_hooks(const Command& command) const {
@@ -79,14 +79,15 @@ base::Status VersionKeeper::check_hooks(const Command& command) const {
   return {};
 }
 
-// --- applying it --------------------------------------------------------------------------------------
+// --- evaluating it ------------------------------------------------------------------------------------
 
 // Returns false if the command must have no effect.
 bool VersionKeeper::store_schema(EntryContext& entry) {
   const std::string_view text = schema_in(entry.command.payload);
   if (text.empty()) {
     if (state_.binding_schema() != nullptr) return false;
-    if (entry.command.number > state_.header().version) state_.store().use_schema(std::nullopt);
+    if (entry.command.number > state_.header().version) state_.use_schema(std::nullopt);
+    entry.rows.use_row_check(state_.row_check());
     return true;
   }
   StoredSchema next = *parse_schema(text);
@@ -97,25 +98,25 @@ bool VersionKeeper::store_schema(EntryContext& entry) {
   entry.rows.put(table, text, {});
   ASSERT(state_.tables().size(table) == 1);
   // The new options are the remedy for a migration that has stopped.
-  if (const StoredSchema* const before = state_.store().stored_schema()) {
+  if (const StoredSchema* const before = state_.stored_schema()) {
     for (const std::string& name : migrations_with_new_options(*before, next))
       state_.crash_tables().forget_crashes(entry.rows, "$" + name + ".fill");
   }
-  handlers_.commit();  // a hook that fails must not take the schema with it
+  handlers_.commit(entry);  // a hook that fails must not take the schema with it
 
   for (const auto& [name, stored] : next.tables) {
     if (stored.kind != TableKind::unknown || stored.dropped_since != kNoVersion) continue;
-    world_.observer.log(io::Level::warn, "the store has rows of a table that no build declares; declare it again, or drop() it",
-                        {{"table", name}});
+    entry.log(lockstep::LogLevel::warn, "the store has rows of a table that no build declares; declare it again, or drop() it",
+              {{"table", name}});
   }
-  state_.store().use_schema(std::move(next));
-  report_schema();
+  state_.use_schema(std::move(next));
+  entry.rows.use_row_check(state_.row_check());
   return true;
 }
 
 base::Status VersionKeeper::set_version(EntryContext& entry) {
   const Command& command = entry.command;
-  Header& header = state_.header();
+  Header& header = state_.changed_header();
   const std::uint64_t before = header.version;
   header.name = command.name;
   if (is_frozen() && (entry.earlier == nullptr || entry.earlier->keeps_work())) return {};
@@ -128,15 +129,15 @@ base::Status VersionKeeper::set_version(EntryContext& entry) {
     header.version = hook.version;
     if (base::Status started = work_.start_hook(entry, hook.name); !started) return started;
     ++entry.step;
-    handlers_.commit();
+    handlers_.commit(entry);
   }
   header.version = command.number;
-  if (state_.listener() != nullptr) state_.listener()->on_all_changed();
+  entry.wakes_all = true;
   return {};
 }
 
 void VersionKeeper::ignore_tasks(EntryContext& entry) {
-  Header& header = state_.header();
+  Header& header = state_.changed_header();
   if (entry.command.number != header.version) return;
   if (!header.begun_tasks) {
     header.begun_tasks.emplace();
@@ -145,14 +146,14 @@ void VersionKeeper::ignore_tasks(EntryContext& entry) {
       header.begun_tasks->emplace(names.substr(0, end));
   }
   header.begun_tasks->erase(std::string(entry.command.name));
-  world_.observer.log(io::Level::warn, "an operator lets the service's next version begin before these tasks have finished",
-                      {{"tasks", entry.command.name}});
+  entry.log(lockstep::LogLevel::warn, "an operator lets the service's next version begin before these tasks have finished",
+            {{"tasks", entry.command.name}});
 }
 
 void VersionKeeper::forget_finished_tasks() {
-  std::optional<std::set<std::string>>& begun = state_.header().begun_tasks;
+  std::optional<std::set<std::string>>& begun = state_.changed_header().begun_tasks;
   if (!begun) return;
-  const Tables& tables = state_.tables();
+  const TableKeys& tables = state_.tables();
   std::erase_if(*begun, [&](const std::string& name) {
     // Levels before 20 have moved a failed task out of its table.
     const bool has_rows = tables.find(name) && tables.size(*tables.find(name)) > 0;

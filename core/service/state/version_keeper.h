@@ -1,4 +1,4 @@
-// core/service/state/version_keeper.h: applies the command that raises the service's version and stores its schema, and keeps this build from
+// core/service/state/version_keeper.h: evaluates the command that raises the service's version and stores its schema, and keeps this build from
 // a state that is too old for it.
 //
 // Invariants:
@@ -19,8 +19,8 @@ namespace service::inline lockstep_internal {
 class VersionKeeper {
  public:
   // All references outlive it.
-  VersionKeeper(const io::World& world, State& state, HandlerRunner& handlers, Scheduler& work, const BuildCheck& build_check)
-      : world_(world), state_(state), handlers_(handlers), work_(work), build_check_(build_check) {}
+  VersionKeeper(State& state, HandlerRunner& handlers, Scheduler& work, const BuildCheck& build_check)
+      : state_(state), handlers_(handlers), work_(work), build_check_(build_check) {}
 
   // A new version would forbid the rollback that may end a CORRUPT alarm.
   bool is_frozen() const;
@@ -32,9 +32,9 @@ class VersionKeeper {
   // Call it with the next command, before too_old_version() decides about that.
   void look_ahead(std::string_view command);
   void on_store_replaced() { held_version_ = 0; }
-  // Returns the reason why this build cannot apply a `set_version`.
-  base::Status check(const Command& command) const;
-  // Applies one that check() accepts. An error is the disk's.
+  // Returns the reason why this build cannot apply a `set_version`, or with `runs_hooks` why it cannot evaluate one.
+  base::Status check(const Command& command, bool runs_hooks) const;
+  // Evaluates one that check() accepts. An error is the disk's.
   base::Status set_version(EntryContext& entry);
   void ignore_tasks(EntryContext& entry);
   // Call it at the end of each entry.
@@ -46,7 +46,6 @@ class VersionKeeper {
   base::Status check_hooks(const Command& command) const;
   bool store_schema(EntryContext& entry);
 
-  const io::World& world_;
   State& state_;
   HandlerRunner& handlers_;
   Scheduler& work_;

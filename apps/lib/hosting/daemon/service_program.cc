@@ -106,10 +106,7 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
        {"enable-edit", Kind::boolean, Support::used, "false", "let administrators read and change rows with the command `edit`"}});
   add_flags_after(
       "self-repair",
-      {{"skip-crashed-entries", Kind::boolean, Support::used, "true",
-        "let the cluster fail a request or drop a timer by itself if its handler has crashed on every member in the first "
-        "attempt; otherwise an operator decides"},
-       {"handler-timeout", Kind::duration, Support::used, "0s",
+      {{"handler-timeout", Kind::duration, Support::used, "0s",
         "end the process if a handler runs for this long outside the store's reads, and count that as its crash; at least 100ms; 0: no limit"},
        {"unsafe-skip-schema-check", Kind::boolean, Support::used, "false",
         "start even if this build does not fit the stored schema, and replace that once all members run it; rows are not converted"},
@@ -263,7 +260,6 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   options.has_edits = boolean_of(settings, "enable-edit");
   options.skipped_checks = {boolean_of(settings, "unsafe-skip-replay-check"), boolean_of(settings, "unsafe-skip-index-check"),
                             boolean_of(settings, "unsafe-skip-schema-check")};
-  options.skips_crashed_entries = boolean_of(settings, "skip-crashed-entries");
   options.handler_watch = monitor_;
   options.libraries = libraries_;
   member.make_application = [this, options, handler_timeout, directory = member.options.data_directory](const io::World& world,

@@ -72,10 +72,14 @@ base::Status ScratchService::found_cluster() {
 base::Status ScratchService::apply(std::string command) {
   now_ = now_ + std::chrono::microseconds(1);
   if (service::is_service_command(command)) service::write_stamp(command, {now_, world_.world().clock.wall_now()});
-  const replica::Command entry{{kScratchTerm, machine().applied().next()}, {}, command};
-  const base::Result<bool> admitted = machine().apply_gate()->admit({entry, {}, base::MemberId::none, entry.id.index});
+  replica::Command entry{{kScratchTerm, machine().applied().next()}, {}, command};
+  const base::Result<bool> admitted = machine().apply_gate()->admit({entry, {}, base::MemberId::none});
   if (!admitted) return base::fail(admitted.error());
   if (!*admitted) return base::fail(base::Code::io, "the process has no file descriptor left");
+
+  const base::Result<std::string> evaluated = service::is_service_command(command) ? machine().evaluate_aside(entry) : command;
+  if (!evaluated) return base::fail(evaluated.error());
+  entry.bytes = *evaluated;
   const base::Result<replica::Effect> effect = machine().apply(entry, nullptr);
   return effect ? end_turn_if_long() : base::fail(effect.error());
 }

@@ -36,17 +36,17 @@ void EarlierWork::put_aside(EntryContext& entry, const Work& work, const Deadlin
 void EarlierWork::keep_failed(EntryContext& entry, const Work& work, FailureCause cause, std::uint64_t id) {
   if (entry.earlier != nullptr && !entry.earlier->keeps_work()) {
     if (cause != FailureCause::wait) return;
-    return world_.observer.log(io::Level::error,
-                               "a version's handler used an index that is being filled, and its changes were dropped; start a task instead",
-                               {{"handler", work.handler}});
+    return entry.log(lockstep::LogLevel::error,
+                     "a version's handler used an index that is being filled, and its changes were dropped; start a task instead",
+                     {{"handler", work.handler}});
   }
   if (list().add(entry.rows, id, work, cause)) {
-    return world_.observer.log(io::Level::warn, "kept a handler's work in the list of failed work; see `lockstep crashes list`",
-                               {{"handler", work.handler}, {"id", std::to_string(id)}});
+    return entry.log(lockstep::LogLevel::warn, "kept a handler's work in the list of failed work; see `lockstep crashes list`",
+                     {{"handler", work.handler}, {"id", std::to_string(id)}});
   }
   const std::string key = work.kind == WorkKind::timer ? state_.schema().timer_key_text(work.handler, work.key) : work.key;
-  world_.observer.log(io::Level::error, "the list of failed work is full, or this work is too large for it, so it is lost",
-                      {{"handler", work.handler}, {"key", key}});
+  entry.log(lockstep::LogLevel::error, "the list of failed work is full, or this work is too large for it, so it is lost",
+            {{"handler", work.handler}, {"key", key}});
 }
 
 // Work that fails again keeps its ID, and so hooks keep their order.
@@ -56,15 +56,18 @@ base::Status EarlierWork::retry_work(EntryContext& entry) {
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return entry.refuse(status_of(node::ErrorId::corrupt));
   if (failed->is_pending_hook() && list().first_pending_hook()->id != failed->id) return entry.refuse(earlier_hook_first());
   if (!state_.schema().has_handler(failed->kind, failed->handler)) return entry.refuse(no_such_handler());
-  const Work work = list().inputs_of(entry.rows, *failed);
+  Work work = list().inputs_of(entry.rows, *failed);
   if (!entry.rows.status()) return entry.rows.status();
+  work.id = failed->id;
+  if (entry.place == RunPlace::before_log && failed->cause != FailureCause::wait)
+    state_.crash_tables().forget_crash(entry.rows, work.handler, work.id);
 
   const base::Result<lockstep::detail::Outcome> outcome = handlers_.run_work(entry, work);
   if (!outcome) return base::fail(outcome.error());
   std::optional<FailureCause> cause;
   if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
     entry.answer = Answer::error(failed_again(error->message));
-    cause = entry.is_step_skipped() ? FailureCause::crash : FailureCause::error;
+    cause = entry.has_step_crashed() ? FailureCause::crash : FailureCause::error;
   } else if (std::holds_alternative<lockstep::Wait>(*outcome)) {
     entry.answer = Answer::error(work_must_wait());
     if (!failed->is_pending_hook() || crashes_.is_disabled(failed->handler, HandlerRole::uncalled, &entry)) return {};
@@ -84,12 +87,12 @@ void EarlierWork::discard_work(EntryContext& entry) {
     return;
   }
   list().erase(entry.rows, *failed);
-  world_.observer.log(io::Level::warn, "an operator has discarded failed work", {{"handler", failed->handler}, {"id", std::to_string(id)}});
+  entry.log(lockstep::LogLevel::warn, "an operator has discarded failed work", {{"handler", failed->handler}, {"id", std::to_string(id)}});
 }
 
 // The fill's own rows say how far it has come.
 void EarlierWork::resume_fill(EntryContext& entry) {
-  const Tables& tables = state_.tables();
+  const TableKeys& tables = state_.tables();
   for (const Fill& fill : state_.incomplete_fills()) {
     if (tables.name(fill.task) == entry.command.name && tables.size(fill.task) == 0)
       entry.rows.set_timer(fill.task, {}, state_.header().now);
@@ -97,13 +100,9 @@ void EarlierWork::resume_fill(EntryContext& entry) {
 }
 
 // No cluster skips an entry by the rules of 0.3.0, so such rows come from a backup, which 0.5.0 has restored at the first level.
-void EarlierWork::on_node_command(const EarlierRules* before) {
-  if (before == nullptr || before->skips_crashes() || state_.crash_tables().skipped_count() == 0) return;
-  if (state_.earlier() != nullptr && !state_.earlier()->keeps_work()) return;
-  Transaction rows = handlers_.begin();
-  state_.crash_tables().forget_entries(rows);
-  handlers_.commit();
-  state_.store().write_header();
+bool EarlierWork::has_restored_skips(const EarlierRules* before) const {
+  if (before == nullptr || before->skips_crashes() || state_.crash_tables().skipped_count() == 0) return false;
+  return state_.earlier() == nullptr || state_.earlier()->keeps_work();
 }
 
 }  // namespace service

@@ -17,26 +17,24 @@ namespace service::inline lockstep_internal {
 class EarlierWork {
  public:
   // All references outlive it.
-  EarlierWork(const io::World& world, State& state, HandlerRunner& handlers, const CrashCounter& crashes)
-      : world_(world), state_(state), handlers_(handlers), crashes_(crashes) {}
+  EarlierWork(State& state, HandlerRunner& handlers, const CrashCounter& crashes) : state_(state), handlers_(handlers), crashes_(crashes) {}
 
   FailedList list() const { return {state_.schema(), state_.tables()}; }
 
   // Takes the place of parking the work at `place`.
   void put_aside(EntryContext& entry, const Work& work, const Deadline& place);
 
-  // These apply the commands of their names. An error is the disk's.
+  // These evaluate the commands of their names. An error is the disk's.
   base::Status retry_work(EntryContext& entry);
   void discard_work(EntryContext& entry);
   void resume_fill(EntryContext& entry);
 
-  // Call it after each command of the node, with the rules from before that.
-  void on_node_command(const EarlierRules* before);
+  // Call it after each command of the node, with the rules from before that. If it returns true, CrashTables::forget_entries() must follow.
+  bool has_restored_skips(const EarlierRules* before) const;
 
  private:
   void keep_failed(EntryContext& entry, const Work& work, FailureCause cause, std::uint64_t id);
 
-  const io::World& world_;
   State& state_;
   HandlerRunner& handlers_;
   const CrashCounter& crashes_;

@@ -27,7 +27,7 @@ inline constexpr std::size_t kFailedWorkBytesMax = 256U << 10U;  // the size lim
 
 class FailedList {
  public:
-  FailedList(const Schema& schema, const Tables& tables) : schema_(schema), tables_(tables) {}
+  FailedList(const Schema& schema, const TableKeys& tables) : schema_(schema), tables_(tables) {}
 
   // Returns the failed work, the oldest first.
   std::vector<FailedWork> failed() const;
@@ -48,7 +48,7 @@ class FailedList {
   std::optional<FailedWork> first_from(std::uint64_t id) const;
 
   const Schema& schema_;
-  const Tables& tables_;
+  const TableKeys& tables_;
 };
 
 }  // namespace service

@@ -50,9 +50,8 @@ CrashFiles::CrashFiles(const std::string& data_directory, const lockstep::detail
     if (::faccessat(directory_.get(), path_of(death.place).data(), F_OK, 0) == 0) continue;
 
     const std::string handler = service::handler_name(definition, death.place.handler);
-    const std::string entry = to_text(death.place.entry);
-    std::vector<io::LogField> fields = {{"handler", std::string_view(handler)}, {"deaths-there", static_cast<std::int64_t>(death.deaths)}};
-    if (death.place.is_of_entry()) fields.push_back({"log-index", std::string_view(entry)});
+    const std::vector<io::LogField> fields = {{"handler", std::string_view(handler)},
+                                              {"deaths-there", static_cast<std::int64_t>(death.deaths)}};
     io::real::log_from_any_thread(io::Level::warn, "the previous process was killed while a handler was running", fields);
   }
   for (const service::CrashRecord& record : note_->records()) write_record(record);
@@ -105,12 +104,6 @@ void CrashFiles::leave(RunningNote::Slot& slot, bool is_delivery) {
   RunningNote::leave(slot);
   // Otherwise the file of a cautious process would nearly always name a handler, and any kill would be blamed on that.
   publish_note();
-}
-
-void CrashFiles::set_storing(const std::optional<service::CrashRecord>& place) {
-  if (storing_ != nullptr) RunningNote::leave(*storing_);
-  storing_ = note_ && place ? note_->enter(*place, RunningNote::Activity::storing) : nullptr;
-  mirror_.announce_change();
 }
 
 bool CrashFiles::is_suspect(const service::CrashRecord& delivery) {

@@ -1,0 +1,73 @@
+#include "core/service/state/leader_evaluator.h"
+
+#include <span>
+
+#include "core/base/assert.h"
+#include "core/base/mark.h"
+#include "core/service/evolution/comparison.h"
+#include "core/service/outcome.h"
+#include "core/service/state/machine.h"
+
+namespace service::inline lockstep_internal {
+
+bool LeaderEvaluator::logs_outcomes() const { return machine_.state().logs_outcomes(); }
+
+bool LeaderEvaluator::lacks_outcome(std::string_view command) const { return is_service_command(command) && !has_outcome(command); }
+
+bool LeaderEvaluator::knows_state_before(base::EntryId id) {
+  const PendingState& pending = machine_.store().pending();
+  if (!pending.is_empty()) return pending.is_followed_by(id);
+  return machine_.applied().next() == id.index || (last_stamped_.term == id.term && last_stamped_.index.next() == id.index);
+}
+
+bool LeaderEvaluator::is_able(const Command& command) {
+  if (!machine_.has_accepted_build()) return false;
+  if (!machine_.own_crashes().are_all_counted() && command.kind != CommandKind::count_crash) return false;
+  if (machine_.store().pending().rows().memory_bytes() >= machine_.state().limits().pending_bytes_max) return false;
+
+  // The schemas in the log were only checked as earlier ones. A member that does not fit the last of them stops before it serves.
+  if (!fits_schema_) {
+    const StoredSchema* const stored = machine_.stored_schema();
+    fits_schema_ = stored == nullptr || machine_.build_check().skipped().schema || check_fit(*stored, machine_.declared_schema());
+  }
+  return *fits_schema_;
+}
+
+base::Result<replica::Evaluator::Verdict> LeaderEvaluator::evaluate(const replica::Command& proposed, base::Duration allowed_pause,
+                                                                    std::string& record) {
+  ASSERT(!has_outcome(proposed.bytes));
+  if (!is_service_command(proposed.bytes)) {
+    record.append(proposed.bytes);
+    return Verdict{};
+  }
+  if (!knows_state_before(proposed.id)) {
+    world_.observer.reached(base::Mark::service_barrier_holds);
+    return Verdict{Verdict::Kind::hold};
+  }
+  std::optional<Command> command = decode_checked(proposed.bytes);
+  ASSERT(command.has_value());  // this member has encoded it, or checked it on arrival
+  if (!is_able(*command)) return Verdict{Verdict::Kind::hold};
+  command->stamp = {world_.clock.now(), world_.clock.wall_now()};
+  if (!logs_outcomes()) return stamp(proposed, *command, record);
+
+  PendingState& pending = machine_.store().pending();
+  if (!pending.is_empty()) world_.observer.reached(base::Mark::service_reads_pending);
+  const State::Evaluation evaluation(machine_.state());
+  const base::Duration pause = executor_.pause_for(*command);
+  if (pause > allowed_pause) return Verdict{Verdict::Kind::pause, pause};
+  if (const base::Status evaluated = executor_.evaluate(proposed, *command, RunPlace::before_log, true, record); !evaluated) {
+    pending.clear();
+    return base::fail(evaluated.error());
+  }
+  return Verdict{Verdict::Kind::append, pause};
+}
+
+replica::Evaluator::Verdict LeaderEvaluator::stamp(const replica::Command& proposed, const Command& command, std::string& record) {
+  if (!executor_.check(command)) return {Verdict::Kind::drop};
+  record.append(proposed.bytes);
+  write_stamp(std::span(record).last(proposed.bytes.size()), command.stamp);
+  last_stamped_ = command.kind != CommandKind::set_version ? proposed.id : base::EntryId();
+  return {};
+}
+
+}  // namespace service

@@ -1,0 +1,77 @@
+#include "core/service/state/outcome_applier.h"
+
+#include <string>
+
+#include "core/base/assert.h"
+#include "core/base/hash.h"
+#include "io/work_list.h"
+#include "lockstep/encoding.h"
+
+namespace service::inline lockstep_internal {
+
+base::Status OutcomeApplier::apply(Store& store, const LoggedOutcome& outcome, bool is_from_leader) {
+  Header& header = store.header();
+  ASSERT(header.write_count == outcome.based_on);
+  header.write_count += outcome.write_count;
+  if (!outcome.header.empty()) {
+    const std::optional<Header> decided = decode_header(outcome.header);
+    if (!decided) return schema_.foreign_command();
+    header.take_decisions(*decided);
+  }
+
+  // An entry that this member has just evaluated has paid for its rows.
+  if (is_from_leader) budget_.pay(io::Work::kilobyte, outcome.changes.size() / 1024);
+  for (std::string_view changes = outcome.changes; !changes.empty();) {
+    const std::optional<LoggedChange> change = take_change(changes);
+    if (!change) return schema_.foreign_command();
+    if (is_from_leader) budget_.pay(io::Work::row_added);
+    if (base::Status applied = apply_change(store, *change, is_from_leader); !applied) return applied;
+  }
+
+  // A release without schemas has raised the version.
+  if (store.stored_schema() != nullptr && store.stored_schema()->version != header.version) store.use_schema(std::nullopt);
+  if (listener_ != nullptr) notify(outcome);
+  return {};
+}
+
+base::Status OutcomeApplier::apply_change(Store& store, const LoggedChange& change, bool is_from_leader) {
+  const std::optional<RowParts> parts = decode_row(change.row);
+  if (!parts) return schema_.foreign_command();
+  Tables& tables = store.tables();
+  const TableId table = tables.find_or_add(parts->table);
+  const bool existed = change.is_put ? tables.put(table, *parts, change.row, change.is_cached) : tables.erase(table, parts->key);
+  if (checks_keys_) tables.check_key(table, parts->key);
+
+  // No handler of a follower reads its rows, so only this shows that it has lost or gained a key.
+  const std::uint64_t kind = (change.is_put ? 0U : 1U) | (is_from_leader && existed ? 2U : 0U);
+  store.header().changes = base::mix64(store.header().changes, base::hash64(change.row, kind));
+
+  if (on_key_) on_key_(table, parts->key);
+  if (on_change_) on_change_(tables.name(table), parts->key, change.is_put ? std::optional(parts->value) : std::nullopt);
+  return follow_change(store, table, *parts, change.is_put);
+}
+
+// Updates what the member derives from that row.
+base::Status OutcomeApplier::follow_change(Store& store, TableId table, const RowParts& parts, bool is_put) {
+  if (table < schema_.own_table_count()) {
+    if (listener_ != nullptr) listener_->on_changed(table, parts.key, is_put);
+  } else if (table == schema_.keys()) {
+    is_put ? store.key_index().on_stored(parts.key, parts.value) : store.key_index().on_erased(parts.key);
+  } else if (table == schema_.sessions() && !is_put) {
+    if (std::uint64_t id = 0; listener_ != nullptr && lockstep::detail::decode(parts.key, id)) listener_->on_session_changed(id);
+  } else if (table == schema_.stored_schema() && is_put) {
+    base::Result<StoredSchema> stored = parse_schema(parts.key);
+    if (!stored) return schema_.foreign_command();
+    store.use_schema(std::move(*stored));
+  }
+  return {};
+}
+
+// Conditions have the numbers of one build.
+void OutcomeApplier::notify(const LoggedOutcome& outcome) {
+  if (outcome.wakes_all || (!outcome.conditions.empty() && outcome.build != build_)) return listener_->on_all_changed();
+  std::string_view conditions = outcome.conditions;
+  while (const std::optional<std::string_view> condition = take_condition(conditions)) listener_->on_notified(*condition);
+}
+
+}  // namespace service
