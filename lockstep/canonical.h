@@ -1,4 +1,4 @@
-// lockstep/canonical.h: replacements for the parts of protobuf whose results differ between members (docs/reference/service.md).
+// lockstep/canonical.h: replacements for the parts of protobuf whose results differ between processes (docs/reference/service.md).
 //
 // Rows and responses need none of these, because Lockstep serializes them itself.
 #pragma once

@@ -84,7 +84,7 @@ struct Read {
   std::string_view caller;
   // The highest version of the service that all members run.
   std::uint32_t version = 1;
-  // The cluster time. In a write, it is the time at which the leader appended the write to the log. In a read, it is the time of the last
+  // The cluster time. In a write, it is the time at which the leader ran the handler. In a read, it is the time of the last
   // write.
   Time now;
   // This member is not public API.
@@ -94,7 +94,7 @@ struct Read {
   // row or a range of rows that it has read. The passing of time wakes no call, so let a timer change a row.
   Wait wait() const { return {}; }
 
-  // Writes a line to the daemon's log if the handler succeeds. For a write, only the leader that appended it does so.
+  // Writes a line to the daemon's log if the handler succeeds. For a write, the leader does so once it has applied the entry.
   void log(LogLevel level, std::string_view message, std::initializer_list<LogField> fields = {}) const {
     if (effects != nullptr && effects->is_reported) effects->lines.push_back({level, std::string(message), fields});
   }

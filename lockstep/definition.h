@@ -278,7 +278,7 @@ std::optional<std::string_view> read_row(Rows& rows, TableId table, std::string_
 // The message of the error for an exception begins with this. The rest is what(), which may differ between builds.
 inline constexpr std::string_view kExceptionText = "the handler threw an exception";
 
-// Turns an exception from a handler into an error, so that one request cannot stop every member. std::bad_alloc passes.
+// Turns an exception from a handler into an error, so that a request cannot stop its member. std::bad_alloc passes.
 // With `lacked_memory`, std::bad_alloc is an error too, and sets it. That is for handlers that run on one member only.
 Outcome catch_exceptions(const std::function<Outcome()>& handler, bool* lacked_memory = nullptr);
 

@@ -7,8 +7,8 @@
 //     return lockstep::serve(argc, argv, flags, [&] { return std::make_unique<Orders>(url); });
 //   }
 //
-// Flags are for the authenticator and for outboxes. Members may have different flags, so a handler must not depend on one: keep such a
-// setting in a Value, and change it with a write.
+// Flags are for the authenticator and for outboxes. Members may have different flags, so a handler's result would change with the leader:
+// keep such a setting in a Value, and change it with a write.
 #pragma once
 
 #include <chrono>

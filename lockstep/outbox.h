@@ -4,7 +4,7 @@
 //
 // add() records a request atomically with the rest of a write. The leader then calls the *delivery function* with it, on a thread of its
 // own, until it returns a response. So a request is delivered at least once, and in no particular order. The response goes through the log,
-// and the *result handler* runs exactly once.
+// and the *result handler* takes effect exactly once.
 //
 //   Result<Response> delivery_function(const Request& request, const lockstep::Delivery& delivery);
 //   void YourService::result_handler(lockstep::Write& at, const Request& request, const Response& response);

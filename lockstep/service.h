@@ -10,16 +10,16 @@
 //     }
 //
 //    private:
-//     Total add(lockstep::Write& at, const AddRequest& request);  // goes through the log
+//     Total add(lockstep::Write& at, const AddRequest& request);  // runs on the leader
 //     Total get(const GetRequest& request) const;                 // a linearizable read
 //     lockstep::Value<std::int64_t> total_{this, "total"};
 //   };
 //
 //   int main(int argc, char** argv) { return lockstep::serve<Counter>(argc, argv); }
 //
-// Every member runs each write handler, and may also run one as a trial whose changes it drops. So a handler must depend only on its
-// arguments and the tables, and must change nothing but the tables: no clocks, random numbers, flags, files or other member variables.
-// The order of a protobuf map is random too, so iterate over sorted_map() (canonical.h).
+// The leader runs each write handler, and the log carries its changes. A handler may also run for a write that never commits, or as a trial
+// on any member. So it must keep all state in tables, and change nothing else. For seeds and recordings to replay, it must also use no
+// clocks, random numbers, flags or files, and iterate over a protobuf map only with sorted_map() (canonical.h).
 #pragma once
 
 #include <cstdint>
@@ -107,9 +107,9 @@ class Service {
 
   // `name` is the service's name in the .proto file, with its package. Data directories and backups record it.
   //
-  // Raise `version` whenever a release adds a method or an index, or changes what a write handler does, and keep the old behaviour while
+  // Raise `version` whenever a release adds a method, a table or an index, or gives rows a new meaning, and keep the old behaviour while
   // Read::version is lower. The cluster adopts a version once all members run it, and an operator has finalized the upgrade. After that,
-  // older builds refuse to start.
+  // older builds refuse to start. A fix needs no version if both builds can use each other's rows.
   explicit Service(std::string name, std::uint32_t version = 1) {
     definition_.name = std::move(name);
     definition_.version = version;
@@ -135,7 +135,7 @@ class Service {
     return MethodOptions(definition_.methods.back());
   }
 
-  // `handler` runs once, through the log, when the cluster reaches this version. A new cluster runs the handlers of all versions in order,
+  // `handler` takes effect once, when the cluster reaches this version. A new cluster runs the handlers of all versions in order,
   // before any call. A cluster that has reached the version without it refuses the build.
   template <typename Handler>
   void on_version(std::uint32_t version, Handler handler) {

@@ -58,6 +58,7 @@ struct Workload {
   std::vector<Check> checks = {};
   std::vector<Fake> fakes = {};
   std::vector<std::string> writable_tables = {};
+  std::vector<std::string> fixed_handlers = {};
 };
 
 int run_simulation(const Workload& workload, int argc, char** argv);
@@ -142,6 +143,9 @@ class Simulation {
   void upgrade_from() {
     workload_.make_previous = detail::make_service<Previous>;
   }
+  // Names a method, or a table of timers, tasks or outbox requests, whose handler differs from the previous release's on purpose. That
+  // release may then have the same version. Runs let either one lead, and check that each can go on from the other's rows.
+  void fixed(std::string handler) { workload_.fixed_handlers.push_back(std::move(handler)); }
 
   // Performs the command in argv, and returns the exit code. `--help` lists the commands.
   int run(int argc, char** argv) const { return detail::run_simulation(workload_, argc, argv); }

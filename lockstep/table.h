@@ -206,8 +206,8 @@ class Value final : private detail::RawTable {
   void set(const T& value) { put_value({}, value); }
 };
 
-// An ordered map from keys to deadlines. After a deadline the leader appends an entry to the log, and every member removes the timer and
-// calls the handler. A timer is never early. It is late by at least a commit, so a write may find a timer that is past its deadline.
+// An ordered map from keys to deadlines. After a deadline the leader removes the timer and calls the handler, and the log carries
+// those changes. A timer is never early. It is late by at least a commit, so a write may find a timer that is past its deadline.
 //
 //   lockstep::Timers<std::uint64_t> timeouts{this, "timeouts", &Queue::on_timeout};
 template <typename Key>
@@ -234,7 +234,7 @@ class Timers final : public detail::Ordered<Key, Time> {
   bool cancel(const Key& key) { return this->rows().set_timer(this->id_, detail::encode(key), std::nullopt); }
 };
 
-// A set of keys for which long work is under way, such as deleting a directory. The leader runs the handler through the log again and
+// A set of keys for which long work is under way, such as deleting a directory. The leader runs the handler again and
 // again, until it returns Step::done. Each step is atomic, and should use a few hundred rows at most. It keeps its progress in the tables.
 // The tasks take turns, and the leader paces them so that other writes are not delayed.
 //

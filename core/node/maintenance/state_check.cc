@@ -1,5 +1,6 @@
 #include "core/node/maintenance/state_check.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -82,7 +83,9 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   const std::optional<StateDifference> difference =
       recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known, learners, copies));
   context_.world.observer.log(io::Level::debug, "compared state hashes", {{"members", static_cast<std::int64_t>(states.size())}});
-  context_.are_states_equal = !difference && states.size() == answers.size() + 1;
+  const base::LogIndex recent = applied_before_ != base::LogIndex() ? applied_before_ : context_.machine.applied();
+  const auto has_caught_up = [recent](const auto& one) { return one.second.lower_bound(recent) != one.second.end(); };
+  context_.are_states_equal = !difference && states.size() == answers.size() + 1 && std::ranges::all_of(states, has_caught_up);
   if (!difference && known.contains(self)) hand_over(states);
   applied_before_ = context_.machine.applied();
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {

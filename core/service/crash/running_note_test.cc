@@ -7,35 +7,42 @@ namespace {
 
 using Activity = RunningNote::Activity;
 
-CrashRecord place_in_entry(std::uint64_t index) { return {base::LogIndex(index), 77, 0, base::LogIndex(index), 1, 2}; }
+// Each has a handler of its own.
+CrashRecord place_of_write(std::uint64_t request) {
+  return {{}, request, static_cast<std::uint64_t>(HandlerRole::write), CrashRecord::kNoPromise, 1, request};
+}
 
 // Each call is one process, which is killed at that place. Returns the records that its successor writes.
 std::vector<CrashRecord> kill_at(RunningNote::Memory& memory, const CrashRecord& place, Activity activity = Activity::handler) {
   RunningNote note(memory);
-  RunningNote::leave(*note.enter(place_in_entry(1), Activity::handler));
+  RunningNote::leave(*note.enter(place_of_write(1), Activity::handler));
   note.enter(place, activity);
   return RunningNote(memory).records();
 }
 
-TEST_CASE("the third death at one place and each further one give a record, which proves nothing") {
+TEST_CASE("the third death at one place and each further one give a record") {
   RunningNote::Memory memory{};
-  CHECK(kill_at(memory, place_in_entry(5)).empty());
-  CHECK(kill_at(memory, place_in_entry(4)).empty());
-  CHECK(kill_at(memory, place_in_entry(5)).empty());
+  CHECK(kill_at(memory, place_of_write(5)).empty());
+  CHECK(kill_at(memory, place_of_write(4)).empty());
+  CHECK(kill_at(memory, place_of_write(5)).empty());
   for (int death = 3; death <= 4; ++death) {
-    const std::vector<CrashRecord> records = kill_at(memory, place_in_entry(5));
+    const std::vector<CrashRecord> records = kill_at(memory, place_of_write(5));
     REQUIRE(records.size() == 1);
-    CHECK(records[0].entry == base::LogIndex(5));
-    CHECK_FALSE(records[0].is_first_attempt());
-    CHECK_FALSE(records[0].has_returned());
+    CHECK(records[0] == place_of_write(5));
   }
+}
+
+TEST_CASE("the deaths of release 0.6.0 in an entry give no record") {
+  RunningNote::Memory memory{};
+  memory.loop[0] = {{base::LogIndex(5), 77, 0, base::LogIndex(5), 1, 2}, kDeathsToBlame, 1};
+  CHECK(RunningNote(memory).records().empty());
 }
 
 TEST_CASE("kills do not add up at different places, or at a place that has returned in between") {
   RunningNote::Memory memory{};
   for (std::uint64_t entry = 2; entry < 100; ++entry) {
-    CHECK(kill_at(memory, place_in_entry(entry)).empty());
-    CHECK(kill_at(memory, place_in_entry(1)).empty());
+    CHECK(kill_at(memory, place_of_write(entry)).empty());
+    CHECK(kill_at(memory, place_of_write(1)).empty());
   }
 }
 
@@ -47,7 +54,7 @@ TEST_CASE("a delivery is not blamed for an orderly stop, or while a handler runs
     CHECK(note.records().empty());
     note.enter(delivery, Activity::delivery);
     if (process % 2 == 0) note.acquit_unfinished();
-    else note.enter(place_in_entry(process), Activity::handler);
+    else note.enter(place_of_write(process), Activity::handler);
   }
   for (const std::size_t count : {0U, 0U, 1U}) CHECK(kill_at(memory, delivery, Activity::delivery).size() == count);
 }
@@ -74,27 +81,12 @@ TEST_CASE("a delivery is blamed although others begin beside it") {
   CHECK(RunningNote(memory).records() == std::vector{delivery(7)});
 }
 
-TEST_CASE("deaths while rows are stored add up, although their handler returns each time") {
-  RunningNote::Memory memory{};
-  for (const std::size_t count : {0U, 0U, 1U}) CHECK(kill_at(memory, place_in_entry(1), Activity::storing).size() == count);
-}
-
-TEST_CASE("a record says that its handler has returned, also if the last deaths were within that handler") {
-  for (const Activity last : {Activity::storing, Activity::handler}) {
-    RunningNote::Memory memory{};
-    kill_at(memory, place_in_entry(5), Activity::storing);
-    kill_at(memory, place_in_entry(5), last);
-    kill_at(memory, place_in_entry(5), last);
-    CHECK(kill_at(memory, place_in_entry(5), last).at(0).has_returned());
-  }
-}
-
 TEST_CASE("a kill while the loop waits for the disk is no handler's fault") {
   RunningNote::Memory memory{};
   for (int process = 0; process < 20; ++process) {
     RunningNote note(memory);
     CHECK(note.last_death().empty());
-    note.enter(place_in_entry(5), Activity::handler);
+    note.enter(place_of_write(5), Activity::handler);
     note.set_waiting_for_disk(true);
   }
 }

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "core/base/log_text.h"
 #include "core/base/utf8.h"
@@ -69,7 +68,6 @@ std::string StartCheck::compare_some() {
   if (!comparison_) {
     comparison_.emplace(context_.machine);
     compares_since_ = logs_at_ = now;
-    hands_over_at_ = now + context_.config.election_timeout;
   }
   FunctionCheck& comparison = *comparison_;
   io::Slice slice(context_.loop.budget(), context_.limits.comparison_slice_steps);
@@ -78,7 +76,6 @@ std::string StartCheck::compare_some() {
   }
   if (!comparison.is_over()) {
     show_progress(comparison);
-    hand_over_leadership();
     return "";
   }
 
@@ -100,21 +97,6 @@ void StartCheck::show_progress(const FunctionCheck& comparison) {
   context_.world.observer.log(
       io::Level::info, "comparing the indexes and copies with this build's functions before serving clients",
       {{"compared", static_cast<std::int64_t>(comparison.visited_count())}, {"rows", static_cast<std::int64_t>(comparison.row_count())}});
-}
-
-// This member fires no timers and delivers no requests, and its log would fill up. It tries the voters in turn, because it does not know
-// which of them serve.
-void StartCheck::hand_over_leadership() {
-  const base::Instant now = context_.world.clock.now();
-  if (context_.leadership.leader() != context_.machine.member() || now < hands_over_at_) return;
-  hands_over_at_ = now + 3 * context_.config.election_timeout;
-
-  const raft::Configuration& configuration = context_.replica.configuration();
-  std::vector<base::MemberId> others;
-  for (const raft::Member& member : configuration.members) {
-    if (member.id != context_.machine.member() && configuration.is_voter(member.id)) others.push_back(member.id);
-  }
-  if (!others.empty()) context_.replica.transfer_leadership(others[handover_count_++ % others.size()]);
 }
 
 // The only member of a cluster needs no one's agreement, and its first clients expect the new methods.

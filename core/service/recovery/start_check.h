@@ -42,7 +42,6 @@ class StartCheck final {
   std::string check_samples();
   std::string compare_some();
   void show_progress(const FunctionCheck& comparison);
-  void hand_over_leadership();
   bool is_about_to_upgrade() const;
 
   CallContext& context_;
@@ -56,8 +55,6 @@ class StartCheck final {
   std::optional<FunctionCheck> comparison_;
   base::Instant compares_since_;
   base::Instant logs_at_;
-  base::Instant hands_over_at_;
-  std::size_t handover_count_ = 0;
   io::Timer timer_{[this] { on_timer(); }};
 };
 

@@ -82,6 +82,7 @@ void RunningService::on_timer() {
   context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
   ticker_.schedule_tick();
   update_health();
+  hand_over_if_unfit();
 
   // The operator may have to save the state of a member that has restarted without a quorum.
   const bool is_late = context_.world.clock.now() > started_at_ + 3 * context_.config.election_timeout;
@@ -100,6 +101,22 @@ void RunningService::on_timer() {
   if (status.role != raft::Role::leader || may_refuse_build() || upgrade_.is_pending()) return;
   const std::optional<std::string> command = next_upgrade_command(machine);
   if (command) static_cast<void>(upgrade_.propose_in_term(*command));
+}
+
+// No write passes this leader. It tries the voters in turn, because it does not know which of them are fit, and gives each attempt three
+// election timeouts.
+void RunningService::hand_over_if_unfit() {
+  constexpr std::size_t kTimeoutsPerAttempt = 3;
+  const bool is_unfit = context_.leadership.leader() == context_.machine.member() && !context_.machine.has_fit_build();
+  unfit_count_ = is_unfit ? unfit_count_ + 1 : 0;
+  if (unfit_count_ % kTimeoutsPerAttempt != 2) return;
+
+  const raft::Configuration& configuration = context_.replica.configuration();
+  std::vector<base::MemberId> others;
+  for (const raft::Member& member : configuration.members) {
+    if (member.id != context_.machine.member() && configuration.is_voter(member.id)) others.push_back(member.id);
+  }
+  if (!others.empty()) context_.replica.transfer_leadership(others[handover_count_++ % others.size()]);
 }
 
 // A restored cluster serves at the version of its backup, and then upgrades like any other.

@@ -77,6 +77,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_all_changed() override;
 
   void schedule_leader_work();
+  void hand_over_if_unfit();
   void update_health();
   void open_local_port();
   void report_failed_hook();
@@ -91,6 +92,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
   node::ClientPort* port_ = nullptr;  // while it exists
   bool is_local_port_open_ = false;
   bool has_reported_hook_ = false;
+  std::size_t handover_count_ = 0;
+  std::size_t unfit_count_ = 0;  // the consecutive calls of on_timer() that have found this member leading, but unable to evaluate
   CallContext context_;
   const std::string version_path_;
   const node::AgreedLevel version_;

@@ -84,7 +84,7 @@ void Calls::remember(EntryContext& entry, Sessions& sessions, IdempotencyKeys& k
 }
 
 base::Status Calls::refuse_for_room(EntryContext& entry) {
-  if (entry.place == RunPlace::before_log) entry.reports.refused_bytes = std::max<std::size_t>(state_.tables().row_bytes(), 1);
+  if (entry.place == RunPlace::before_log) entry.reports.refused_bytes = std::max<std::size_t>(state_.pending().entry_bytes(), 1);
   handlers_.roll_back();
   return entry.refuse(status_of(node::ErrorId::no_space));
 }

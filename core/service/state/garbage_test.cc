@@ -13,63 +13,11 @@
 #include "core/base/hash.h"
 #include "core/service/batch_limits.h"
 #include "core/service/state/row_set.h"
-#include "core/service/state/tables.h"
-#include "storage/sqlite/test_member.h"
+#include "core/service/testing/test_tables.h"
 
 namespace service {
-namespace {
 
-class StoreOfTables {
- public:
-  // A batch ends after so many rows, or deletions.
-  explicit StoreOfTables(std::uint64_t batch_rows, sqlite::BackendOptions options = {}) : member_(sim_, std::move(options)) {
-    member_.options().batch_rows = batch_rows;
-    REQUIRE(member_.open());
-    member_.backend().use_packs();
-    REQUIRE(reload());
-  }
-
-  Tables& tables() { return *tables_; }
-  void write_batches() { sim_.run_for(std::chrono::milliseconds(50)); }
-
-  void commit() {
-    tables_->commit([](auto&&... /*change*/) {});
-    tables_->delete_obsolete_rows();
-    member_.backend().finish_entry({base::Term(1), member_.backend().applied().next()});
-  }
-  void put(const std::string& key, const std::string& value = "", TableId table = 0) {
-    tables_->put(table, key, value);
-    commit();
-  }
-
-  std::map<std::string, std::size_t> row_counts() {
-    std::map<std::string, std::size_t> counts;
-    for_each_row([&](const sqlite::RowView& row) { ++counts[std::string(decode_row(row.value)->key)]; });
-    return counts;
-  }
-
-  // As at a restart.
-  bool reload() {
-    const std::uint64_t next_row = tables_ ? tables_->next_row() : 1;
-    tables_.emplace(member_.backend(), std::vector<std::string>{"table", "index"}, member_.options(), Limits().small_row_bytes_max);
-    tables_->set_next_row(next_row);
-    for_each_row([&](const sqlite::RowView& row) { REQUIRE(tables_->load(row)); });
-    return tables_->finish_loading();
-  }
-
- private:
-  template <typename Visit>
-  void for_each_row(const Visit& visit) {
-    const auto row_from = [this](std::uint64_t id) { return member_.backend().read_at_or_after(sqlite::Bucket::key, id).value(); };
-    for (std::optional<sqlite::RowView> row = row_from(0); row; row = row_from(row->id + 1)) visit(*row);
-  }
-
-  io::sim::Simulation sim_{1};
-  sqlite::testing::TestMember member_;
-  std::optional<Tables> tables_;
-};
-
-}  // namespace
+using testing::StoreOfTables;
 
 TEST_CASE("a key has two rows at most, and five once all members can read that") {
   StoreOfTables store(1);
@@ -118,18 +66,16 @@ TEST_CASE("no superseded or erased row returns, and garbage stays limited") {
     for (std::uint64_t entry = 0; entry < 600; ++entry) {
       if (seed % 3 != 0) store.tables().allow_several_garbage_rows();
       const std::uint64_t draw = base::mix64(seed, entry);
-      std::map<std::string, std::string> changed = model;
       for (std::uint64_t step = 0; step <= draw % 6; ++step) {
         const std::uint64_t choice = base::mix64(draw, step);
         const std::string key = std::to_string(choice / 16 % (choice % 2 == 0 ? 3 : 40));
-        const std::optional<std::string> value = changed.contains(key) ? std::optional(changed[key]) : std::nullopt;
-        if (choice % 16 < 2) REQUIRE_EQ(store.tables().erase(0, key), changed.erase(key) > 0);
+        const std::optional<std::string> value = model.contains(key) ? std::optional(model[key]) : std::nullopt;
+        if (choice % 16 < 2) REQUIRE_EQ(store.tables().erase(0, key), model.erase(key) > 0);
         else if (choice % 16 < 8) REQUIRE(store.tables().get(0, key, ReadKind::lookup).value() == value);
-        else store.tables().put(0, key, changed[key] = std::to_string(choice) + std::string(choice / 1024 % 14, '+'));
+        else store.put_in_entry(key, model[key] = std::to_string(choice) + std::string(choice / 1024 % 14, '+'), 0, choice % 16 > 13);
+        store.tables().check_key(0, key);
         REQUIRE_LE(store.tables().cache().row_count(), options.recent_rows);
       }
-      if (draw % 7 == 0) store.tables().roll_back();
-      else model = changed;
       store.commit();
       if (entry % 9 == 0) store.write_batches();
       if (entry % 50 != 49) continue;
@@ -152,6 +98,16 @@ TEST_CASE("a row that is read and written again and again reaches the store once
   CHECK_EQ(store.row_counts()["counter"], 1);
   REQUIRE(store.reload());
   CHECK(store.tables().get(0, "counter").value() == "500");
+}
+
+TEST_CASE("a cached row that has changed in memory is not used") {
+  StoreOfTables store(1000);
+  store.put_in_entry("key", "value", 0, true);
+  store.commit();
+  const std::string_view cached = store.tables().get(0, "key").value().value_or("");
+  REQUIRE_EQ(cached, "value");
+  const_cast<char&>(cached.front()) ^= 1;  // NOLINT(cppcoreguidelines-pro-type-const-cast): as faulty memory would
+  CHECK_FALSE(store.tables().get(0, "key").has_value());
 }
 
 TEST_CASE("lookups fill the cache up to its limit, and scans only up to a smaller one") {

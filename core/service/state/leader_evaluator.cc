@@ -1,6 +1,7 @@
 #include "core/service/state/leader_evaluator.h"
 
 #include <span>
+#include <tuple>
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
@@ -9,6 +10,16 @@
 #include "core/service/state/machine.h"
 
 namespace service::inline lockstep_internal {
+
+namespace {
+
+// What would change if an evaluation touched the applied state.
+auto applied_marks(const Machine& machine) {
+  const StoredSchema* const stored = machine.stored_schema();
+  return std::tuple(machine.header().write_count, machine.tables().next_row(), stored != nullptr ? stored->generation : 0);
+}
+
+}  // namespace
 
 bool LeaderEvaluator::logs_outcomes() const { return machine_.state().logs_outcomes(); }
 
@@ -21,10 +32,12 @@ bool LeaderEvaluator::knows_state_before(base::EntryId id) {
 }
 
 bool LeaderEvaluator::is_able(const Command& command) {
-  if (!machine_.has_accepted_build()) return false;
   if (!machine_.own_crashes().are_all_counted() && command.kind != CommandKind::count_crash) return false;
-  if (machine_.store().pending().rows().memory_bytes() >= machine_.state().limits().pending_bytes_max) return false;
+  return has_fit_build() && machine_.store().pending().rows().memory_bytes() < machine_.state().limits().pending_bytes_max;
+}
 
+bool LeaderEvaluator::has_fit_build() {
+  if (!machine_.has_accepted_build()) return false;
   // The schemas in the log were only checked as earlier ones. A member that does not fit the last of them stops before it serves.
   if (!fits_schema_) {
     const StoredSchema* const stored = machine_.stored_schema();
@@ -55,10 +68,12 @@ base::Result<replica::Evaluator::Verdict> LeaderEvaluator::evaluate(const replic
   const State::Evaluation evaluation(machine_.state());
   const base::Duration pause = executor_.pause_for(*command);
   if (pause > allowed_pause) return Verdict{Verdict::Kind::pause, pause};
+  const auto applied_before = applied_marks(machine_);
   if (const base::Status evaluated = executor_.evaluate(proposed, *command, RunPlace::before_log, true, record); !evaluated) {
     pending.clear();
     return base::fail(evaluated.error());
   }
+  ASSERT(applied_marks(machine_) == applied_before);
   return Verdict{Verdict::Kind::append, pause};
 }
 

@@ -30,6 +30,8 @@ class LeaderEvaluator final : public replica::Evaluator {
   // All references outlive it.
   LeaderEvaluator(const io::World& world, Machine& machine, Executor& executor) : world_(world), machine_(machine), executor_(executor) {}
 
+  // Whether the second rule of the barrier holds.
+  bool has_fit_build();
   // Call it when the stored schema may have changed.
   void on_schema() { fits_schema_.reset(); }
 

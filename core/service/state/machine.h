@@ -68,6 +68,8 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   std::uint64_t declared_hash(SchemaFormat format) const { return format == SchemaFormat::first ? first_format_hash_ : declared_hash_; }
   // This build has passed all checks against the member's data so far.
   bool has_accepted_build() const { return build_check_.has_passed() && versions_.too_old_version() == 0; }
+  // It may evaluate commands, as far as its build is concerned.
+  bool has_fit_build() { return evaluator_.has_fit_build(); }
   // Below feature level 23, the handlers of this term's entries write their log lines and metrics on this member. A term has one leader, and
   // a restarted member leads no old term, so each entry is reported at most once.
   void set_led_term(base::Term term) { led_term_ = term; }

@@ -65,10 +65,9 @@ struct RemindersCluster : FeaturesCluster {
   lockstep::ListCrashesResponse list() {
     return *call<lockstep::ListCrashesResponse>(0, "/lockstep.Crashes/List", lockstep::ListCrashesRequest());
   }
-  bool decide(const std::string& method, std::uint64_t id, bool allows_other_builds = false) {
+  bool decide(const std::string& method, std::uint64_t id) {
     lockstep::FailedWorkRequest request;
     request.set_id(id);
-    request.set_allow_other_builds(allows_other_builds);
     return static_cast<bool>(call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/" + method, request));
   }
   void fire(const std::string& prefix, std::uint32_t count) {
@@ -149,17 +148,20 @@ TEST_CASE("a new cluster whose hook throws serves only administrators, until tha
   }
 }
 
-TEST_CASE("failed work is not retried while the members run different builds, unless the operator allows it") {
+TEST_CASE("failed work is retried whatever the members' builds, but not below feature level 23") {
   RemindersCluster cluster(3);
-  cluster[2].options.config.build = "another";
-  cluster.start_with_hook();
+  for (const auto& member : cluster.members) member->run_at(node::Level::release_0_6);
+  cluster.start();
+  cluster.fire("t", 1);
   cluster.is_broken = false;
   const std::uint64_t id = cluster.list().failed(0).id();
   CHECK_FALSE(cluster.decide("RetryWork", id));
-  CHECK(cluster.decide("RetryWork", id, true));
+  for (std::size_t member = 0; member < 3; ++member) cluster.deploy(member, "build " + std::to_string(member));
+  CHECK(cluster.decide("RetryWork", id));
+  CHECK_EQ(cluster.get(1, ""), "t0 ");
 }
 
-TEST_CASE("a handler that keeps throwing loses no timer, and pauses until all members have one other build") {
+TEST_CASE("a handler that keeps throwing loses no timer, and pauses until no member has that build") {
   constexpr std::uint32_t kCount = kFailedWorkMax + 100;
   RemindersCluster cluster(3);
   cluster.start();
@@ -171,9 +173,7 @@ TEST_CASE("a handler that keeps throwing loses no timer, and pauses until all me
   cluster.deploy(0, "fixed");
   cluster.deploy(1, "fixed");
   CHECK_EQ(cluster.row_count("due"), kCount);
-  cluster.deploy(2, "perhaps fixed");
-  CHECK_EQ(cluster.row_count("due"), kCount);
-  cluster.deploy(2, "fixed");
+  cluster.deploy(2, "fixed in another way");
   CHECK_EQ(cluster.row_count("due"), 2);
 }
 
@@ -192,39 +192,15 @@ TEST_CASE("a member that was down while work threw does not run that work with i
   CHECK_EQ(cluster.metric(2, R"(lockstep_service_table_rows{table="due"})"), 5);
 }
 
-TEST_CASE("an error of a minority is not confirmed, so a later member runs that work") {
+TEST_CASE("an error of the leader alone parks that work on all members") {
   std::array<bool, 3> is_broken = {};
   RemindersCluster cluster(3);
   for (std::size_t i = 0; i < 3; ++i) cluster[i].make_service = [&is_broken, i] { return std::make_unique<Reminders>(is_broken[i]); };
   cluster.start();
-  const std::size_t leader = cluster.leader();
-  const std::size_t late = (leader + 1) % 3;
-  cluster[late].crash();
-  is_broken[leader] = true;
-  REQUIRE_EQ(cluster.run(leader, "Load", counted("t", 1)), "");
-  cluster.sim.run_for(1s);
-
-  cluster[late].start();
-  cluster.sim.run_for(1s);
-  CHECK_EQ(cluster.metric(late, R"(lockstep_service_table_rows{table="due"})"), 0);
-}
-
-TEST_CASE("a handler that has thrown once pauses while the builds differ, and the operator must insist to enable it") {
-  RemindersCluster cluster(3);
-  cluster.start();
+  is_broken.at(cluster.leader()) = true;
   cluster.fire("t", 1);
-  const std::string disabled = R"(lockstep_service_disabled_method{method="due"})";
-  CHECK_EQ(cluster.metric(0, disabled), 0);
-  cluster.deploy(2, "fixed");
-  CHECK_EQ(cluster.metric(0, disabled), 1);
-
-  lockstep::EnableHandlerRequest request;
-  request.set_name("due");
-  CHECK_FALSE(static_cast<bool>(cluster.call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/Enable", request)));
-  request.set_allow_other_builds(true);
-  CHECK(static_cast<bool>(cluster.call<lockstep::CrashesResponse>(0, "/lockstep.Crashes/Enable", request)));
-  cluster.sim.run_for(10s);
-  CHECK_EQ(cluster.metric(0, disabled), 0);
+  for (std::size_t i = 0; i < 3; ++i) CHECK_EQ(cluster.metric(i, R"(lockstep_service_table_rows{table="due"})"), 1);
+  CHECK_EQ(cluster.list().failed_size(), 1);
 }
 
 TEST_CASE("a write starts a failed task again") {

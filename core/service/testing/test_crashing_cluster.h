@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -32,9 +33,12 @@ class CrashingCluster : public ScriptCluster {
   std::unique_ptr<TestCall> begin_later(std::size_t member, std::string steps, const rpc::CallOptions& options = {}) {
     return begin_call(member, "/script.Script/Later", text(std::move(steps)).SerializeAsString(), options);
   }
-  void wait_for_crashes(const std::vector<int>& counts) {
-    wait_until([&] { return crash_counts == counts; });
-    sim.run_for(500ms);
+  int crash_count() const { return std::reduce(crash_counts.begin(), crash_counts.end()); }
+  // Waits for at least so many crashes, and until the members serve again.
+  void wait_for_crashes(int count) {
+    wait_until([&] { return crash_count() >= count; });
+    sim.run_for(15s);
+    wait_until_ready();
   }
   // Waits until the running members have recovered from their crashes.
   void wait_until_ready() {
@@ -52,12 +56,8 @@ class CrashingCluster : public ScriptCluster {
     REQUIRE(static_cast<bool>(response));
     return *response;
   }
-  // `method` is Skip or Retry. Returns the error's text, if any.
-  std::string decide(std::size_t member, const std::string& method) {
-    lockstep::BlockedEntryRequest request;
-    request.set_entry(list(member).blocked().entry());
-    const auto response = call<lockstep::CrashesResponse>(member, "/lockstep.Crashes/" + method, request);
-    return response ? std::string() : response.error().message;
+  bool decide(std::size_t member, const std::string& method, const google::protobuf::Message& request) {
+    return static_cast<bool>(call<lockstep::CrashesResponse>(member, "/lockstep.Crashes/" + method, request));
   }
 
  private:
@@ -67,7 +67,7 @@ class CrashingCluster : public ScriptCluster {
       io::sim::Node& machine = cluster[member].machine;
       if (died_in == machine.incarnation() || !cluster.has_bug(member, handler)) return;
       died_in = machine.incarnation();
-      REQUIRE(write_crash_record(machine.world().disk, *handler.record).has_value());
+      if (handler.record) REQUIRE(write_crash_record(machine.world().disk, *handler.record).has_value());
       ++cluster.crash_counts[member];
       ++cluster.restarting_;
       cluster.sim.at(machine.die(), [this] {

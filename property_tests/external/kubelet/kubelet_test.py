@@ -29,7 +29,7 @@ BUILD, FAULTY, PROFILESD, ETCD_TOOLS = (Path(word).resolve() for word in sys.arg
 MANUAL = ROOT / 'docs/replace-etcd/kubernetes.md'
 ETCD_MANIFEST = f'{MANIFESTS}/etcd.yaml'
 LOCKSTEP_REPOSITORY = 'example.org/lockstep/etcd'
-INTERNAL, UNAVAILABLE = 13, 14
+FAILED_PRECONDITION, UNAVAILABLE = 9, 14
 KILLED = 128 + signal.SIGKILL
 
 KUBEADM_CONFIGURATION = '''apiVersion: kubeadm.k8s.io/v1beta4
@@ -278,39 +278,36 @@ class ServiceTest(PodsTest):
             self.assertRegex(status, f'(?m)^{line}$')
         self.assertRegex(self.guest.run(f'cat {process}/mounts'), '(?m)^overlay / overlay ro,')
 
-    def check_members_exit(self, restart_count: int, message: str) -> None:
-        """Each member must exit by itself, and name the handler in its last log line."""
-        running = set(self.addresses)
-
-        def newly_restarted() -> dict[str, Any]:
+    def check_members_exit(self, restart_counts: dict[str, int], message: str) -> None:
+        """Each member that has restarted must have exited by itself, once, and have named the handler in its last log line."""
+        def restarted() -> dict[str, Any]:
             return {pod: status for pod, status in self.node.containers().items()
-                    if pod in running and status['restartCount'] > restart_count}
+                    if pod in restart_counts and status['restartCount'] > restart_counts[pod]}
 
-        while running:
-            for pod, status in self.node.wait_until(newly_restarted, f'a restart of {running}').items():
-                running.remove(pod)
-                self.assertNotEqual(status['lastState']['terminated']['exitCode'], KILLED, f'{pod} had to be killed')
-                line = json.loads(self.node.log(pod, restart_count).splitlines()[-1])
-                self.assertEqual((line['msg'], line.get('handler')), (message, 'Put'))
+        for pod, status in self.node.wait_until(restarted, 'a restart of the leader').items():
+            self.assertNotEqual(status['lastState']['terminated']['exitCode'], KILLED, f'{pod} had to be killed')
+            self.assertEqual(status['restartCount'], restart_counts[pod] + 1)
+            line = json.loads(self.node.log(pod, restart_counts[pod]).splitlines()[-1])
+            self.assertEqual((line['msg'], line.get('handler')), (message, 'Put'))
 
     def check_recovers(self, key: str, message: str) -> None:
-        """A write of `key` must cost each member one restart and then fail, while the writes before and after it are kept."""
+        """A write of `key` must cost each member at most one restart and then fail, while the writes before and after it are kept."""
         pod = next(iter(self.addresses))
-        restart_count = self.node.containers()[pod]['restartCount']
+        restart_counts = {member: self.node.containers()[member]['restartCount'] for member in self.addresses}
         self.assertEqual(self.call(pod, 'faulty.Rows/Put', {'key': 'before', 'value': key}).get('value'), key)
 
-        # In a session, a retry gets the outcome of the first attempt and does not run the handler again.
-        session = self.call(pod, 'lockstep.Sessions/Open', {})['id']
-        request = ('faulty.Rows/Put', {'key': key, 'value': 'lost'}, f'lockstep-session: {session}', 'lockstep-sequence: 1')
+        request = ('faulty.Rows/Put', {'key': key, 'value': 'lost'})
         self.assertEqual(self.try_call(pod, *request).get('code'), UNAVAILABLE)
-        self.check_members_exit(restart_count, message)
-        self.assertEqual(self.call(pod, *request).get('code'), INTERNAL)
+        self.check_members_exit(restart_counts, message)
+        for member in self.addresses:
+            self.node.wait_for_container(member, ready=True)
+        self.assertEqual(self.call(pod, *request).get('code'), FAILED_PRECONDITION)
 
         self.assertEqual(self.call(pod, 'faulty.Rows/Put', {'key': 'after', 'value': key}).get('value'), key)
         for member in self.addresses:
             values = [self.call(member, 'faulty.Rows/Get', {'key': row}).get('value') for row in ('before', key, 'after')]
             self.assertEqual(values, [key, '', key])
-        self.wait_until_ready(restart_count + 1)
+        self.check_members_exit(restart_counts, message)
 
     def check_recovers_from_a_hang(self) -> None:
         self.check_recovers('hang', 'a handler has run for longer than --handler-timeout')
@@ -322,8 +319,6 @@ class ServiceTest(PodsTest):
         self.check_recovers('null', 'a handler has crashed')
         self.crashes('enable Put')  # Otherwise the second crash would disable the handler.
         self.check_recovers_from_a_hang()
-        skipped = json.loads(self.crashes('list --json'))['skipped']
-        self.assertEqual([(entry['handler'], entry['decided_by']) for entry in skipped], [('Put', 'cluster')] * 2)
 
     def test_control_without_the_handler_timeout_the_kubelet_kills_a_hanging_member(self) -> None:
         self.deploy(re.sub(r'.*- --handler-timeout=.*\n', '', self.manifests), FAULTY_BUGS='null hang')

@@ -18,7 +18,7 @@ subdir('bank')
 # because its handlers fail after they have changed a row.
 bank = 'property_tests/properties/planted/bank'
 planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 'planted.d', command: [plant, planted_patches,
-  'lockstep', 'core/peer', 'core/service', 'core/archive', 'storage/sqlite',
+  'lockstep', 'core/replica', 'core/peer', 'core/service', 'core/archive', 'storage/sqlite',
   bank / 'bank.h', bank / 'bank.cc', bank / 'simulation.h',
   'apps/examples/queue/queue.h', 'apps/examples/queue/simulation.h',
   'apps/examples/orders/orders.h', 'apps/examples/orders/simulation.h',
@@ -34,7 +34,7 @@ regular_suites = {
   'ledger-eviction-loses-id': 'sim',
   'features-empty-scan': ['sim', 'slow'],
   'features-key-per-attempt': 'sim',
-  'trusts-any-state': 'sim',
+  'slow-handler-not-announced': 'sim',
 }
 bug_test = files('bug_test.py')
 foreach name : patches['services']

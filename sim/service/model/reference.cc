@@ -321,12 +321,22 @@ Execution Reference::perform(const Step& step) {
   const bool is_read = step.call != nullptr && !step.call->method->is_write;
   const std::string place = is_read ? "" : begin_step(step);
   Execution own = *run(*service_, tables_, step);
+  std::optional<Execution> unfixed = is_led_by_unfixed_ && !is_read && is_fixed(step) ? run(*previous_, tables_, step) : std::nullopt;
+  const bool shows_fixed_bug = unfixed && !is_same_effect(own, *unfixed);
+  if (shows_fixed_bug) own = std::move(*unfixed);
   if (!is_read) describe_step(place, step, own);
   if (own.has_thrown) return own;
   const bool has_succeeded = own.answer.code == 0 && !own.waits_for;
   if (has_succeeded) note_erased(own.changes);
   if (has_succeeded && is_simulated_ && (step.kind == Step::Kind::timer || step.kind == Step::Kind::result))
     settled_.ran.emplace(step.name, step.key);
+  if (shows_fixed_bug) {
+    // The user's model and predicates describe the fixed release.
+    ++counts_["steps_without_fix"];
+    on_work_omitted();
+    apply_changes(own.changes, tables_);
+    return own;
+  }
   if (!own.bug.empty()) report(kHandlers, own.bug + " (in " + step_text(step) + ")");
   check_determinism(step, own);
   compare_with_previous(step, own);
@@ -361,6 +371,10 @@ Execution Reference::perform(const Step& step) {
 
 bool Reference::runs_previous(const Moment& then) const {
   return previous_ != nullptr && then.version <= definition_of(*previous_).version;
+}
+
+bool Reference::is_fixed(const Step& step) const {
+  return std::ranges::contains(workload_.fixed_handlers, step.call != nullptr ? step.call->method->name : step.name);
 }
 
 void Reference::check_progress(const Step& step, const Execution& own) {
@@ -415,11 +429,12 @@ void Reference::check_determinism(const Step& step, const Execution& own) {
 }
 
 void Reference::compare_with_previous(const Step& step, const Execution& own) {
-  if (!runs_previous(moment) || (step.call != nullptr && !step.call->method->is_write)) return;
+  if (!runs_previous(moment) || (step.call != nullptr && !step.call->method->is_write) || is_fixed(step)) return;
   const std::optional<Execution> old = run(*previous_, tables_, step);
   if (!old || is_same_effect(own, *old)) return;
   report(kVersions, "a handler differs from the previous release before the cluster has adopted the new version (" +
-                        contrast_text(step, own, *old) + "); test `at.version` in the handler");
+                        contrast_text(step, own, *old) +
+                        "); test `at.version` in the handler, or name it with fixed() if either result is safe");
 }
 
 // Requires: the service's changes are applied.

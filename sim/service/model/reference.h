@@ -5,7 +5,7 @@
 //   handlers       No handler throws an exception or misuses a table.
 //   determinism    A new object of the service does the same as this one, which has seen all earlier calls, whatever the order of maps
 //                  and the system's clocks.
-//   versions       So does the previous release, until the cluster has adopted the new version.
+//   versions       So does the previous release, until the cluster has adopted the new version, except in a handler that is fixed.
 //   model          The model gives the same result, and has the same rows in the tables that it shares.
 //   waiting calls  When a waiting call could go on, its condition is notified. It does not wait for time alone.
 //   tasks          Each step of a task makes progress, and each task ends.
@@ -71,6 +71,8 @@ class Reference {
   void report_to(StepListener listener) { listener_ = std::move(listener); }
   // Continues where the reference of the previous release has stopped.
   void take_state(Reference& previous);
+  // The following steps were evaluated by this build. A fixed handler then runs as that build has it.
+  void follow_build(std::uint64_t build) { is_led_by_unfixed_ = workload_.unfixed_builds->contains(build); }
   // A write is about to be executed again, because its idempotency key has expired.
   void on_late_retry();
   // The framework has removed work without running it, or lets calls overtake a hook. The user's model and predicates expect neither.
@@ -162,6 +164,7 @@ class Reference {
                             const std::function<void(lockstep::Write&)>& handler);
   Execution perform(const Step& step);
   bool runs_previous(const Moment& then) const;
+  bool is_fixed(const Step& step) const;
   void check_progress(const Step& step, const Execution& own);
   void check_determinism(const Step& step, const Execution& own);
   void compare_with_previous(const Step& step, const Execution& own);
@@ -199,6 +202,7 @@ class Reference {
   KeyMemory keys_;                         // the idempotency keys of perform_once()
   Settled settled_;
   bool has_omitted_work_ = false;
+  bool is_led_by_unfixed_ = false;
 
   StepListener listener_;
   std::optional<int> last_descriptions_left_;  // during finish(), whose many steps would hide those of the run

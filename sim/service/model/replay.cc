@@ -8,8 +8,13 @@
 #include "core/api/level.pb.h"
 #include "core/base/hash.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/replica/command.h"
+#include "core/service/answer.h"
+#include "core/service/outcome.h"
+#include "core/service/protocol.h"
+#include "core/service/state/deadlines.h"
 #include "lockstep/encoding.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -22,35 +27,42 @@ constexpr const char* kSessionTimers = "$session_timeouts";
 
 }  // namespace
 
-Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::CrashCommand> skips) {
-  skips_ = std::move(skips);
-  skipped_keys_.clear();
+Replay::Effect Replay::apply(const base::Entry& entry) {
   if (std::exchange(entry_, entry.id).term != entry.id.term) last_stamp_.reset();
   reference_.moment.entry = entry.id.index;
   if (entry.kind != base::EntryKind::command) return {};
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
   if (!record || record->bytes.empty()) return {.problem = "is not a command"};
   if (const std::optional<::service::Command> command = ::service::decode(record->bytes)) {
+    if (!takes_effect(record->bytes, *command)) return std::exchange(effect_, {});
     apply_for_service(*command, record->requester.user);
     if (const auto about_crash = ::service::decode_crash_command(record->bytes)) apply_crash_command(*about_crash);
   } else {
     apply_for_node(record->bytes);
-  }
-  for (const ::service::CrashCommand& skip : skips_) {
-    // The skip of an earlier step may have ended the tick before this one. Its crash has happened all the same.
-    if (!skipped_keys_.contains(skip.step)) count_crash(skip, Role::unknown, 0);
-    const auto key =
-        std::tuple(entry.id.index.value(), skip.step, std::string(skip.handler), skip.is_by_operator, skipped_keys_[skip.step]);
-    effect_.changes.push_back({"$skipped", encode(key), std::string()});
-    if (std::ranges::count(skipped_rows_, key) == 0) skipped_rows_.push_back(key);
-    skipped_.emplace(entry.id.index, skip.step);
   }
   std::erase_if(begun_, [this](const WorkName& task) { return !timers_.contains(task); });
   effect_.write_count = reference_.moment.index;
   return std::exchange(effect_, {});
 }
 
-Changes Replay::begin_history(std::uint32_t level, std::uint64_t used_index) {
+bool Replay::takes_effect(std::string_view bytes, const ::service::Command& command) {
+  const std::optional<::service::LoggedOutcome> outcome = ::service::decode_outcome(bytes);
+  const bool logs_outcomes = node::Level{level_} >= node::Level::release_0_7;
+  logged_answer_ = outcome ? outcome->answer : std::string_view();
+  builds_ = outcome ? std::set{outcome->build} : std::set{std::uint64_t{0}, command.build()};
+  reference_.follow_build(outcome ? outcome->build : 0);
+  effect_.write_count = reference_.moment.index;
+  if (::service::is_amendment(bytes)) effect_.problem = "is an amendment, which only earlier releases append";
+  if (outcome && !logs_outcomes) effect_.problem = "has an outcome below feature level 23";
+  if (outcome && outcome->based_on != reference_.moment.index) effect_.problem = "has an outcome that was computed on another state";
+  if (outcome || !logs_outcomes) return true;
+  effect_.what = "a void command";
+  return false;
+}
+
+bool Replay::has_leader_refused(const rpc::Status& why) const { return logged_answer_ == ::service::Answer::error(why).encoded(); }
+
+void Replay::begin_history(std::uint32_t level, std::uint64_t used_index) {
   is_held_ = true;
   holds_only_outboxes_ = false;
   used_index_ = used_index;
@@ -60,19 +72,6 @@ Changes Replay::begin_history(std::uint32_t level, std::uint64_t used_index) {
   level_ = level;
   lineage_ = 0;
   alarms_ = {};
-  skipped_.clear();
-  forget_skipped_entries();
-  return std::exchange(effect_, {}).changes;
-}
-
-void Replay::forget_skipped_entries() {
-  for (auto row : std::exchange(skipped_rows_, {})) {
-    effect_.changes.push_back({"$skipped", encode(row), std::nullopt});
-    std::get<0>(row) = 0;
-    std::get<1>(row) = skipped_rows_.size();
-    effect_.changes.push_back({"$skipped", encode(row), std::string()});
-    skipped_rows_.push_back(std::move(row));
-  }
 }
 
 // No run lasts until a crash expires.
@@ -83,7 +82,12 @@ bool Replay::is_refused(const std::string& handler, Role role, std::optional<std
     for (const auto& [id, crash] : crashes_.at(handler)) {
       if (crash.role == one || crash.role == Role::unknown) requests.insert(crash.request);
     }
-    if ((role != one && role != Role::unknown) || requests.size() < 2) continue;
+    if (role != one && role != Role::unknown) continue;
+    const auto is_refused_write = [&](std::uint64_t crashed) {
+      return has_crashed(handler, crashed) && request.value_or(crashed) == crashed;
+    };
+    if (one == Role::method && std::ranges::any_of(requests, is_refused_write)) return true;
+    if (requests.size() < 2) continue;
     const std::uint64_t first = *requests.begin();
     if (first == 0 || requests.count(first) < requests.size() || request.value_or(first) == first) return true;
   }
@@ -108,12 +112,6 @@ std::vector<std::string> Replay::disabled() const {
 
 void Replay::apply_crash_command(const ::service::CrashCommand& command) {
   using ::service::CommandKind;
-  if (command.kind == CommandKind::skip && !skipped_.contains({command.entry, command.step})) {
-    effect_.problem = "skips a handler of an earlier entry that was applied without it";
-  }
-  if (command.kind == CommandKind::confirm_error && !thrown_.contains({command.entry, command.step})) {
-    effect_.problem = "confirms an error that the handler of an earlier entry has not had";
-  }
   if (command.kind == CommandKind::count_crash) count_crash(command, static_cast<Role>(command.step), command.request);
   if (command.kind == CommandKind::enable) forget_crashes(std::string(command.handler));
 }
@@ -133,17 +131,15 @@ void Replay::count_crash(const ::service::CrashCommand& command, Role role, std:
     std::string key = encode(std::tuple(handler, command.id, build));
     if (fresh.role != Role::unknown) key += encode(std::tuple(static_cast<std::uint64_t>(role), request, crash.at));
     crash.rows.insert(key);
+    if (request == command.id) crash.request = request;
     effect_.changes.push_back({"$crashes", key, std::string()});
   }
 }
 
-bool Replay::is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key) {
-  for (const ::service::CrashCommand& skip : skips_) {
-    if (skip.step != step) continue;
-    skipped_keys_[step] = key.substr(0, 256);
-    count_crash(skip, role, request);  // the later steps may find the handler disabled
-  }
-  return skipped_keys_.contains(step);
+// The crash of a write or of some work has that request as its ID.
+bool Replay::has_crashed(const std::string& handler, std::uint64_t request) const {
+  const auto crashes = crashes_.find(handler);
+  return request != 0 && crashes != crashes_.end() && crashes->second.contains(request) && crashes->second.at(request).request == request;
 }
 
 void Replay::change_without_handler(const Changes& changes) {
@@ -189,11 +185,14 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
   moment.wall_time = base::Duration(command.stamp.wall.nanoseconds);
   moment.origin = base::mix64(lineage_, static_cast<std::uint64_t>(command.stamp.wall.nanoseconds));
   last_stamp_ = stamp;
-  build_ = command.build();
   ++moment.index;
   using Kind = ::service::CommandKind;
   const bool runs_handlers = std::ranges::contains(std::array{Kind::call, Kind::tick, Kind::set_version, Kind::retry_work}, command.kind);
   if (runs_handlers && moment.index <= used_index_) effect_.problem = "gives a handler an `at.index` that the original cluster has used";
+  if (command.kind != Kind::call && has_leader_refused(::service::no_such_handler())) {
+    effect_.what = "a command that the leader's build does not know";
+    return;
+  }
   switch (command.kind) {
     case ::service::CommandKind::call: {
       const lockstep::detail::Method* const method = find_method(definition_, command.name);
@@ -221,11 +220,11 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
       set_version(command);
       break;
     case ::service::CommandKind::outbox_result: take_result(command); break;
-    case ::service::CommandKind::skip: effect_.what = "skip a handler that has crashed"; break;
-    case ::service::CommandKind::retry: effect_.what = "let a member run an entry again"; break;
-    case ::service::CommandKind::count_crash: effect_.what = "count a crash outside the log"; break;
+    case ::service::CommandKind::skip:
+    case ::service::CommandKind::retry:
+    case ::service::CommandKind::confirm_error: break;
+    case ::service::CommandKind::count_crash: effect_.what = "count a crash"; break;
     case ::service::CommandKind::enable: effect_.what = "forget a handler's crashes"; break;
-    case ::service::CommandKind::confirm_error: effect_.what = "confirm that work has failed"; break;
     case ::service::CommandKind::retry_work: retry_parked(command.number); break;
     case ::service::CommandKind::discard_work: discard_parked(command.number); break;
     case ::service::CommandKind::resume_fill: resume_fill(std::string(command.name)); break;
@@ -252,7 +251,6 @@ void Replay::set_version(const ::service::Command& command) {
   if (has_alarm(etcdserverpb::CORRUPT)) return;
   if (!store_schema(command)) return;
   if (command.number > version_) check_overtaking(static_cast<std::uint32_t>(command.number));
-  std::uint64_t step = 0;
   for (const ::service::NamedHook& hook : hooks.value_or(std::vector<::service::NamedHook>())) {
     if (hook.version <= version_) continue;
     if (hook.version > command.number || find_hook(definition_, hook.name) == nullptr) {
@@ -261,8 +259,7 @@ void Replay::set_version(const ::service::Command& command) {
     }
     moment.version = hook.version;
     drop_tables();
-    start_hook(std::string(hook.name), step);
-    ++step;
+    start_hook(std::string(hook.name));
     ++moment.index;
   }
   moment.version = version_ = std::max(version_, static_cast<std::uint32_t>(command.number));
@@ -279,23 +276,30 @@ void Replay::take_result(const ::service::Command& command) {
   const std::string outbox(command.name);
   const WorkName name(outbox, result->row);
   const bool is_ready = find_row(reference_.tables(), outbox, result->row) && !parked_.contains(name);
-  if (has_alarm(etcdserverpb::CORRUPT) || !is_ready || is_refused(outbox, Role::uncalled, 0)) {
+  const bool is_crashed = has_crashed(outbox, ::service::id_of({{}, outbox, result->row}));
+  if (has_alarm(etcdserverpb::CORRUPT) || !is_ready || (!is_crashed && is_refused(outbox, Role::uncalled, 0))) {
     effect_.what = "an outbox's result that has no effect";
     return;
   }
   effect_.what = "an outbox's result";
   effect_.has_other_work = true;
   effect_.result = {outbox, result->row, std::string(result->response)};
-  if (is_skipped(0, Role::uncalled, 0)) return set_parked(name, Parked{"crash", effect_.result->response});
+  if (is_crashed) return set_parked(name, Parked{"crash", effect_.result->response});
   if (!result->may_grow) {
     const std::int64_t own_bytes = std::ssize(result->row) + std::ssize(*find_row(reference_.tables(), outbox, result->row));
     if (reference_.trial(outbox, result->row, effect_.result->response).added_bytes > own_bytes) return;
   }
   const Execution execution = reference_.take_result(outbox, result->row, effect_.result->response);
   if (!execution.has_thrown) return record_effects(execution.changes);
-  thrown_.emplace(entry_.index, 0);
   set_parked(name, Parked{"error", effect_.result->response});
-  count_error(name, {}, 0);
+  count_error(name, {});
+}
+
+// Only the leader knows its room, but a write that adds nothing needs none.
+void Replay::check_refusal_for_room(const ::service::Command& command) {
+  const Execution execution = reference_.trial(effect_.call);
+  const bool stores_much = command.key || (command.session != 0 && execution.answer.response.size() > 4096);
+  if (execution.added_bytes <= 0 && !stores_much) effect_.problem = "refuses a write for lack of room, although that adds nothing";
 }
 
 Replay::Fate Replay::call(const ::service::Command& command) {
@@ -310,9 +314,11 @@ Replay::Fate Replay::call(const ::service::Command& command) {
   if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
   Execution execution;
   const std::uint64_t request = ::service::request_hash(effect_.call.caller, command.payload);
-  if (is_skipped(0, Role::method, request)) {
-    execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::internal);
-  } else if (is_refused(effect_.call.method->name, Role::method, request)) {
+  if (has_leader_refused(::service::status_of(node::ErrorId::no_space))) {
+    check_refusal_for_room(command);
+    return Fate::refused_by_alarm;
+  }
+  if (is_refused(effect_.call.method->name, Role::method, request)) {
     effect_.answer.code = execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::failed_precondition);
     if (command.key) return Fate::refused_for_key;
   } else if (has_alarm(etcdserverpb::NOSPACE) && needs_space(reference_.trial(effect_.call))) {
@@ -344,19 +350,19 @@ void Replay::tick(const ::service::Command& command) {
     effect_.fired.push_back(timer);
     ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
     if (timer.table == "$key_timer") on_key_timer();
-    else if (timer.table != kSessionTimers) fire(timer, effect_.fired.size() - 1, may_grow);
+    else if (timer.table != kSessionTimers) fire(timer, may_grow);
     else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now()) set_session_timer(timer.key);
     else close_session(timer.key);
     ++reference_.moment.index;
   }
 }
 
-void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
+void Replay::fire(const Timer& timer, bool may_grow) {
   if (dropped_.contains(timer.table) && dropped_[timer.table].erase(timer.key) > 0) return set_timer(timer.table, timer.key, std::nullopt);
   const bool fills_index = timer.table.starts_with('$');
   if (holds_work() && !fills_index) return park(timer, "held");
   if (!fills_index && !begun_.contains({timer.table, timer.key})) effect_.has_other_work = true;
-  if (is_skipped(step, Role::uncalled, 0, timer.key)) return park(timer, "crash");
+  if (has_crashed(timer.table, ::service::id_of({timer.deadline, timer.table, timer.key}))) return park(timer, "crash");
   if (is_refused(timer.table, Role::uncalled, 0)) return park(timer, "disabled");
   const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
   if (!may_grow && reference_.trial(timer.table, timer.key).added_bytes > own_bytes) return park(timer, "full");
@@ -365,9 +371,8 @@ void Replay::fire(const Timer& timer, std::uint64_t step, bool may_grow) {
   if (execution.waits_for) return park(timer, *execution.waits_for);
   if (begun_.contains({timer.table, timer.key})) note_begun_tasks(execution);
   if (!execution.has_thrown) return record_effects(execution.changes);
-  thrown_.emplace(entry_.index, step);
   park(timer, "error");
-  count_error({timer.table, timer.key}, timer.deadline, step);
+  count_error({timer.table, timer.key}, timer.deadline);
 }
 
 void Replay::record_effects(const Changes& changes) {

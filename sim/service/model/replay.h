@@ -1,7 +1,8 @@
 // sim/service/model/replay.h: applies the committed log to the reference, with a simple implementation of sessions, alarms, the clock, timers
 // and crashes.
 //
-// It shares only the encodings of commands and schemas with core/service.
+// It shares only the encodings of commands and schemas with core/service. It executes each command itself, also if the entry has an outcome.
+// From that it takes only what a leader decides by itself: a refusal for lack of room, or of a command that its build does not know.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +16,7 @@
 
 #include "core/api/maintenance.pb.h"
 #include "core/base/log_entry.h"
+#include "core/rpc/status.h"
 #include "core/service/command.h"
 #include "core/service/crash/record.h"
 #include "core/service/evolution/stored_schema.h"
@@ -79,12 +81,12 @@ class Replay {
   // Both outlive it.
   Replay(const Definition& definition, Reference& reference) : definition_(definition), reference_(reference) {}
 
-  // Call it for every entry, in order. `skips` are the later commands that skip handlers of this entry.
-  Effect apply(const base::Entry& entry, std::vector<::service::CrashCommand> skips = {});
+  // Call it for every entry, in order.
+  Effect apply(const base::Entry& entry);
 
-  // The entries that follow are those of a cluster that was restored from the current state, and begins at this feature level. Returns what
-  // the restore changes. The original cluster may have used any `at.index` up to `used_index`.
-  Changes begin_history(std::uint32_t level, std::uint64_t used_index);
+  // The entries that follow are those of a cluster that was restored from the current state, and begins at this feature level. The original
+  // cluster may have used any `at.index` up to `used_index`.
+  void begin_history(std::uint32_t level, std::uint64_t used_index);
 
   const Timers& timers() const { return timers_; }
   const AlarmLog& alarms() const { return alarms_; }
@@ -151,12 +153,12 @@ class Replay {
   bool still_waits(const Timer& timer, bool may_grow) const;
   void park(Timer timer, std::string reason);
   void set_parked(const WorkName& name, std::optional<Parked> parked);
-  void count_error(const WorkName& name, lockstep::Time deadline, std::uint64_t step);
-  void forget_error(const WorkName& name, lockstep::Time deadline);
+  void count_error(const WorkName& name, lockstep::Time deadline);
+  void forget_crash(const std::string& handler, std::uint64_t id);
   bool has_failed_work(const std::string& handler) const;
   std::optional<WorkName> first_parked_hook() const;
-  void start_hook(const std::string& name, std::uint64_t step);
-  std::optional<std::string> try_hook(const std::string& name, std::uint64_t step);
+  void start_hook(const std::string& name);
+  std::optional<std::string> try_hook(const std::string& name);
   void note_begun_tasks(const Execution& execution);
   void check_overtaking(std::uint32_t version);
   void resume_fill(const std::string& task);
@@ -172,15 +174,17 @@ class Replay {
   void set_version(const ::service::Command& command);
   void take_result(const ::service::Command& command);
   void apply_crash_command(const ::service::CrashCommand& command);
-  void forget_skipped_entries();
   void forget_crashes(const std::string& handler);
-  bool is_skipped(std::uint64_t step, Role role, std::uint64_t request, std::string_view key = {});
+  bool has_crashed(const std::string& handler, std::uint64_t request) const;
   // The default asks about any role or request.
   bool is_refused(const std::string& handler, Role role = Role::unknown, std::optional<std::uint64_t> request = {}) const;
   bool needs_space(const Execution& execution) const;
+  bool has_leader_refused(const rpc::Status& why) const;
+  void check_refusal_for_room(const ::service::Command& command);
+  bool takes_effect(std::string_view bytes, const ::service::Command& command);
   void count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request);
   void change_without_handler(const Changes& changes);
-  void fire(const Timer& timer, std::uint64_t step, bool may_grow);
+  void fire(const Timer& timer, bool may_grow);
   void record_effects(const Changes& changes);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
@@ -208,15 +212,11 @@ class Replay {
   bool is_held_ = false;
   bool holds_only_outboxes_ = false;
   bool is_founded_ = false;
-  std::uint64_t build_ = 0;  // that the newest entry names
+  std::set<std::uint64_t> builds_;  // against which an exception in the newest entry counts
+  std::string_view logged_answer_;  // of that entry, while it is applied; empty without an outcome
   lockstep::Time keys_erased_until_;
-  std::map<WorkName, Parked> parked_;                                                                   // parked timers are in `timers_`
-  std::vector<std::tuple<std::uint64_t, std::uint64_t, std::string, bool, std::string>> skipped_rows_;  // as they were written
-  std::vector<::service::CrashCommand> skips_;                                                          // the skips of the newest entry
-  std::map<std::uint64_t, std::string> skipped_keys_;                                                   // the keys of its timers, by step
-  std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;
-  std::set<std::pair<base::LogIndex, std::uint64_t>> thrown_;  // the entries and steps whose work has thrown
-  std::set<WorkName> begun_;                                   // the tasks that hooks have started, directly or through other tasks
+  std::map<WorkName, Parked> parked_;  // parked timers are in `timers_`
+  std::set<WorkName> begun_;           // the tasks that hooks have started, directly or through other tasks
   bool is_restored_ = false;
   std::uint64_t used_index_ = 0;                                   // by the history that this one was restored from
   std::map<std::string, std::map<std::uint64_t, Crash>> crashes_;  // by handler and ID

@@ -119,7 +119,7 @@ void Replay::edit(const ::service::Command& command, std::string_view caller) {
     return;
   }
   const std::uint64_t hash = ::service::request_hash(caller, command.payload);
-  if (has_alarm(etcdserverpb::CORRUPT) || is_skipped(0, Role::method, hash)) return;
+  if (has_alarm(etcdserverpb::CORRUPT)) return;
   if (is_refused(std::string(::service::kEditHandler), Role::method, hash)) return;
 
   Changes rows;

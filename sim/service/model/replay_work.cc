@@ -64,19 +64,18 @@ void Replay::set_parked(const WorkName& name, std::optional<Parked> parked) {
   parked_[name] = std::move(*parked);
 }
 
-void Replay::count_error(const WorkName& name, lockstep::Time deadline, std::uint64_t step) {
-  thrown_.emplace(entry_.index, step);
+void Replay::count_error(const WorkName& name, lockstep::Time deadline) {
   const std::uint64_t id = ::service::id_of({deadline, name.first, name.second});
-  count_crash({.kind = ::service::CommandKind::count_crash, .entry = {}, .handler = name.first, .id = id, .builds = {0, build_}},
+  count_crash({.kind = ::service::CommandKind::count_crash, .entry = {}, .handler = name.first, .id = id, .builds = builds_},
               Role::uncalled, 0);
 }
 
-void Replay::forget_error(const WorkName& name, lockstep::Time deadline) {
-  if (!crashes_.contains(name.first)) return;
-  if (const auto error = crashes_[name.first].extract(::service::id_of({deadline, name.first, name.second}))) {
-    for (const std::string& key : error.mapped().rows) effect_.changes.push_back({"$crashes", key, std::nullopt});
+void Replay::forget_crash(const std::string& handler, std::uint64_t id) {
+  if (!crashes_.contains(handler)) return;
+  if (const auto crash = crashes_[handler].extract(id)) {
+    for (const std::string& key : crash.mapped().rows) effect_.changes.push_back({"$crashes", key, std::nullopt});
   }
-  if (crashes_[name.first].empty()) crashes_.erase(name.first);
+  if (crashes_[handler].empty()) crashes_.erase(handler);
 }
 
 void Replay::resume_fill(const std::string& task) {
@@ -100,8 +99,8 @@ std::optional<Replay::WorkName> Replay::first_parked_hook() const {
 }
 
 // Returns the reason if the hook has not succeeded.
-std::optional<std::string> Replay::try_hook(const std::string& name, std::uint64_t step) {
-  if (is_skipped(step, Role::uncalled, 0)) return "crash";
+std::optional<std::string> Replay::try_hook(const std::string& name) {
+  if (has_crashed(name, ::service::hook_id(name))) return "crash";
   if (is_refused(name, Role::uncalled, 0)) return "disabled";
   const Execution execution = reference_.run_hook(name);
   if (execution.waits_for) return execution.waits_for;
@@ -111,9 +110,9 @@ std::optional<std::string> Replay::try_hook(const std::string& name, std::uint64
   return std::nullopt;
 }
 
-void Replay::start_hook(const std::string& name, std::uint64_t step) {
+void Replay::start_hook(const std::string& name) {
   const std::uint64_t index = reference_.moment.index;
-  const std::optional<std::string> reason = first_parked_hook() ? "queued" : try_hook(name, step);
+  const std::optional<std::string> reason = first_parked_hook() ? "queued" : try_hook(name);
   if (!reason) return;
   reference_.on_work_omitted();
   set_parked({name, encode(index - 1)}, Parked{*reason});
@@ -141,7 +140,10 @@ void Replay::retry_parked(std::uint64_t id) {
   const lockstep::Time deadline = work->second;
   if (::service::owner_named(name.first) == ::service::WorkOwner::hook) {
     if (first_parked_hook() != name) return;
-    const std::optional<std::string> reason = try_hook(name.first, 0);
+    const auto before = std::pair(crashes_, effect_.changes);
+    if (parked_.at(name).reason == "crash") forget_crash(name.first, ::service::hook_id(name.first));
+    const std::optional<std::string> reason = try_hook(name.first);
+    if (reason) std::tie(crashes_, effect_.changes) = before;
     if (!reason || *reason == "crash") set_parked(name, reason ? std::optional(Parked{*reason}) : std::nullopt);
     return;
   }
@@ -149,11 +151,10 @@ void Replay::retry_parked(std::uint64_t id) {
   const std::optional<Timer> timer = timers_.contains(name) ? std::optional(timers_.at(name)) : std::nullopt;
   const std::string response = timer ? "" : parked_.at(name).response;
   const auto park_again = [&](const std::string& reason) { timer ? park(*timer, reason) : set_parked(name, Parked{reason, response}); };
-  if (is_skipped(0, Role::uncalled, 0, timer ? name.second : "")) return park_again("crash");
 
-  // The work's own error does not keep it from running.
+  // The work's own error or crash does not keep it from running.
   const auto before = std::pair(crashes_, effect_.changes);
-  forget_error(name, deadline);
+  forget_crash(name.first, id);
   const bool is_disabled = is_refused(name.first, Role::uncalled, 0);
   const Execution execution = is_disabled ? Execution()
                               : timer     ? reference_.fire(name.first, name.second)
@@ -167,7 +168,7 @@ void Replay::retry_parked(std::uint64_t id) {
   if (timer) reference_.change({{name.first, name.second, encode(deadline)}});
   if (!execution.has_thrown) return;
   park_again("error");
-  count_error(name, deadline, 0);
+  count_error(name, deadline);
 }
 
 void Replay::discard_parked(std::uint64_t id) {

@@ -98,10 +98,12 @@ std::string check_other(const Definition& own, lockstep::Service& service, const
   return {};
 }
 
-std::string check_previous(const Definition& own, lockstep::Service& service) {
+std::string check_previous(const Definition& own, lockstep::Service& service, bool has_fixes = false) {
   const Definition& previous = lockstep::detail::definition_of(service);
-  if (previous.version >= own.version)
-    return "the previous release needs a lower version than the service's " + std::to_string(own.version);
+  if (previous.version > own.version || (previous.version == own.version && !has_fixes)) {
+    return "the previous release needs a lower version than the service's " + std::to_string(own.version) +
+           ", or the same one and a handler that is fixed()";
+  }
   for (const lockstep::detail::Method& method : own.methods) {
     if (method.since > previous.version || find_method(previous, method.name) != nullptr) continue;
     return "the previous release lacks the method " + method.name + ", so the service must declare it with .since(" +
@@ -117,6 +119,18 @@ std::string check_previous(const Definition& own, lockstep::Service& service) {
     if (!is_retired && find_hook(own, hook.name) == nullptr) return "the service must keep `" + hook.name + "` of the previous release";
   }
   return check_other(own, service, "the previous release");
+}
+
+std::string check_fixes(const Workload& workload) {
+  for (const std::string& name : workload.fixed_handlers) {
+    if (!workload.make_previous) return "fixed() needs the previous release; name that with upgrade_from()";
+    const lockstep::detail::TableDefinition* const table = find_table(workload.definition(), name);
+    const bool is_work =
+        table != nullptr && !table->is_internal && (table->on_timer || find_outbox(workload.definition(), name) != nullptr);
+    if (!is_work && find_method(workload.definition(), name) == nullptr)
+      return "fixed() names \"" + name + "\", which is neither a method nor a table of timers, tasks or outbox requests";
+  }
+  return {};
 }
 
 std::string check_schemas(const lockstep::detail::Workload& given) {
@@ -182,8 +196,10 @@ base::Result<Workload> Workload::make(const lockstep::detail::Workload& given, :
   std::string wrong = check_actions(workload);
   if (wrong.empty()) wrong = check_outside(workload);
   if (wrong.empty() && given.make_model) wrong = check_other(workload.definition(), *given.make_model(), "the model");
-  if (wrong.empty() && given.make_previous) wrong = check_previous(workload.definition(), *given.make_previous());
+  if (wrong.empty() && given.make_previous)
+    wrong = check_previous(workload.definition(), *given.make_previous(), !given.fixed_handlers.empty());
   if (wrong.empty() && given.make_previous) wrong = check_schemas(given);
+  if (wrong.empty()) wrong = check_fixes(workload);
   for (const std::string& table : given.erasable_tables) {
     if (find_table(workload.definition(), table) == nullptr)
       wrong = "operator_may_erase() names \"" + table + "\", which the service lacks";

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -37,6 +38,8 @@ class Workload : public lockstep::detail::Workload {
 
   // If set, the reference calls it before each handler of the log, with the place that reports show, such as `12` or `12.2`.
   std::function<void(const std::string& place, const void* address)> before_handler;
+  // The builds of one run's members that have the previous release, if that has handlers which were fixed since. Copies share it.
+  std::shared_ptr<std::set<std::uint64_t>> unfixed_builds = std::make_shared<std::set<std::uint64_t>>();
   SystemWatch system_watch() const { return system_watch_; }
 
   // Sees every handler run, in the reference and in members. May be null.

@@ -23,10 +23,12 @@ namespace {
 using std::chrono::milliseconds;
 
 // The lines are in the order of BugKind.
-constexpr std::array<std::string_view, 17> kCrashLines = {
-    "crash entry",   "crash timer",  "crash handler",     "crash members", "crash replay",        "crash read",
-    "crash tick",    "crash memory", "crash read-memory", "crash kills",   "crash hook",          "crash fill",
-    "crash storing", "throw once",   "throw always",      "throw calls",   "crash repeated-kills"};
+constexpr std::array<std::string_view, 15> kCrashLines = {"crash entry",  "crash timer", "crash handler",       "crash members",
+                                                          "crash read",   "crash tick",  "crash memory",        "crash read-memory",
+                                                          "crash kills",  "crash hook",  "crash fill",          "throw once",
+                                                          "throw always", "throw calls", "crash repeated-kills"};
+// Traces of release 0.6.0 have these. They have no effect.
+constexpr std::array<std::string_view, 2> kEarlierCrashLines = {"crash replay", "crash storing"};
 constexpr std::string_view kManualAlarmLine = "manual alarm";
 constexpr base::Duration kOperatorPollInterval = milliseconds(100);
 constexpr base::Duration kOperatorTimeout = std::chrono::seconds(2);
@@ -56,7 +58,7 @@ class MemberOperator {
   }
 
   void poll() {
-    if (!context_.bugs.may_be_blocked(member_) && !context_.oracle.replay().needs_operator()) return poll_later();
+    if (!context_.oracle.replay().needs_operator()) return poll_later();
     caller_.ask("/lockstep.Crashes/List", {}, [this](const rpc::Status& status, std::string_view bytes) {
       lockstep::ListCrashesResponse list;
       status.code == rpc::StatusCode::ok&& node::parse(list, bytes) ? act_on_crash_list(list) : poll_later();
@@ -65,47 +67,16 @@ class MemberOperator {
 
   void act_on_crash_list(const lockstep::ListCrashesResponse& list) {
     const std::optional<Remedy> remedy = remedy_for(list, remedy_count_);
-    if (!list.has_blocked() && !remedy) {
+    if (!remedy) {
       acts_at_.reset();
       return poll_later();
     }
-    // A hasty operator races with the cluster's own decision, and a slow one lets it finish.
+    // A hasty operator races with the counts of further crashes, and a slow one lets them finish.
     if (!acts_at_) acts_at_ = now() + milliseconds(draw_below(5) == 0 ? draw_below(1500) : 3000 + draw_below(6000));
     if (has_faults() && now() < *acts_at_) return poll_later();
     acts_at_.reset();
     context_.oracle.on_late_fault(now());
-    // No member diverges in these runs, so the operator may trust any.
-    if (const std::uint64_t source = list.blocked().unconfirmed_member(); source != 0 && draw_below(2) == 0)
-      return trust(list.blocked().entry(), source);
-    list.has_blocked() ? unblock(base::LogIndex(list.blocked().entry())) : apply(*remedy);
-  }
-
-  void unblock(base::LogIndex entry) {
-    HandlerBugs& bugs = context_.bugs;
-    lockstep::BlockedEntryRequest request;
-    request.set_entry(entry.value());
-    const bool may_skip = !context_.crashes.was_completed(entry);
-    const std::uint64_t choice = draw_below(4);
-    if (bugs.is_stored_with_kills(entry) && choice < 2 && has_faults()) return send("/lockstep.Crashes/Skip", request);
-    if (may_skip && !bugs.is_stored_with_kills(entry) && (bugs.is_doomed(entry) || choice < 2)) {
-      bugs.doom(entry);
-      return send("/lockstep.Crashes/Skip", request);
-    }
-    if (choice == 2 && has_faults()) {
-      bugs.deploy();
-      machines_.restart(member_);
-      return poll_later();
-    }
-    if (draw_below(4) != 0) bugs.remove_causes();
-    send("/lockstep.Crashes/Retry", request);
-  }
-
-  void trust(std::uint64_t entry, std::uint64_t source) {
-    ++context_.oracle.counts()["members_trusted_by_operator"];
-    lockstep::TrustMemberRequest request;
-    request.set_entry(entry);
-    request.set_member_id(source);
-    send("/lockstep.Crashes/Trust", request);
+    apply(*remedy);
   }
 
   void apply(const Remedy& remedy) {
@@ -114,6 +85,7 @@ class MemberOperator {
     if (remedy.path.ends_with("/Enable") && has_faults() && draw_below(2) == 0) return roll_out_fix();
     if (lockstep::EnableHandlerRequest request; remedy.path.ends_with("/Enable") && node::parse(request, remedy.request))
       context_.crashes.on_enable_requested(request.name());
+    if (remedy.path.ends_with("/RetryWork")) context_.crashes.on_retry_requested();
     send(remedy);
   }
 
@@ -129,7 +101,6 @@ class MemberOperator {
     poll_later();
   }
 
-  void send(const char* path, const google::protobuf::Message& request) { send({path, request.SerializeAsString()}); }
   void send(const Remedy& remedy) {
     caller_.ask(remedy.path, remedy.request,
                 [this](const rpc::Status& /*status*/, std::string_view /*bytes*/) { alarms_.after(kOperatorTimeout, [this] { poll(); }); });
@@ -217,7 +188,6 @@ std::optional<Remedy> remedy_for(const lockstep::ListCrashesResponse& list, std:
       continue;
     lockstep::EnableHandlerRequest request;
     request.set_name(handler.name());
-    request.set_allow_other_builds(draw % 3 != 0);
     return Remedy{"/lockstep.Crashes/Enable", request.SerializeAsString()};
   }
 
@@ -226,7 +196,6 @@ std::optional<Remedy> remedy_for(const lockstep::ListCrashesResponse& list, std:
     if (std::none_of(list.unfinished().begin(), list.unfinished().end(), is_its_kind)) continue;
     lockstep::FailedWorkRequest request;
     request.set_id(work.id());
-    request.set_allow_other_builds(draw % 3 == 1);  // simulated builds differ only in their crashes
     return Remedy{draw % 3 == 2 ? "/lockstep.Crashes/DiscardWork" : "/lockstep.Crashes/RetryWork", request.SerializeAsString()};
   }
   return std::nullopt;
@@ -240,7 +209,6 @@ bool has_crash_lines(const Plan& plan) {
 }
 
 void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
-  if (decisions.happens("plan-deploys-during-skips", {}, 750'000)) plan.sizes[std::string(kDeploysDuringSkipsSize)] = 1;
   // Some runs have one kind only, and some have bugs in close succession.
   const bool has_one_kind = decisions.happens("plan-crashes-of-one-kind", {}, 300'000);
   std::vector<Operation> lines;
@@ -261,8 +229,7 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
     const base::Duration when = decisions.between("plan-repeated-kills-at", {}, {}, plan.faults_until);
     lines.push_back({plan.clients, 40, when, std::string(kCrashLines[static_cast<std::size_t>(BugKind::repeated_kills)])});
   }
-  constexpr std::array kOthers = {BugKind::storing, BugKind::throw_once, BugKind::throw_always, BugKind::throw_always,
-                                  BugKind::throw_calls};
+  constexpr std::array kOthers = {BugKind::throw_once, BugKind::throw_always, BugKind::throw_always, BugKind::throw_calls};
   for (std::uint32_t left = static_cast<std::uint32_t>(decisions.below("plan-exceptions", {}, 5)); left > 0; --left) {
     const BugKind kind = kOthers[decisions.below("plan-exception-kind", {left}, kOthers.size())];
     const base::Duration when = decisions.between("plan-exception-at", {left}, {}, plan.faults_until);
@@ -283,7 +250,7 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
 base::Result<bool> CrashOperators::take(const Operation& line) {
   const auto* const found = std::find(kCrashLines.begin(), kCrashLines.end(), line.what);
   if (line.what == kManualAlarmLine) lines_.add(line.client, {line.at, std::nullopt});
-  if (found == kCrashLines.end()) return line.what == kManualAlarmLine;
+  if (found == kCrashLines.end()) return line.what == kManualAlarmLine || std::ranges::contains(kEarlierCrashLines, line.what);
   lines_.add(line.client, {line.at, static_cast<BugKind>(found - kCrashLines.begin())});
   return true;
 }

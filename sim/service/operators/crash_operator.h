@@ -1,13 +1,11 @@
 // sim/service/operators/crash_operator.h: the client that arms the bugs of handlers (handler_bugs.h), and acts as the cluster's operator.
 //
-//   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `replay`, `read`, `tick`, `memory`, `read-memory`, `kills`,
-//                  `repeated-kills`, `hook`, `fill` or `storing`
+//   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `read`, `tick`, `memory`, `read-memory`, `kills`,
+//                  `repeated-kills`, `hook` or `fill`
 //   throw KIND     lets handlers throw (exceptions.h): `once`, `always` or `calls`
 //   manual alarm   raises the CORRUPT alarm by hand, and disarms it ten seconds later
 //
-// The operator asks members that may be blocked. After a delay, which may be none, it lets the cluster skip the entry, or removes the cause
-// and asks for a retry, or deploys a new build. It also enables handlers and retries their work, with or without a fix, or rolls a fix out.
-// The reference could not follow the skip of an entry that a member has completed, so the operator asks for one only where it must be refused.
+// After a delay, which may be none, the operator enables handlers and retries their work, with or without a fix, or rolls a fix out.
 #pragma once
 
 #include <cstdint>

@@ -1,11 +1,8 @@
 #include "sim/service/operators/handler_bugs.h"
 
 #include <algorithm>
-#include <memory>
 
 #include "core/base/hash.h"
-#include "sim/addresses.h"
-#include "sim/node/checks/node_command.h"
 #include "sim/node/sizes/sizes.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -29,9 +26,8 @@ std::uint32_t HandlerBugs::start_process(std::uint32_t member) {
   return build_;
 }
 
-void HandlerBugs::read_note(std::uint32_t member, io::Disk& disk) {
+void HandlerBugs::read_note(std::uint32_t member, std::uint64_t build_hash, io::Disk& disk) {
   Note& note = notes_[member];
-  note.stores.reset();
   const std::uint64_t draw = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now_().count())) % 16;
   if (draw < 4) note.on_disk = note.memory;
   if (draw == 4 && now_() < plan_.faults_until) {
@@ -43,8 +39,25 @@ void HandlerBugs::read_note(std::uint32_t member, io::Disk& disk) {
     ++oracle_.counts()["crash_records_from_notes"];
     crashes_.on_blamed(member, record);
     oracle_.on_late_fault(now_());
-    if (write_crash_record(disk, record) && record.is_of_entry()) crashed_in_[member] = std::max(crashed_in_[member], record.entry);
+    if (write_crash_record(disk, record) && record.is_of_command()) written_[member].insert(record);
   }
+
+  // A process drops the records of another build.
+  const auto is_gone = [&](const ::service::CrashRecord& record) {
+    return record.build != build_hash || !disk.exists(path_of(record).data()).value_or(false);
+  };
+  std::erase_if(written_[member], is_gone);
+  kept_[member] = {&disk, written_[member]};
+}
+
+void HandlerBugs::check_records(std::uint32_t member) {
+  const auto kept = kept_.find(member);
+  if (kept == kept_.end()) return;
+  std::erase_if(kept->second.records, [&](const ::service::CrashRecord& record) {
+    const bool is_removed = !kept->second.disk->exists(path_of(record).data()).value_or(true);
+    if (is_removed) crashes_.on_record_removed(record);
+    return is_removed;
+  });
 }
 
 void HandlerBugs::erase_note(std::uint32_t member) {
@@ -61,37 +74,26 @@ bool HandlerBugs::fits(BugKind kind, const ::service::RunningHandler& handler) c
   if ((kind == BugKind::hook) != handler.name.starts_with("on_version") || handler.name.starts_with("index ")) return false;
   if ((kind == BugKind::fill) != handler.name.starts_with('$')) return false;
   const bool is_of_reads = kind == BugKind::read || kind == BugKind::read_memory;
-  if (!handler.record->is_of_entry()) return is_of_reads;
-  if (is_of_reads || crashes_.was_completed(handler.entry)) return false;
-  if (kind == BugKind::storing) {
-    // No member may have another record of the entry, with which the operator could skip it.
-    const auto has_died_in_it = [&handler](const auto& death) { return death.second >= handler.entry; };
-    return handler.record->step == 0 && std::ranges::none_of(crashed_in_, has_died_in_it) &&
-           std::ranges::none_of(killed_in_, has_died_in_it) && !crashed_steps_.contains({handler.entry, 0});
-  }
-  if (kind == BugKind::tick) return handler.record->step > 0;
+  if (is_of_reads != (handler.entry == base::LogIndex())) return false;
+  if (kind == BugKind::tick) return handler.step > 0;
   return kind != BugKind::timer || handler.kind != "write";
 }
 
 void HandlerBugs::settle_armed(const ::service::RunningHandler& handler) {
   const auto armed = std::find_if(armed_.begin(), armed_.end(), [&](BugKind kind) { return fits(kind, handler); });
   if (armed == armed_.end()) return;
-  Bug& bug = bugs_.emplace_back(Bug{*armed, build_, std::string(handler.name), handler.entry, handler.record->step});
+  Bug& bug = bugs_.emplace_back(Bug{*armed, build_, std::string(handler.name), handler.record->request_id});
   if (bug.kind == BugKind::members) bug.members = base::mix64(plan_.seed, handler.entry.value());
-  if (bug.kind == BugKind::read_memory) bug.request = handler.record->request_id;
   if (bug.kind == BugKind::kills || bug.kind == BugKind::repeated_kills) kills_left_ = 12;
   if (bug.kind == BugKind::repeated_kills) repeats_kills_ = true;
-  if (bug.kind == BugKind::storing) stored_with_kills_.insert(handler.entry);
   armed_.erase(armed);
 }
 
 bool HandlerBugs::hits(const Bug& bug, std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler) const {
   if (build > bug.last_build || bug.handler != handler.name || bug.kind == BugKind::kills || bug.kind == BugKind::repeated_kills)
     return false;
-  if (bug.kind == BugKind::read_memory) return bug.request == handler.record->request_id;
   if (bug.kind == BugKind::handler || bug.kind == BugKind::read || bug.kind == BugKind::fill) return true;
-  if (bug.entry != handler.entry || bug.step != handler.record->step) return false;
-  return bug.kind == BugKind::replay ? crashes_.was_completed(bug.entry) : ((bug.members >> member) & 1U) != 0;
+  return bug.request == handler.record->request_id && ((bug.members >> member) & 1U) != 0;
 }
 
 bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk) {
@@ -101,34 +103,22 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
   using Activity = ::service::RunningNote::Activity;
   note.running = note.open->enter(*handler.record, handler.may_block ? Activity::delivery : Activity::handler);
 
-  const std::pair step(handler.entry, handler.record->step);
-  const bool has_faults = now_() < plan_.faults_until;
-  if (has_faults) settle_armed(handler);
-  const auto is_hit = [&](const Bug& bug) { return hits(bug, member, build, handler); };
-  if (is_stored_with_kills(handler.entry)) {
-    const auto is_its_bug = [&](const Bug& bug) { return bug.kind == BugKind::storing && is_hit(bug); };
-    if (has_faults && std::ranges::any_of(bugs_, is_its_bug)) note.stores = *handler.record;
-    return false;
-  }
-  // The operator may have seen the record of a step that the entry no longer reaches. If it is completed without a skip, only a retry helps.
-  const bool may_be_skipped = !crashes_.was_completed(handler.entry) || crashes_.was_skipped(handler.entry, step.second);
-  const bool is_doomed_step = is_doomed(handler.entry) && crashed_steps_.contains(step) && may_be_skipped;
-  const auto bug = has_faults ? std::find_if(bugs_.begin(), bugs_.end(), is_hit) : bugs_.end();
-  if (!is_doomed_step && bug == bugs_.end()) return has_faults && kill_innocently(member, handler);
+  if (handler.entry != base::LogIndex()) crashes_.on_evaluating(handler.name, *handler.record);
+  if (now_() >= plan_.faults_until) return false;
+
+  settle_armed(handler);
+  const auto bug = std::ranges::find_if(bugs_, [&](const Bug& one) { return hits(one, member, build, handler); });
+  if (bug == bugs_.end()) return kill_innocently(member, handler);
 
   ++oracle_.counts()["handler_crashes_in_" + std::string(handler.kind)];
-  if (bug != bugs_.end() && (bug->kind == BugKind::memory || bug->kind == BugKind::read_memory)) {
-    crashes_.on_death_without_record(member, *handler.record);
-  } else if (write_crash_record(disk, *handler.record)) {  // the disk has its own faults
+  const bool is_killed = bug->kind == BugKind::memory || bug->kind == BugKind::read_memory;
+  if (!is_killed && write_crash_record(disk, *handler.record)) {  // the disk has its own faults
     note.memory = {};
     crashes_.on_deaths_settled(member);
-    if (!handler.record->is_of_entry()) crashes_.on_crash_outside_log(handler.name, handler.record->build);
+    crashes_.on_crash(handler.name, *handler.record);
+    if (handler.record->is_of_command()) written_[member].insert(*handler.record);
   } else {
     crashes_.on_death_without_record(member, *handler.record);
-  }
-  if (handler.record->is_of_entry()) {
-    crashed_steps_.insert(step);
-    crashed_in_[member] = std::max(crashed_in_[member], handler.entry);
   }
   has_just_crashed_.insert(member);
   end_process(member);
@@ -145,60 +135,24 @@ bool HandlerBugs::strike_at_lost_row(std::uint32_t member, const ::service::Cras
 
 bool HandlerBugs::kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler) {
   if (kills_left_ == 0) return false;
-  if (repeats_kills_) {
-    // The third kill in a row would count as a crash. Reads are rarer than entries, so they get a larger share.
-    const int death_count = crashes_.deaths_since_return(member, *handler.record);
-    const bool is_drawn = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now_().count())) % 16 == 0;
-    const bool may_strike = !handler.record->is_of_entry() || is_drawn || death_count == 1;
-    if (death_count >= 2 || !may_strike) return false;
-    ++oracle_.counts()[handler.record->is_of_entry() ? "innocent_kills_in_entries" : "innocent_kills_outside_the_log"];
-  } else if (handler.entry <= killed_in_[member]) {
-    return false;
-  }
+  // The third kill in a row would count as a crash. Reads are rarer than entries, so they get a larger share.
+  const bool is_for_entry = handler.entry != base::LogIndex();
+  const int death_count = crashes_.deaths_since_return(member, *handler.record);
+  const bool is_drawn = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now_().count())) % 16 == 0;
+  const bool may_strike =
+      repeats_kills_ ? death_count == 1 || (death_count == 0 && (!is_for_entry || is_drawn)) : is_for_entry && death_count == 0;
+  if (!may_strike) return false;
+  ++oracle_.counts()[is_for_entry ? "innocent_kills_in_entries" : "innocent_kills_outside_the_log"];
   --kills_left_;
-  killed_in_[member] = std::max(killed_in_[member], handler.entry);
   crashes_.on_death_without_record(member, *handler.record);
   end_process(member);
   return true;
 }
 
 void HandlerBugs::end_process(std::uint32_t member) {
+  on_process_ended(member);
   oracle_.on_late_fault(now_());
   machines_->crash_handler(member);
-}
-
-// Sometimes a follower gets a fixed build after it has promised not to run an entry, but before it receives the leader's skip.
-void HandlerBugs::on_appended(std::string_view member, const io::Appended& entry) {
-  if (crashed_in_.empty() || entry.id.index <= last_skip_ || now_() >= plan_.faults_until) return;
-  if (size_or(plan_, kDeploysDuringSkipsSize, 0) == 0) return;
-  const base::Entry copy{entry.id, entry.kind, std::make_shared<const std::string>(entry.bytes)};
-  const std::optional<::service::CrashCommand> command = ::service::decode_crash_command(command_of(copy));
-  if (!command || command->kind != ::service::CommandKind::skip) return;
-  last_skip_ = entry.id.index;
-
-  const auto is_follower = [member](const auto& blocked) { return member_name(blocked.first) != member; };
-  const auto follower = std::find_if(crashed_in_.begin(), crashed_in_.end(), is_follower);
-  if (follower == crashed_in_.end() || base::mix64(plan_.seed, last_skip_.value()) % 2 != 0) return;
-  deploy();
-  machines_->restart(follower->first);
-  // Otherwise the leader would send the skip again at once. The other followers may still receive it.
-  const auto leader = std::find_if_not(crashed_in_.begin(), crashed_in_.end(), is_follower);
-  if (leader != crashed_in_.end()) machines_->restart(leader->first);
-}
-
-void HandlerBugs::on_applied(std::uint32_t member, base::LogIndex index) {
-  if (may_be_blocked(member) && crashed_in_[member] <= index) crashed_in_.erase(member);
-  if (const std::optional<::service::CrashRecord> place = std::exchange(notes_[member].stores, std::nullopt)) {
-    ++oracle_.counts()["kills_while_storing"];
-    notes_[member].open->enter(*place, ::service::RunningNote::Activity::storing);
-    crashes_.on_death_while_storing(member, *place);
-    oracle_.on_late_fault(now_());
-    machines_->on_killed_after_handler(member);
-    machines_->restart(member);
-  }
-  const auto is_replay_bug = [index](const Bug& bug) { return bug.kind == BugKind::replay && bug.entry == index; };
-  const bool is_first_success = !crashes_.was_completed(index) && std::any_of(bugs_.begin(), bugs_.end(), is_replay_bug);
-  if (is_first_success && now_() < plan_.faults_until) machines_->restart(member);
 }
 
 }  // namespace sim::service

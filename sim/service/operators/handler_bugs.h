@@ -1,7 +1,8 @@
 // sim/service/operators/handler_bugs.h: the bugs that make a service's handlers crash on simulated members. The handlers themselves stay correct.
 //
 // A bug is *armed* by a line of the plan, and settles on the next handler run that fits it. It then belongs to all builds so far, and a
-// later build is free of it. All bugs end with the faults, except in an entry that the operator has decided to skip.
+// later build is free of it. All bugs end with the faults. No handler crashes in an entry that is committed already, because that
+// would only stop all members until then.
 //
 // Each machine has a note of its running handlers (core/service/crash/running_note.h), which now and then goes back to an older content.
 #pragma once
@@ -31,11 +32,10 @@
 namespace sim::service::inline lockstep_internal {
 
 enum class BugKind : std::uint8_t {
-  entry,        // one handler run of the log crashes on every member
-  timer,        // likewise, a timer's, a task's or an outbox's result
+  entry,        // one write, or one piece of work, crashes on every member
+  timer,        // likewise, only for a timer, a task or an outbox's result
   handler,      // every run of one handler crashes, in the log and outside it
-  members,      // one run of the log crashes on some members
-  replay,       // one run of the log succeeds once, and crashes ever after; its member restarts at once
+  members,      // as `entry`, on some members
   read,         // as `handler`, for one that runs outside the log
   tick,         // as `timer`, but not the first handler of its entry
   memory,       // as `entry`, but the process is killed, and writes no record
@@ -43,15 +43,11 @@ enum class BugKind : std::uint8_t {
   kills,        // processes are killed in several handlers, once in each, which is no fault of those
   hook,         // as `entry`, for the handler of a version
   fill,         // as `handler`, for the task that fills an index
-  storing,      // one handler of the log returns, and the process is killed before the store has its rows
   throw_once,   // these three are Exceptions::Kind
   throw_always,
   throw_calls,
   repeated_kills,  // as `kills`, but also outside the log, and up to twice in a row at one place
 };
-
-// If a plan sets this size to 1, a fix is deployed during half of the skips.
-inline constexpr std::string_view kDeploysDuringSkipsSize = "deploys_during_skips";
 
 class HandlerBugs {
  public:
@@ -65,43 +61,39 @@ class HandlerBugs {
   // Returns the build of a process that starts now.
   std::uint32_t start_process(std::uint32_t member);
   // Before that process opens its files, it turns its note into records.
-  void read_note(std::uint32_t member, io::Disk& disk);
+  void read_note(std::uint32_t member, std::uint64_t build_hash, io::Disk& disk);
+  void on_process_ended(std::uint32_t member) { kept_.erase(member); }
   void erase_note(std::uint32_t member);
   // Whether the process must die in this handler. If so, it is dead, and may have written its record to `disk`.
   bool strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk);
   void on_returned(std::uint32_t member);
-  void on_appended(std::string_view member, const io::Appended& entry);
-  void on_applied(std::uint32_t member, base::LogIndex index);
+  // Call it within a turn of the member.
+  void check_records(std::uint32_t member);
 
   // --- what the operator knows and does ---
-  // The member has crashed in an entry, and has not applied that entry or a later one since.
-  bool may_be_blocked(std::uint32_t member) const { return crashed_in_.contains(member); }
   // Processes that start from now on have none of the bugs so far.
   void deploy() { ++build_; }
   // The bugs so far end in running processes too, as if their cause had been outside the program.
   void remove_causes();
-  // Members are killed only after they have applied this entry.
-  bool is_stored_with_kills(base::LogIndex entry) const { return stored_with_kills_.contains(entry); }
-  // No member completes a handler of this entry that has crashed, whatever its build.
-  void doom(base::LogIndex entry) { doomed_.insert(entry); }
-  bool is_doomed(base::LogIndex entry) const { return doomed_.contains(entry); }
 
  private:
   struct Bug {
     BugKind kind = BugKind::entry;
     std::uint32_t last_build = 0;
     std::string handler;
-    base::LogIndex entry;
-    std::uint64_t step = 0;
-    std::uint64_t members = UINT64_MAX;  // a bit for each
     std::uint64_t request = 0;
+    std::uint64_t members = UINT64_MAX;  // a bit for each
   };
   struct Note {
     ::service::RunningNote::Memory memory{};
     ::service::RunningNote::Memory on_disk{};
     std::optional<::service::RunningNote> open;
     ::service::RunningNote::Slot* running = nullptr;
-    std::optional<::service::CrashRecord> stores;  // the process is killed after this place's entry
+  };
+  // The records of commands that a process has found at its start.
+  struct KeptRecords {
+    io::Disk* disk = nullptr;
+    std::set<::service::CrashRecord> records;
   };
 
   bool kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler);
@@ -123,13 +115,9 @@ class HandlerBugs {
   std::map<std::uint32_t, Note> notes_;  // by member
   std::uint32_t kills_left_ = 0;
   bool repeats_kills_ = false;
-  std::map<std::uint32_t, base::LogIndex> killed_in_;  // the last entry, by member
-  std::set<base::LogIndex> doomed_;
-  std::set<base::LogIndex> stored_with_kills_;
-  base::LogIndex last_skip_;
-  std::set<std::pair<base::LogIndex, std::uint64_t>> crashed_steps_;
-  std::map<std::uint32_t, base::LogIndex> crashed_in_;  // by member
-  std::set<std::uint32_t> has_just_crashed_;            // members
+  std::map<std::uint32_t, std::set<::service::CrashRecord>> written_;  // the records of commands, by member
+  std::map<std::uint32_t, KeptRecords> kept_;                          // by member, while its process lives
+  std::set<std::uint32_t> has_just_crashed_;                           // members
 };
 
 }  // namespace sim::service

@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "core/base/hash.h"
+#include "core/node/level_list.h"
 #include "sim/exemptions.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -28,7 +29,9 @@ std::unique_ptr<WrongBuild> WrongBuild::make(Kind kind, const std::optional<::se
   bool is_possible = oracle.replay().schema().has_value();
   if (kind == Kind::cleaned) is_possible = is_possible && oracle.replay().version() == oracle.definition().version;
   if (kind == Kind::late_hook) is_possible = is_possible && oracle.replay().schema()->format == ::service::SchemaFormat::with_history;
-  if (kind == Kind::write) is_possible = noted && oracle.effect_of(noted->entry.index) != nullptr && !oracle.definition().tables.empty();
+  if (kind == Kind::write)
+    is_possible = noted && oracle.effect_of(noted->entry.index) != nullptr && !oracle.definition().tables.empty() &&
+                  node::Level{oracle.replay().level()} < node::Level::release_0_7;
   return is_possible ? std::make_unique<WrongBuild>(kind, noted.value_or(::service::AppliedState()), oracle, findings) : nullptr;
 }
 
@@ -106,7 +109,7 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
 
 // A comparison that this interrupts may have seen the row, but not yet its stale entry.
 void WrongBuild::on_snapshot(base::LogIndex last) {
-  must_refuse_ = false;
+  must_refuse_ = has_evaluated_ = false;
   if (++snapshot_count_ > 1 || is_ready_) return;
   wrong_row_.reset();
   choose_wrong_row(last);
@@ -143,6 +146,7 @@ bool WrongBuild::must_find_wrong_row() const {
 
 void WrongBuild::on_write(const Definition& definition, const lockstep::Write& at, io::ReplayHook& hook) {
   if (at.version < definition.oldest_version) findings_.safety(kName, "a member runs a call below the oldest version of its build");
+  has_evaluated_ = has_evaluated_ || (at.effects->is_reported && node::Level{oracle_.replay().level()} >= node::Level::release_0_7);
   if (hook.verdict(at.index > last_wrong_write_)) return;
   // The state hash covers a row that comes and goes, and no later handler stumbles over it.
   definition.run.rows->put(0, kWrongBuildKey, {});
@@ -183,6 +187,7 @@ void WrongBuild::on_ready() {
 bool WrongBuild::on_refused(const base::Error& error) {
   if (error.code != base::Code::invalid || error.detail.find("this build") == std::string::npos) return false;
   if (!must_refuse_ && !is_replaying_wrongly_ && kind_ != Kind::cleaned) return false;
+  if (has_evaluated_ && has_one_wrong_row_) findings_.safety(kName, "a leader has evaluated a write before it has checked its indexes");
   ++oracle_.counts()["wrong_builds_refused"];
   ++oracle_.counts()[std::string("wrong_builds_refused_") + kWrongBuildNames[static_cast<std::size_t>(kind_)]];
   return true;

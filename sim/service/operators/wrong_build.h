@@ -25,7 +25,7 @@ class WrongBuild final : private io::Observer {
     method,        // a write method is missing
     skipped_step,  // its oldest version is one that the cluster has not reached
     cleaned,       // its oldest version is the cluster's, so it is wrong only for a member that lags and finds no snapshot
-    write,         // its writes do more than those that the previous process has applied
+    write,         // its writes do more than those that the previous process has applied, below feature level 23
     index,         // an index or a copy has another function
     late_hook,     // it has a hook for a version that the cluster has passed without it
   };
@@ -86,6 +86,7 @@ class WrongBuild final : private io::Observer {
   std::uint64_t last_wrong_write_ = 0;  // lockstep::Write::index
   bool is_replaying_wrongly_ = false;
   bool must_refuse_ = false;
+  bool has_evaluated_ = false;  // as a leader, for an outcome, since its last snapshot
 };
 
 }  // namespace sim::service

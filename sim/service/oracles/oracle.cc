@@ -45,13 +45,13 @@ base::Duration drift_gain(const Plan& plan, base::Duration from, base::Duration 
 }
 
 bool is_refusal_after_crashes(const rpc::Status& status) {
-  return status == ::service::handler_disabled() || status == ::service::request_refused();
+  return status == ::service::handler_disabled() || status == ::service::request_refused() || status == ::service::request_crashed();
 }
 
 bool is_refusal_in_log(const rpc::Status& status) {
   const bool is_for_key = status == ::service::key_reused() || status == ::service::too_many_keys();
   const bool has_thrown = status.code == rpc::StatusCode::internal && status.message.starts_with(lockstep::detail::kExceptionText);
-  return is_for_key || has_thrown || status == ::service::handler_crashed() || is_refusal_after_crashes(status);
+  return is_for_key || has_thrown || is_refusal_after_crashes(status);
 }
 
 const char* count_name(Replay::Fate fate) {
@@ -87,14 +87,14 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
 
 // --- the log ----------------------------------------------------------------------------------------
 
-void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips) {
+void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now) {
   check_progress(now);
   const base::LogIndex index = entry.id.index;
   const Subject subject{.index = index};
   const base::Duration appended_after = log_.empty() ? base::Duration() : log_.back().appended_after;
-  if (is_simulated_) entries_.push_back({entry, skips});
+  if (is_simulated_) entries_.push_back(entry);
   const std::uint32_t version_before = replay_.version();
-  Committed& committed = log_.emplace_back(Committed{replay_.apply(entry, std::move(skips)), appended_after, now});
+  Committed& committed = log_.emplace_back(Committed{replay_.apply(entry), appended_after, now});
   const Replay::Effect& effect = committed.effect;
   ++counts_[count_name(effect.fate)];
   states_.add(effect.changes, reference_.moment, now);
@@ -134,7 +134,7 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, s
 void ServiceOracle::on_first_applied(base::LogIndex index, const Changes& changes) {
   if (effect_of(index) == nullptr) return;
   const Committed& committed = log_[index.value() - 1];
-  work_.check_changes(entries_[index.value() - 1].entry, changes, committed.settled, committed.version);
+  work_.check_changes(entries_[index.value() - 1], changes, committed.settled, committed.version);
   const std::string difference = apply_and_compare(definition_, changes, committed.effect.changes, applied_rows_);
   if (difference.empty() || wrong_entry_) return;
   wrong_entry_ = {

@@ -41,7 +41,6 @@
 #include "sim/service/model/replay.h"
 #include "sim/service/model/rows.h"
 #include "sim/service/model/workload.h"
-#include "sim/service/oracles/crash_oracle.h"
 #include "sim/service/oracles/limit_oracle.h"
 #include "sim/service/oracles/outbox_oracle.h"
 #include "sim/service/oracles/stream_oracle.h"
@@ -80,8 +79,7 @@ class ServiceOracle {
   void report_to(OperationListener& listener);
   void on_outside_fault(const std::string& what);
 
-  // Replay::apply() explains `skips`.
-  void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
+  void on_committed(const base::Entry& entry, base::Duration now);
   // The first member has applied this entry, with these changes.
   void on_first_applied(base::LogIndex index, const Changes& changes);
   WaitOracle& waits() { return waits_; }
@@ -113,7 +111,7 @@ class ServiceOracle {
 
   const Definition& definition() const { return definition_; }
   // Returns the entries from index 1 on.
-  const std::vector<CrashOracle::Decided>& entries() const { return entries_; }
+  const std::vector<base::Entry>& entries() const { return entries_; }
   const Replay& replay() const { return replay_; }
   const Tables& tables() const { return reference_.tables(); }
   // The rows of all tables after that entry. nullopt if it is not committed.
@@ -190,7 +188,7 @@ class ServiceOracle {
   WorkOracle work_;
   LimitOracle limits_{plan_, definition_, findings_, counts_};
   WaitOracle waits_{plan_, replay_, findings_, counts_};
-  std::vector<CrashOracle::Decided> entries_;
+  std::vector<base::Entry> entries_;
   Tables applied_rows_;  // after the last entry that any member has applied
   PastStates states_;
   StreamOracle streams_{definition_, reference_, states_, findings_, counts_};

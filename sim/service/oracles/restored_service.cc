@@ -286,9 +286,8 @@ class RestoredService final : public Restoration {
     Reference reference(workload, backup_.plan.seed, findings_, counts);
     Replay replay(workload.definition(), reference);
     WorkOracle work(workload, replay, findings_);
-    for (const CrashOracle::Decided& old : std::span(backup_.oracle.entries()).first(backup_.applied.value())) {
-      work.on_applied({}, replay.apply(old.entry, old.skips));
-    }
+    for (const base::Entry& old : std::span(backup_.oracle.entries()).first(backup_.applied.value()))
+      work.on_applied({}, replay.apply(old));
 
     if (backup_.level != replay.level()) {
       return "a restore begins at feature level " + std::to_string(backup_.level) + ", but the cluster had " +
@@ -299,16 +298,14 @@ class RestoredService final : public Restoration {
       in_turn = rows_after_upgrades_in_turn(workload, reference.tables(), reference.moment, replay.begun_tasks());
 
     const std::uint64_t used = used_index();
-    changes_[base::LogIndex()] = replay.begin_history(backup_.level, used);
+    replay.begin_history(backup_.level, used);
     work.expect_newest_level();
-    CrashOracle decisions(kRestoredMax, findings_, counts);
-    for (const auto& applied : cluster_.log()) decisions.on_committed(applied.second.entry);
-    for (const CrashOracle::Decided& next : decisions.on_applied(cluster_.log().rbegin()->first)) {
-      const Replay::Effect effect = replay.apply(next.entry, next.skips);
+    for (const auto& [index, next] : cluster_.log()) {
+      const Replay::Effect effect = replay.apply(next.entry);
       if (!effect.problem.empty()) return "an entry of the restored cluster " + effect.problem;
       work.on_applied({}, effect);
-      changes_[next.entry.id.index] = effect.changes;
-      if (!resumed_at_ && effect.write_count > used) resumed_at_ = next.entry.id.index;
+      changes_[index] = effect.changes;
+      if (!resumed_at_ && effect.write_count > used) resumed_at_ = index;
       if (effect.has_other_work) in_turn.clear();
       if (in_turn.empty() || replay.version() < workload.definition().version || replay.has_upgrade_work()) continue;
       if (std::string wrong = compare_with(std::exchange(in_turn, {}), reference.tables()); !wrong.empty()) return wrong;

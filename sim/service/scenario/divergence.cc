@@ -10,7 +10,9 @@
 #include <utility>
 
 #include "core/api/kv.pb.h"
+#include "core/node/level_list.h"
 #include "core/node/maintenance/corrupt_alarm.h"
+#include "core/node/parse.h"
 #include "core/node/server/server.h"
 #include "core/service/backup/backup_file.h"
 #include "core/service/server/application.h"
@@ -21,6 +23,7 @@
 #include "sim/exemptions.h"
 #include "sim/node/archive/archive_oracle.h"
 #include "sim/node/client/caller.h"
+#include "sim/oracles/state_oracle.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/model/workload.h"
 #include "sim/service/operators/copy_taker.h"
@@ -32,10 +35,10 @@ namespace sim::service::inline lockstep_internal {
 namespace {
 
 // The sizes of a plan.
-constexpr const char* kDivergedCount = "diverged_members";  // the first ones
-constexpr const char* kCrashesSound = "crashes_sound_members";
+constexpr const char* kDivergedCount = "diverged_members";  // the first ones; not 0: the cluster begins below feature level 23
+constexpr const char* kUpgradeAfter = "upgrade_after_writes";
+constexpr const char* kSlowHandler = "slow_handler_ms";
 constexpr const char* kRepairsDivergence = "repairs_divergence";
-constexpr const char* kWritesBetween = "writes_before_crash";
 constexpr const char* kTakesCopies = "takes_copies";  // with a second client
 constexpr const char* kArchiverDelay = "archiver_delay_ms";
 constexpr const char* kBaseInterval = "base_interval_s";
@@ -46,32 +49,42 @@ constexpr base::Duration kCopiesEnd = std::chrono::seconds(45);
 // It borrows the name and the messages of a service that every simulator links.
 class Payments final : public lockstep::Service {
  public:
-  Payments(bool loses_row, std::function<void(bool has_row)> on_audit)
-      : Service("etcdserverpb.KV"), loses_row_(loses_row), on_audit_(std::move(on_audit)) {
+  Payments(bool loses_row, std::uint64_t salt, std::function<void()> on_audit)
+      : Service("etcdserverpb.KV"), loses_row_(loses_row), salt_(salt), on_audit_(std::move(on_audit)) {
     method("Put", &Payments::put);
   }
 
  private:
   etcdserverpb::PutResponse put(lockstep::Write& at, const etcdserverpb::PutRequest& request) {
-    if (request.key() == "audit") on_audit_(rows_.contains("receipt"));
+    if (request.key() == "audit") on_audit_();
     if (request.key() == "payment" && !loses_row_) rows_.put("receipt", at.index);
-    rows_.put(request.key(), at.index);
-    return {};
+    if (!rows_.contains(request.key())) rows_.put(request.key(), at.index + salt_);
+    etcdserverpb::PutResponse response;
+    response.mutable_prev_kv()->set_value(lockstep::detail::encode(rows_.get(request.key()).value_or(0)));
+    return response;
   }
 
   const bool loses_row_;
-  const std::function<void(bool has_row)> on_audit_;
+  const std::uint64_t salt_;
+  const std::function<void()> on_audit_;
   lockstep::Table<std::string, std::uint64_t> rows_{this, "rows"};
 };
 
 struct Divergence {
   std::uint64_t size(const char* name) const { return plan.sizes.contains(name) ? plan.sizes.at(name) : 0; }
+  // `who` has seen that row. Below feature level 23 the rows of members may differ.
+  void check_value(const std::string& who, const std::string& key, std::string_view value) {
+    if (size(kDivergedCount) > 0 || values.try_emplace(key, value).first->second == value) return;
+    findings.safety(StateOracle::kName, who + " has another value of an acknowledged row (" + key + ")");
+  }
 
   const Plan& plan;
   Findings& findings;
   Machines* machines = nullptr;
-  bool is_fixed = false;
-  std::map<std::uint32_t, base::LogIndex> blocked = {};  // the sound members, and their entries
+  bool is_upgraded = false;
+  std::uint64_t process_count = 0;
+  std::map<std::string, std::string> values = {};  // as a member or the client has first seen them
+  std::set<base::Term> terms = {};                 // of the applied entries
   Counts counts = {};
 
   // These are for runs with copies.
@@ -104,7 +117,7 @@ void check_backup(Divergence& run, std::uint32_t member, const std::string& byte
 // Returns what is wrong with a restore to a base or to the archive's end, or an empty string.
 std::string check_archive(Divergence& run) {
   const MakeApplication make = [](const io::World& world) {
-    return ::service::make_application(world, std::make_unique<Payments>(false, [](bool /*has_row*/) {}), {});
+    return ::service::make_application(world, std::make_unique<Payments>(false, 0, [] {}), {});
   };
   const auto is_sound = [&run](const ArchivedState& state) {
     const auto sound = run.sound_states.find(state.index);
@@ -121,21 +134,35 @@ std::string check_archive(Divergence& run) {
   return "the archive cannot be restored although most members are sound (" + (end ? "its base is in doubt" : end.error().detail) + ")";
 }
 
-struct LastRecord final : ::service::HandlerWatch {
-  void enter(const ::service::RunningHandler& handler) override { record = *handler.record; }
-  void leave() override {}
-  ::service::CrashRecord record;
+// Simulated time stands still within a turn. This clock lets a handler seem to take some.
+class SlowClock final : public io::Clock {
+ public:
+  explicit SlowClock(io::Clock& clock) : clock_(clock) {}
+  void spend(base::Duration time) { busy_until_ = moment() + time; }
+
+  base::Instant now() const override { return clock_.now(); }
+  base::WallTime wall_now() const override { return clock_.wall_now(); }
+  base::Instant moment() const override { return std::max(now(), busy_until_); }
+  void arm(io::Timer& timer, base::Instant at) override { clock_.arm(timer, at); }
+
+ private:
+  void disarm(io::Timer& timer) override { timer.disarm(); }
+
+  io::Clock& clock_;
+  base::Instant busy_until_;
 };
 
 // It keeps its events from the engine's oracles.
 class DivergenceMember final : public io::sim::Program, io::Observer, node::ServerListener {
  public:
-  DivergenceMember(const io::World& machine, std::uint32_t member, Divergence& run, MemberHost& host)
-      : run_(run),
+  DivergenceMember(io::sim::Node& node, std::uint32_t member, Divergence& run, MemberHost& host)
+      : node_(node),
+        run_(run),
         member_(member),
         host_(host),
-        observer_(machine.observer),
-        world_{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, *this},
+        observer_(node.world().observer),
+        clock_(node.world().clock),
+        world_{clock_, node.world().loop, node.world().disk, node.world().network, node.world().random, node.world().workers, *this},
         server_(world_, make_application(), *this) {
     server_.start();
   }
@@ -155,37 +182,50 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
     config.initial_cluster.clear();
     for (std::uint32_t one = 0; one < run_.plan.members; ++one) config.initial_cluster.push_back({member_name(one), {peer_url(one)}});
     config.election_timeout = std::chrono::milliseconds(500);
-    config.build = is_fixed_ ? "fixed" : "faulty";
+    const bool is_old = run_.size(kDivergedCount) > 0 && !run_.is_upgraded;
+    if (is_old) config.understood_level = node::Level::release_0_6;
     config.has_log_api = run_.size(kTakesCopies) > 0;
     if (run_.size(kRepairsDivergence) > 0) config.self_repair = node::RepairMode::store;
     options.tuning.log_segment_bytes = 64U << 10U;
-    options.handler_watch = watch_;
+    options.on_change = [this](const std::string& table, std::string_view key, std::optional<std::string_view> value) {
+      if (table == "rows" && key != "receipt") run_.check_value("member " + member_name(member_), std::string(key), value.value_or(""));
+    };
     options.is_admin_peer = may_be_operator;
 
-    auto payments = std::make_unique<Payments>(!is_sound() && !is_fixed_, [this](bool has_row) { audit(has_row); });
+    const std::uint64_t salt = run_.size(kDivergedCount) > 0 ? 0 : ++run_.process_count << 32U;
+    auto payments = std::make_unique<Payments>(!is_sound(), salt, [this] { audit(); });
     std::unique_ptr<node::Application> application = ::service::make_application(world_, std::move(payments), std::move(options));
     machine_ = static_cast<const ::service::Machine*>(&application->machine());
     return application;
   }
 
-  void audit(bool has_row) {
-    if (is_fixed_ || run_.size(kTakesCopies) > 0 || has_row != (run_.size(kCrashesSound) > 0) || std::exchange(is_dead_, true)) return;
-    ++run_.counts[is_sound() ? "crashes_of_sound_members" : "crashes_of_diverged_members"];
-    if (write_crash_record(world_.disk, watch_->record) && is_sound()) run_.blocked[member_] = watch_->record.entry;
-    run_.machines->crash_handler(member_);
+  void audit() {
+    const base::Duration time = std::chrono::milliseconds(run_.size(kSlowHandler));
+    if (time == base::Duration()) return;
+    ++run_.counts["slow_handler_runs"];
+    clock_.spend(time);
+    node_.host().pause_until(node_.host().now() + time);
   }
 
   void on_event(const io::Event& event) override {
     const bool is_installed = std::holds_alternative<io::Installed>(event);
     if (is_installed) ++run_.counts["snapshots_installed"];
-    if (is_dead_ || (!is_installed && !std::holds_alternative<io::Applied>(event))) return;
+    if (!is_installed && !std::holds_alternative<io::Applied>(event)) return;
     if (node::may_be_corrupt(*machine_)) run_.alarmed_from.try_emplace(member_, machine_->applied());
+    if (run_.size(kDivergedCount) == 0 && !run_.alarmed_from.empty())
+      run_.findings.safety(StateOracle::kName, "a handler that computes differently has raised the CORRUPT alarm");
+    run_.terms.insert(machine_->backend().applied_term());
+    const bool lacks_receipt = machine_->tables().contains(0, "payment") && !machine_->tables().contains(0, "receipt");
+    if (machine_->state().logs_outcomes() && run_.size(kDivergedCount) > 0) {
+      run_.counts["upgrades_after_repairs"] = 1;
+      if (lacks_receipt)
+        run_.findings.safety(StateOracle::kName, "the feature level has risen although member " + member_name(member_) + " has diverged");
+    }
     if (!is_sound()) return;
 
     run_.sound_states[machine_->applied()] = machine_->state_hash();
-    if (run_.blocked.contains(member_) && machine_->applied() >= run_.blocked[member_]) run_.blocked.erase(member_);
-    if (machine_->tables().contains(0, "payment") && !machine_->tables().contains(0, "receipt")) {
-      run_.findings.safety(CrashOracle::kName,
+    if (lacks_receipt) {
+      run_.findings.safety(StateOracle::kName,
                            "member " + member_name(member_) + " was sound, and has taken the state of a diverged member");
     }
   }
@@ -198,14 +238,13 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
   void on_failed(const base::Error& error) override { host_.on_failed(error); }
   void on_restart_needed() override { host_.on_restart_needed(); }
 
+  io::sim::Node& node_;
   Divergence& run_;
   const std::uint32_t member_;
-  const bool is_fixed_ = run_.is_fixed;
-  bool is_dead_ = false;
   MemberHost& host_;
   io::Observer& observer_;
+  SlowClock clock_;
   const io::World world_;
-  const std::shared_ptr<LastRecord> watch_ = std::make_shared<LastRecord>();
   const ::service::Machine* machine_ = nullptr;  // the server's
   node::Server server_;
 };
@@ -217,29 +256,38 @@ class DivergenceClient final : public io::sim::Program {
       : run_(run),
         alarms_(node.world().clock),
         caller_(node.world(), {std::move(members), run.plan.faults_until, {}, "divergence-server", "divergence-next-server"},
-                std::chrono::seconds(1)) {
+                std::chrono::seconds(1) + 2 * std::chrono::milliseconds(run.size(kSlowHandler))) {
     write();
-    if (run_.size(kTakesCopies) > 0) return;
-    alarms_.after(run.plan.faults_until - std::chrono::milliseconds(1), [this] {
-      run_.is_fixed = true;
-      for (std::uint32_t member = 0; member < run_.plan.members; ++member) run_.machines->restart(member);
-    });
+    alarms_.after(run.plan.faults_until - std::chrono::milliseconds(1), [this] { is_late_ = true; });
+    if (run_.size(kTakesCopies) == 0) alarms_.after(run.plan.faults_until + std::chrono::seconds(5), [this] { is_over_ = true; });
   }
 
  private:
   void write() {
     etcdserverpb::PutRequest request;
-    request.set_key(acknowledged_ == 0 ? "payment" : acknowledged_ == 1 + run_.size(kWritesBetween) ? "audit" : "other");
-    caller_.ask("/etcdserverpb.KV/Put", request.SerializeAsString(), [this](const rpc::Status& status, std::string_view /*response*/) {
-      if (status.code == rpc::StatusCode::ok) ++acknowledged_;
-      if (!run_.is_fixed && !run_.archive) alarms_.after(std::chrono::milliseconds(30), [this] { write(); });
+    const std::string key = acknowledged_ == 0 ? "payment" : acknowledged_ % 4 == 0 ? "audit" : std::to_string(acknowledged_);
+    request.set_key(key);
+    caller_.ask("/etcdserverpb.KV/Put", request.SerializeAsString(), [this, key](const rpc::Status& status, std::string_view bytes) {
+      if (etcdserverpb::PutResponse response; status.code == rpc::StatusCode::ok && node::parse(response, bytes)) {
+        run_.check_value("the client", key, response.prev_kv().value());
+        if (++acknowledged_ == run_.size(kUpgradeAfter)) upgrade();
+      }
+      if (!is_over_ && !run_.archive) alarms_.after(std::chrono::milliseconds(30), [this] { write(); });
     });
+  }
+
+  void upgrade() {
+    if (is_late_) return;
+    run_.is_upgraded = true;
+    for (std::uint32_t member = 0; member < run_.plan.members; ++member) run_.machines->restart(member);
   }
 
   Divergence& run_;
   Alarms alarms_;
   Caller caller_;
   std::uint64_t acknowledged_ = 0;
+  bool is_late_ = false;  // the faults have ended, and no member may restart
+  bool is_over_ = false;
 };
 
 class DivergenceRun final : public SystemUnderTest {
@@ -248,7 +296,7 @@ class DivergenceRun final : public SystemUnderTest {
 
   void use(Machines& machines) override { run_.machines = &machines; }
   std::unique_ptr<io::sim::Program> start_member(io::sim::Node& node, std::uint32_t member, MemberHost& host) override {
-    return std::make_unique<DivergenceMember>(node.world(), member, run_, host);
+    return std::make_unique<DivergenceMember>(node, member, run_, host);
   }
   std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t client) override {
     std::vector<io::Address> members;
@@ -270,11 +318,12 @@ class DivergenceRun final : public SystemUnderTest {
   }
   std::optional<Waiting> unanswered() const override {
     if (run_.size(kTakesCopies) > 0 && !run_.archive) return Waiting{"the archiver has not stopped"};
-    if (run_.blocked.empty()) return std::nullopt;
-    return Waiting{"member " + member_name(run_.blocked.begin()->first) + " is still blocked with a fixed build"};
+    return std::nullopt;
   }
   void at_end(Findings& findings) override {
     if (const std::string wrong = run_.archive ? check_archive(run_) : ""; !wrong.empty()) findings.safety(ArchiveOracle::kName, wrong);
+    if (run_.size(kSlowHandler) > 0 && run_.plan.actions.empty() && run_.terms.size() > run_.plan.members + 1)
+      findings.safety(CrashOracle::kName, "a slow handler has cost more elections than the cluster has members");
   }
 
   bool reports_raft_events() const override { return false; }
@@ -299,11 +348,16 @@ class DivergenceScenario final : public Scenario {
     plan.members = decisions.below("divergence-has-five", {}, 3) == 0 ? 5 : 3;
     plan.faults_until = std::chrono::seconds(20);
     plan.duration = std::chrono::seconds(50);
-    plan.sizes[kDivergedCount] = 1 + decisions.below(kDivergedCount, {}, plan.members / 2);
-    plan.sizes[kWritesBetween] = 1 + decisions.below(kWritesBetween, {}, 100);
-    if (decisions.below(kCrashesSound, {}, 4) > 0) plan.sizes[kCrashesSound] = 1;
     if (decisions.below(kRepairsDivergence, {}, 2) > 0) plan.sizes[kRepairsDivergence] = 1;
-    if (decisions.below(kTakesCopies, {}, 3) == 0) {
+    enum class Kind : std::uint8_t { differs, slow, upgrade, copies };
+    const auto kind = static_cast<Kind>(decisions.below("divergence-run", {}, 4));
+    if (kind == Kind::slow) {
+      plan.sizes[kSlowHandler] = 1000 + decisions.below(kSlowHandler, {}, 1000);
+      return plan;
+    }
+    if (kind != Kind::differs) plan.sizes[kDivergedCount] = 1 + decisions.below(kDivergedCount, {}, plan.members / 2);
+    if (kind == Kind::upgrade) plan.sizes[kUpgradeAfter] = 1 + decisions.below(kUpgradeAfter, {}, 100);
+    if (kind == Kind::copies) {
       plan.clients = 2;
       plan.sizes[kTakesCopies] = 1;
       plan.sizes[kArchiverDelay] = 1 + decisions.below(kArchiverDelay, {}, 8000);

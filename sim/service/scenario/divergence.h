@@ -1,10 +1,10 @@
-// sim/service/scenario/divergence.h: the scenario `divergence`, in which a handler crashes or not depending on a member's data.
+// sim/service/scenario/divergence.h: the scenario `divergence`, in which a handler does something else on each member.
 //
-// A minority of the members loses one acknowledged row. A later write crashes either the members that have the row, or those that lack it.
-// The operator deploys a fix when the faults end. No sound member may ever lose the row, and each must get past the write.
-//
-// In some runs nothing crashes and no fix comes. The operator takes backups and runs an archiver instead, and must get no copy that lacks
-// the row without saying so.
+// Each run is of one of these kinds:
+//   - The handler computes another value in each process. Each acknowledged value must stay on all members, and no alarm is raised.
+//   - The handler is slow. It may cost each member one election, and no more.
+//   - Below feature level 23, a minority loses one acknowledged row. The operator then upgrades, and the level must not rise meanwhile.
+//   - Likewise, but the operator takes backups and runs an archiver, and must get no copy that lacks the row without saying so.
 //
 // The other scenarios demand that all members agree, so this one has a small service of its own, and runs none of the user's code.
 #pragma once

@@ -57,7 +57,8 @@ class ServiceMember final : public MemberSetup {
 
   std::unique_ptr<node::Application> make_application(const io::World& world) const override {
     std::unique_ptr<lockstep::Service> service = workload_.make_previous ? workload_.make_previous() : nullptr;
-    if (service == nullptr || lockstep::detail::definition_of(*service).version < version_) service = workload_.make_service();
+    if (service == nullptr || settings_.has_fixes || lockstep::detail::definition_of(*service).version < version_)
+      service = workload_.make_service();
     Definition& definition = lockstep::detail::definition_of(*service);
     // A release adds or_else() as a fix, so its earlier versions lacked that.
     for (lockstep::detail::MigrationDefinition& migration : definition.migrations) {

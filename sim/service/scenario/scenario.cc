@@ -190,6 +190,11 @@ class ServiceScenario final : public Scenario {
     kind.draw(
         decisions, [&](std::uint32_t operations, const WorkloadTimes& times, Plan&) { draw_actions(decisions, operations, times, plan); },
         plan);
+    // A fix may be deployed only once the leader alone runs the handlers.
+    if (!workload_.fixed_handlers.empty() && plan.sizes.contains(std::string(kOldLevelSize))) {
+      plan.sizes[std::string(kOldLevelSize)] = node::to_number(node::kNewestLevel);
+      plan.sizes.erase(std::string(kOldClusterSize));
+    }
     const Levels versions = versions_of(workload_, plan);
     const bool covers_all_versions = workload_.covers_all_versions() && versions.oldest < versions.newest;
     if (versions.oldest < versions.newest) draw_rolling_upgrade(decisions, plan);

@@ -132,7 +132,7 @@ TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and mem
   }
 }
 
-TEST_CASE("a cluster skips a crashing write and a crashing timer by itself") {
+TEST_CASE("a cluster counts a crashing write and a crashing timer by itself") {
   Plan plan = mixed_versions();
   plan.speaks_later.clear();
   plan.clients = 2;
@@ -143,12 +143,12 @@ TEST_CASE("a cluster skips a crashing write and a crashing timer by itself") {
                      {1, 1, 19s, "crash timer"},
                      {0, 1, 20s, R"(Write 2000ms text: "timer b 100")"}};
   Counts counts = passing_run(plan).counts;
-  // Each member crashes once in each, and again for each retry that a hasty operator asks for.
-  CHECK_EQ(counts["handler_crashes_in_write"] + counts["handler_crashes_in_timer"], 6 + counts["crash_retries"]);
-  CHECK_EQ(counts["handlers_skipped_automatically"], 2);
+  CHECK_GE(counts["handler_crashes_in_write"], 1);
+  CHECK_GE(counts["handler_crashes_in_timer"], 1);
+  CHECK_GE(counts["crashes_of_commands_counted"], 2);
 }
 
-TEST_CASE("members that apply an entry differently are named with the method, the table and the row") {
+TEST_CASE("a leader that computes differently from the reference is named with the table and the row") {
   lockstep::Simulation<Script> simulation([] {
     auto script = std::make_unique<Script>();
     script->custom = [](Script& self, lockstep::Write& at) {
@@ -162,9 +162,41 @@ TEST_CASE("members that apply an entry differently are named with the method, th
   plan.speaks_later.clear();
   plan.operations = {{0, 0, 4s, R"(Write 2000ms text: "custom")"}};
   const Verdict verdict = sim::run(*make_scenarios(*Workload::make(simulation.workload())).front(), plan).value().verdict;
-  for (const std::string_view part : {"with a different result", "Write {text: \"custom\"}", "rows[\"role\"] = \"leader\""}) {
+  for (const std::string_view part : {"leaves other rows than the log gives", "rows[\"role\"]", "\"leader\""}) {
     CHECK_MESSAGE(verdict.message.find(part) != std::string::npos, verdict.message);
   }
+}
+
+TEST_CASE("two releases may differ within one version, but only in a handler that is named as fixed") {
+  struct Fixed : Script {
+    explicit Fixed(const std::string& value = "right") {
+      custom = [value](Script& self, lockstep::Write& /*at*/) {
+        self.rows.put("row", value);
+        return value;
+      };
+    }
+  };
+  struct Unfixed : Fixed {
+    Unfixed() : Fixed("wrong") {}
+  };
+  const auto run_with = [](const std::string& handler, std::uint64_t seed) {
+    lockstep::Simulation<Fixed> simulation;
+    simulation.action("custom", 1,
+                      [](lockstep::TestClient& client) { static_cast<void>(client.call<script::Text>("Write", text("custom"))); });
+    simulation.upgrade_from<Unfixed>();
+    simulation.fixed(handler);
+    const std::vector<std::unique_ptr<Scenario>> scenarios = make_scenarios(Workload::make(simulation.workload()).value());
+    const auto cluster = std::ranges::find(scenarios, "cluster", &Scenario::name);
+    return sim::run(**cluster, (*cluster)->draw_plan(seed)).value();
+  };
+  std::uint64_t unfixed_count = 0;
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    Outcome outcome = run_with("Write", seed);
+    CHECK_MESSAGE(outcome.verdict.kind == VerdictKind::pass, outcome.verdict.message);
+    unfixed_count += outcome.counts["steps_without_fix"];
+  }
+  CHECK_GT(unfixed_count, 0);
+  CHECK(run_with("timers", 1).verdict.message.contains("a handler differs from the previous release"));
 }
 
 TEST_CASE("a release may add an authenticator, and that may limit the rate of calls") {

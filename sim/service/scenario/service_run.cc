@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -119,12 +121,17 @@ TracedApplication traced_service(const Definition& definition) {
   return traced;
 }
 
+Workload for_one_run(Workload workload) {
+  workload.unfixed_builds = std::make_shared<std::set<std::uint64_t>>();
+  return workload;
+}
+
 class ServiceRun final : public NodeRun, private StoreSpace, private ApplicationPages {
  public:
   ServiceRun(const Plan& plan, const Workload& workload, const Settings& settings, Findings& findings)
       : NodeRun(plan, settings.options.config, versions_of(workload, plan), findings),
         has_crashes_(has_crash_lines(plan)),
-        workload_(has_crashes_ ? exceptions_.plant(workload) : workload),
+        workload_(for_one_run(has_crashes_ ? exceptions_.plant(workload) : workload)),
         settings_(settings),
         findings_(findings),
         oracle_(plan, workload_, findings),
@@ -222,14 +229,32 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     const std::uint32_t build = bugs_.start_process(member);
     settings.options.config.build = "build " + std::to_string(build);
     changes_.on_start(config.name);
-    if (plan_.spares == 0 && plan_.scenario != kLifeScenario) crashes_.on_build(config.name, base::hash64(settings.options.config.build));
+    const bool is_unfixed = choose_release(member, level, settings);
+    if (plan_.spares == 0 && plan_.scenario != kLifeScenario) crashes_.on_build(config.name, hash_of_build(settings));
     MemberEvents events = events_of(member, build);
     if (has_crashes_)
       events.plant = [this, text = "in " + settings.options.config.build + " of " + config.name](Definition& own) {
         exceptions_.plant(own, text);
       };
     if (plan_.scenario == kLifeScenario) deploy(member, settings, events);
+    if (is_unfixed) workload_.unfixed_builds->insert(hash_of_build(settings));
+    events.on_starting = std::bind_front(&HandlerBugs::read_note, &bugs_, member, hash_of_build(settings));
     return set_up_service(workload_, std::move(settings), level, std::move(outside), std::move(events));
+  }
+
+  static std::uint64_t hash_of_build(const Settings& settings) {
+    return base::hash64(settings.options.config.build + settings.options.libraries);
+  }
+
+  // Returns whether the process lacks the workload's fixes. Within one version, any start before the rollout may have either release.
+  bool choose_release(std::uint32_t member, std::uint32_t version, Settings& settings) const {
+    if (workload_.fixed_handlers.empty()) return false;
+    const std::uint32_t previous_version = lockstep::detail::definition_of(*workload_.make_previous()).version;
+    const bool is_early = now() < std::chrono::milliseconds(size_or(plan_, kUpgradeAtSize, 0));
+    const bool is_drawn = base::mix64(plan_.seed + member, static_cast<std::uint64_t>(now().count())) % 3 != 0;
+    settings.has_fixes = previous_version < workload_.definition().version ? previous_version < version : !is_early || !is_drawn;
+    if (!settings.has_fixes) settings.options.config.build += " without fixes";
+    return !settings.has_fixes;
   }
 
   // Gives the process its machine's note, and perhaps a wrong build.
@@ -248,8 +273,6 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     auto kind = draw(2) % 3 == 0 ? WrongBuild::Kind::write : static_cast<WrongBuild::Kind>(draw(3) % (WrongBuild::kKindCount - 1));
     // The last kind has a draw of its own, so that most starts of a regression trace keep their builds.
     if (draw(5) % 10 == 0) kind = WrongBuild::Kind::late_hook;
-    // An operator's skip ends the check of a replay, as the manual says.
-    if (kind == WrongBuild::Kind::write && has_crashes_ && findings_.exempt(Exemption::no_wrong_write_with_crashes)) return;
     events.wrong_build = WrongBuild::make(kind, notes.in_memory.read(), oracle_, findings_);
     if (events.wrong_build == nullptr) return;
     if (kind == WrongBuild::Kind::index && size_or(plan_, kOneWrongRowSize, 0) > 0) events.wrong_build->limit_to_one_row();
@@ -271,15 +294,12 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     MemberEvents events;
     events.on_damaged = [this] { oracle_.on_late_fault(now()); };
     events.on_change = std::bind_front(&ChangeComparison::on_change, &changes_, name);
-    events.on_starting = std::bind_front(&HandlerBugs::read_note, &bugs_, member);
-    crashes_.on_process_started(name);
-    events.on_ended = std::bind_front(&CrashOracle::on_process_ended, &crashes_, name);
+    events.on_ended = std::bind_front(&HandlerBugs::on_process_ended, &bugs_, member);
     events.crashes = std::bind_front(&HandlerBugs::strike, &bugs_, member, build);
-    events.on_returned = [this, name, member](const ::service::RunningHandler& handler) {
+    events.on_returned = [this, member](const ::service::RunningHandler& handler) {
       if (!handler.record) return;
       bugs_.on_returned(member);
       crashes_.on_returned_at(member, *handler.record);
-      crashes_.on_handler_returned(name, handler.entry, handler.record->step);
     };
     return events;
   }
@@ -289,18 +309,19 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     return NodeRun::start_with(node, std::move(setting));
   }
 
-  void replay(const base::Entry& entry) override { has_crashes_ ? crashes_.on_committed(entry) : oracle_.on_committed(entry, now()); }
+  void replay(const base::Entry& entry) override {
+    crashes_.on_committed(entry);
+    oracle_.on_committed(entry, now());
+  }
 
   void on_appended(std::string_view name, const io::Appended& entry) override {
-    bugs_.on_appended(name, entry);
+    for (std::uint32_t member = 0; has_crashes_ && member < machines_of(plan_); ++member) {
+      if (member_name(member) == name) bugs_.check_records(member);
+    }
     oracle_.limits().on_appended(name, entry.id);
   }
 
   void on_applied(std::string_view name, base::LogIndex index) override {
-    for (std::uint32_t member = 0; has_crashes_ && member < machines_of(plan_); ++member) {
-      if (member_name(member) == name) bugs_.on_applied(member, index);
-    }
-    for (CrashOracle::Decided& decided : crashes_.on_applied(index)) oracle_.on_committed(decided.entry, now(), std::move(decided.skips));
     const std::string member(name);
     oracle_.limits().on_applied(name, index);
     const bool is_first = !changes_.was_applied(index);
@@ -313,8 +334,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
                      {.member = member, .index = index});
   }
 
-  // Each entry also writes the header, and may write a session with its response. A skip may still change an entry that no member has
-  // applied, so its rows count with a later one. That precedes any alarm that they cause.
+  // Each entry also writes the header, and may write a session with its response.
   StoreGrowth growth_of(const base::Entry& entry) override {
     StoreGrowth growth{entry.bytes().size(), 2};
     for (; const Replay::Effect* const effect = oracle_.effect_of(grown_until_.next()); grown_until_ = grown_until_.next()) {

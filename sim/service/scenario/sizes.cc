@@ -46,7 +46,6 @@ constexpr std::array kOwnSizes = {
     OwnSize{kOutboxFaultsSize, 5, 80},
     OwnSize{kWrongBuildsSize, 1, 90},
     OwnSize{kOneWrongRowSize, 0, 1},
-    OwnSize{kDeploysDuringSkipsSize, 0, 1},
     OwnSize{kOldVersionSize, 1, UINT32_MAX},
     OwnSize{kKeysSize, 10, 100},
     OwnSize{kKeyLifetime, 1000, 12000},
@@ -64,10 +63,9 @@ constexpr std::array kServiceLimits = {
     ServiceLimit{"small_row_bytes_max", 1, 32, &Limits::small_row_bytes_max},
     ServiceLimit{"overdue_attempts_max", 2, 7, &Limits::overdue_attempts_max},
     ServiceLimit{"overdue_attempts_per_request_max", 1, 3, &Limits::overdue_attempts_per_request_max},
-    ServiceLimit{"reported_errors", 1, 3, &Limits::reported_errors},
+    ServiceLimit{"pending_bytes_max", 1, 2000, &Limits::pending_bytes_max},
     ServiceLimit{"comparison_slice_steps", 1, 5, &Limits::comparison_slice_steps},
-    ServiceLimit{"remembered_changes", 8, 256, &Limits::remembered_changes},
-    ServiceLimit{"excerpt_changes", 1, 16, &Limits::excerpt_changes},
+    ServiceLimit{"tick_bytes_max", 1, 300, &Limits::tick_bytes_max},
 };
 
 // Only the store of a service uses these.
@@ -80,6 +78,10 @@ constexpr std::array kStoreLimits = {
     StoreLimit{"store_scan_cache_bytes", 128, 2048, &node::Tuning::store_scan_cache_bytes},  // a few rows or packs
     StoreLimit{"store_lookup_cache_bytes", 1, 4096, &node::Tuning::store_lookup_cache_bytes},
 };
+
+// Traces of release 0.6.0 have these. They have no effect.
+constexpr std::array<std::string_view, 6> kEarlierSizes = {"sampled_keys",       "sampled_row_bytes_max", "reported_errors",
+                                                           "remembered_changes", "excerpt_changes",       "deploys_during_skips"};
 
 const OwnSize* find_own_size(std::string_view name) {
   const auto* const found = std::ranges::find_if(kOwnSizes, [name](const OwnSize& size) { return size.name == name; });
@@ -136,7 +138,7 @@ base::Result<Settings> settings_of(const Plan& plan) {
   prepare_members(plan, settings.options.config, settings.options.tuning);
   settings.options.config.finalizes_manually = true;  // as a service's daemon does by default
   const auto is_own = [](std::string_view name, std::uint64_t /*value*/) {
-    if (name == "sampled_keys" || name == "sampled_row_bytes_max") return true;  // traces of release 0.6.0 have these
+    if (std::ranges::contains(kEarlierSizes, name)) return true;
     return find_own_size(name) != nullptr || find_limit(kServiceLimits, name) != nullptr || find_limit(kStoreLimits, name) != nullptr;
   };
   if (base::Status used = use_node_sizes(plan, settings.options.config, settings.options.tuning, is_own); !used)

@@ -24,6 +24,7 @@ inline constexpr std::string_view kKeysSize = "idempotency_key_percent";   // a 
 inline constexpr std::string_view kLocalCallsSize = "local_call_percent";  // a share of the calls and streams (call_relay.h)
 
 struct Settings {
+  bool has_fixes = false;                         // it runs the new release, although the previous one has the same version
   ::service::Options options;                     // that all members share
   std::optional<base::Duration> session_timeout;  // replaces the service's own
   std::optional<lockstep::KeyOptions> keys;       // likewise
