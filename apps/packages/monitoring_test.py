@@ -49,7 +49,7 @@ class MonitoringTest(unittest.TestCase):
         known = set(re.findall(r'^# TYPE (\S+)', read(self.member.client_url + '/metrics'), re.MULTILINE))
         # A member exports these only once they have a value.
         known |= {'etcd_debugging_server_alarms', 'etcd_network_peer_round_trip_time_seconds', 'lockstep_service_unfinished_work',
-                  'lockstep_service_idempotency_keys', 'lockstep_service_idempotency_keys_max', 'lockstep_service_blocked_entry',
+                  'lockstep_service_idempotency_keys', 'lockstep_service_idempotency_keys_max',
                   'lockstep_service_disabled_method', 'lockstep_key_memory_bytes', 'lockstep_key_memory_max_bytes'}
         asked = {name.removesuffix('_bucket') for text in expressions() for name in METRIC.findall(text)} - LABELS
         self.assertGreater(len(asked), 12)

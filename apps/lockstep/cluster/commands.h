@@ -16,9 +16,6 @@ runs::Command alarm_disarm_command();
 
 // These commands apply only to services (crash_commands.cc).
 runs::Command crashes_list_command();
-runs::Command crashes_skip_command();
-runs::Command crashes_retry_command();
-runs::Command crashes_trust_command();
 runs::Command crashes_enable_command();
 runs::Command crashes_retry_work_command();
 runs::Command crashes_discard_work_command();

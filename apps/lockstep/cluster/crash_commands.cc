@@ -21,9 +21,6 @@ namespace lockstep {
 
 namespace {
 
-constexpr std::string_view kSkipWarning =
-    "if any member has applied this entry before, a client may have received its response, and that write will be lost";
-
 struct MemberCrashes {
   std::string member;  // its name
   ListCrashesResponse list;
@@ -91,14 +88,7 @@ std::vector<ListCrashesResponse::Unfinished> unfinished_in(const std::vector<Mem
 }
 
 int print_crashes(const AdminOptions& options, const std::vector<MemberCrashes>& all) {
-  Json json = {{"blocked", Json::array()}, {"handlers", Json::array()}, {"skipped", Json::array()}};
-  std::vector<TableRow> blocked = {{"BLOCKED MEMBER", "ENTRY", "HANDLER", "REASON"}};
-  for (const MemberCrashes& own : all) {
-    if (!own.list.has_blocked()) continue;
-    const ListCrashesResponse::Blocked& one = own.list.blocked();
-    blocked.push_back({own.member, std::to_string(one.entry()), one.handler(), one.waits_for()});
-    json["blocked"].push_back({{"member", own.member}, {"entry", one.entry()}, {"handler", one.handler()}, {"reason", one.waits_for()}});
-  }
+  Json json = {{"handlers", Json::array()}, {"skipped", Json::array()}};
   std::vector<TableRow> handlers = {{"CRASHED HANDLER", "CRASHES", "STATE"}};
   for (const ListCrashesResponse::Handler& one : all.front().list.handlers()) {
     const std::string refused = one.refused_requests() > 0 ? "; refused requests: " + std::to_string(one.refused_requests()) : "";
@@ -123,14 +113,13 @@ int print_crashes(const AdminOptions& options, const std::vector<MemberCrashes>&
     json["unfinished"].push_back({{"kind", one.kind()}, {"name", one.name()}, {"count", one.count()}, {"reason", one.reason()}});
   }
   std::vector<std::string> tables;
-  for (const std::vector<TableRow>* const rows : {&blocked, &handlers, &skipped, &failed, &unfinished}) {
+  for (const std::vector<TableRow>* const rows : {&handlers, &skipped, &failed, &unfinished}) {
     if (rows->size() > 1) tables.push_back(aligned_table(*rows));
   }
   if (tables.empty()) tables.emplace_back("No crashes are recorded.\n");
   if (const std::size_t count = all.front().member_count; all.size() < count) {
     json["is_partial"] = true;
-    tables.push_back(base::format(
-        "Only {} of {} members were asked. Each knows only its own blocked entry, and only the leader the outboxes.\n", all.size(), count));
+    tables.push_back(base::format("Only {} of {} members were asked, and only the leader reports outboxes.\n", all.size(), count));
   }
   return print_result(options, base::joined(tables, "\n"), json);
 }
@@ -141,7 +130,7 @@ base::Result<int> run_crashes_list(const runs::Flags& flags) {
   return with_client(*options, list_crashes, std::bind_front(print_crashes, *options));
 }
 
-// --- skip and retry -----------------------------------------------------------------------------------
+// --- enable -------------------------------------------------------------------------------------------
 
 // A member's errors begin with the name that the tool prints too.
 std::string without_program(const std::string& message) {
@@ -149,134 +138,8 @@ std::string without_program(const std::string& message) {
   return message.substr(message.starts_with(kProgram) ? kProgram.size() : 0);
 }
 
-// Each of these returns the sentence to print.
-using EntryAction = base::Result<std::string> (*)(AdminClient& client, const BlockedEntryRequest& request);
-
-base::Result<std::string> skip_entry(AdminClient& client, const BlockedEntryRequest& request) {
-  const std::string entry = "entry " + std::to_string(request.entry());
-  bool is_accepted = false;
-  bool is_refused = false;
-  std::optional<base::Result<std::string>> outcome;
-  std::vector<std::string> failures;
-  const auto request_skip = [&](const MemberCrashes& own) -> rpc::Status {
-    const auto is_it = [&request](const auto& skipped) { return skipped.entry() == request.entry(); };
-    if (std::ranges::any_of(own.list.skipped(), is_it)) {
-      outcome = "The cluster has skipped " + entry + ".";
-    } else if (!outcome && own.list.applied() >= request.entry()) {
-      outcome = base::fail(base::Code::invalid, own.member + " has applied " + entry + ", so nothing is skipped");
-    }
-    if (outcome) return {};
-    if (own.list.blocked().entry() != request.entry()) return AdminClient::refusal(entry + " does not block this member");
-    // A member has applied the entry, with the skip or without it. A repeated request would succeed whenever that member does not respond.
-    if (is_refused) return {};
-    CrashesResponse response;
-    rpc::Status status = call_crashes(client, "Skip", request, response);
-    is_refused = status.code == rpc::StatusCode::failed_precondition;
-    is_accepted = is_accepted || status.code == rpc::StatusCode::ok || status.code == rpc::StatusCode::deadline_exceeded;
-    if (is_refused && !is_accepted) outcome = base::fail(base::Code::invalid, without_program(status.message));
-    return status;
-  };
-  do {
-    failures = visit_crashes(client, request_skip);
-  } while (!outcome && client.pause_before_retry());
-  if (outcome) return *outcome;
-  if (!is_accepted) return base::fail(base::Code::unavailable, "nothing was skipped: " + base::joined(failures, "; "));
-  return base::fail(base::Code::outcome_unknown,
-                    "the cluster has not skipped " + entry + " yet, but may still; see `lockstep crashes list`");
-}
-
-base::Result<std::string> retry_entry(AdminClient& client, const BlockedEntryRequest& request) {
-  const std::string entry = "entry " + std::to_string(request.entry());
-  std::vector<std::string> members;
-  const std::vector<std::string> failures = visit_crashes(client, [&](const MemberCrashes& own) {
-    CrashesResponse response;
-    rpc::Status status = call_crashes(client, "Retry", request, response);
-    if (status.code == rpc::StatusCode::ok) members.push_back(own.member);
-    return status;
-  });
-  if (members.empty()) return base::fail(base::Code::invalid, base::joined(failures, "; "));
-  return base::joined(members) + " will run " + entry + " again; see `lockstep crashes list`.";
-}
-
 int print_sentence(const AdminOptions& options, const std::string& sentence) {
   return print_result(options, printable(sentence) + "\n", {{"result", sentence}});
-}
-
-base::Result<int> run_on_entry(const runs::Flags& flags, EntryAction action) {
-  const base::Result<AdminOptions> options = options_with_argument(flags, "the entry's index, which `lockstep crashes list` shows");
-  if (!options) return base::fail(options.error());
-  const std::string& word = flags.words().front();
-  const std::uint64_t index = base::parse_number<std::uint64_t>(word).value_or(0);
-  if (index == 0) {
-    return runs::usage_error("`" + word + "` is not the index of an entry; `lockstep crashes list` shows it");
-  }
-  if (action == skip_entry) {
-    base::println(stderr, "lockstep: warning: {}", kSkipWarning);
-    if (!flags.has("accept-data-loss")) return runs::usage_error("nothing was skipped; pass --accept-data-loss to go on");
-  }
-  BlockedEntryRequest request;
-  request.set_entry(index);
-  return with_client(*options, [&](AdminClient& client) { return action(client, request); }, std::bind_front(print_sentence, *options));
-}
-
-// --- trust --------------------------------------------------------------------------------------------
-
-struct TrustedMember {
-  std::uint64_t id = 0;
-  std::uint64_t applied = UINT64_MAX;  // unknown unless it is an endpoint
-};
-
-// An operator may be able to administer only the blocked member, so the trusted one need not be an endpoint.
-base::Result<TrustedMember> find_trusted(const std::string& word, AdminClient& client) {
-  const base::Result<std::vector<MemberCrashes>> all = list_crashes(client);
-  if (!all) return base::fail(all.error());
-  for (const MemberCrashes& own : *all) {
-    if (own.member == word || base::hex(own.list.member_id()) == word) return TrustedMember{own.list.member_id(), own.list.applied()};
-  }
-  base::Result<ListedMember> listed = base::fail(base::Code::unavailable, "no endpoint lists the members; repeat the command");
-  client.visit_all([&](const MemberList& members) {
-    if (!listed) listed = member_named(members, word);
-    return rpc::Status();
-  });
-  if (!listed) return base::fail(listed.error());
-  return TrustedMember{listed->id};
-}
-
-base::Result<std::string> trust_member(const std::string& word, AdminClient& client) {
-  const base::Result<TrustedMember> source = find_trusted(word, client);
-  if (!source) return base::fail(source.error());
-
-  std::vector<std::string> members;
-  const std::vector<std::string> failures = visit_crashes(client, [&](const MemberCrashes& own) -> rpc::Status {
-    if (!own.list.has_blocked() || own.list.blocked().entry() > source->applied) return {};
-    TrustMemberRequest request;
-    request.set_entry(own.list.blocked().entry());
-    request.set_member_id(source->id);
-    CrashesResponse response;
-    rpc::Status status = call_crashes(client, "Trust", request, response);
-    if (status.code == rpc::StatusCode::ok) members.push_back(own.member);
-    return status;
-  });
-  if (!members.empty())
-    return base::joined(members) + " will install a snapshot of " + word + " once that leads; then run `lockstep doctor`.";
-  return base::fail(base::Code::invalid,
-                    failures.empty() ? word + " has applied no entry that blocks an endpoint" : base::joined(failures, "; "));
-}
-
-base::Result<int> run_crashes_trust(const runs::Flags& flags) {
-  const base::Result<AdminOptions> options = options_with_argument(flags, "the name or ID of the member that has applied the entry");
-  if (!options) return base::fail(options.error());
-  if (!flags.has("accept-data-loss")) {
-    return runs::usage_error("if that member has diverged, acknowledged writes will be lost; pass --accept-data-loss to go on");
-  }
-  const auto trust = [&flags](AdminClient& client) { return trust_member(flags.words().front(), client); };
-  return with_client(*options, trust, std::bind_front(print_sentence, *options));
-}
-
-// --- enable -------------------------------------------------------------------------------------------
-
-runs::Flag other_builds_flag() {
-  return {"allow-other-builds", "", "go on if a member is down or runs another build; it diverges if that lacks the fix"};
 }
 
 // For a call that removes what it names. NOT_FOUND after the first attempt means that an earlier attempt has taken effect.
@@ -294,7 +157,6 @@ base::Result<int> run_crashes_enable(const runs::Flags& flags) {
   if (!options) return base::fail(options.error());
   EnableHandlerRequest request;
   request.set_name(flags.words().front());
-  request.set_allow_other_builds(flags.has("allow-other-builds"));
   const auto enable = [&request](AdminClient& client) -> base::Result<std::string> {
     const base::Status enabled = call_until_gone(client, "Enable", request);
     if (!enabled) return base::fail(enabled.error().code, without_program(enabled.error().detail));
@@ -305,11 +167,11 @@ base::Result<int> run_crashes_enable(const runs::Flags& flags) {
 
 // --- failed and held work -----------------------------------------------------------------------------
 
-enum class WorkAction : std::uint8_t { retry, retry_with_any_builds, discard };
+enum class WorkAction : std::uint8_t { retry, discard };
 
-// After a retry with an unknown outcome it only looks at the list, because the handler may have crashed the members again.
+// After a retry with an unknown outcome it only looks at the list, because the handler may have crashed the leader again.
 base::Result<std::string> change_work(AdminClient& client, WorkAction action, std::uint64_t id) {
-  const bool is_retry = action != WorkAction::discard;
+  const bool is_retry = action == WorkAction::retry;
   const std::string work = id == 0 ? "The count of lost work" : "Work " + std::to_string(id);
   std::string outcome = is_retry ? " has succeeded." : " is discarded.";
   bool may_have_run = false;
@@ -326,7 +188,6 @@ base::Result<std::string> change_work(AdminClient& client, WorkAction action, st
 
     FailedWorkRequest request;
     request.set_id(id);
-    request.set_allow_other_builds(action == WorkAction::retry_with_any_builds);
     CrashesResponse response;
     rpc::Status status = call_crashes(client, is_retry ? "RetryWork" : "DiscardWork", request, response);
     if (status.code != rpc::StatusCode::ok && explain_failure(status).kind == Failure::unknown) may_have_run = true;
@@ -427,65 +288,23 @@ runs::Command crashes_list_command() {
           .arguments = "",
           .summary = "show a service's crashed handlers and unfinished work",
           .description =
-              "Shows which of the endpoints are blocked by a log entry and why, the handlers that have crashed, the last hundred "
-              "that were skipped, and the work that has failed or waits. Only the leader reports outboxes. "
-              "It needs an administrator, but no quorum.",
+              "Shows the handlers that have crashed, the work that has failed or waits, and the last hundred log entries that an "
+              "earlier release has skipped. Only the leader reports outboxes. It needs an administrator, but no quorum.",
           .flags = admin_flags(),
           .example = "crashes list --endpoints /var/lib/member",
           .exit_codes = "0 success; 1 no endpoint responded; 2 invalid command line.",
           .run = run_crashes_list};
 }
 
-runs::Command crashes_skip_command() {
-  return {.name = "crashes skip",
-          .arguments = "ENTRY --accept-data-loss",
-          .summary = "fail a log entry whose handler crashes",
-          .description =
-              "Makes the entry's handler fail with INTERNAL on all members, without running it. Take care: " + std::string(kSkipWarning) +
-              ". It is refused if a member that responds has applied the entry, or was killed while it stored its rows. First start the "
-              "members that are down, or go back to the previous build.",
-          .flags = admin_flags({{"accept-data-loss", "", "confirm that an acknowledged write may be lost"}}),
-          .example = "crashes skip 118 --accept-data-loss --endpoints /var/lib/member",
-          .exit_codes = kChangeExitCodes,
-          .run = [](const runs::Flags& flags) { return run_on_entry(flags, skip_entry); }};
-}
-
-runs::Command crashes_retry_command() {
-  return {.name = "crashes retry",
-          .arguments = "ENTRY",
-          .summary = "run a log entry whose handler has crashed again",
-          .description =
-              "Lets each endpoint that the entry blocks run it once more, for example after it has been given more memory or a higher "
-              "--handler-timeout. A new build does so by itself.",
-          .flags = admin_flags(),
-          .example = "crashes retry 118 --endpoints /var/lib/member",
-          .exit_codes = "0 success; 1 the entry blocks no endpoint that responded; 2 invalid command line.",
-          .run = [](const runs::Flags& flags) { return run_on_entry(flags, retry_entry); }};
-}
-
-runs::Command crashes_trust_command() {
-  return {.name = "crashes trust",
-          .arguments = "MEMBER --accept-data-loss",
-          .summary = "give blocked members the state of one that has not crashed",
-          .description =
-              "Lets each blocked endpoint install a snapshot of this member, although no majority of the voters confirms its state. If "
-              "it has diverged, acknowledged writes are lost, so compare the members with the service's `dump` first. To keep the "
-              "state of the blocked members instead, deploy a fix, or stop this member and run `crashes skip`.",
-          .flags = admin_flags({{"accept-data-loss", "", "confirm that acknowledged writes may be lost"}}),
-          .example = "crashes trust m3 --accept-data-loss --endpoints /var/lib/member",
-          .exit_codes = "0 success; 1 no endpoint has accepted it; 2 invalid command line.",
-          .run = run_crashes_trust};
-}
-
 runs::Command crashes_enable_command() {
   return {
       .name = "crashes enable",
       .arguments = "HANDLER",
-      .summary = "enable a handler that has crashed or failed twice",
+      .summary = "enable a disabled handler, and allow the requests that it refuses",
       .description =
           "Forgets the crashes of a method, a table of timers or tasks, an outbox, a hook or a gauge, so that it runs again. A new build on "
-          "all members does so by itself. After an exception, all members must respond and run the same build.",
-      .flags = admin_flags({other_builds_flag()}),
+          "all members does so by itself. A request that still crashes ends the leader again.",
+      .flags = admin_flags(),
       .example = "crashes enable Put --endpoints /var/lib/member",
       .exit_codes = kChangeExitCodes,
       .run = run_crashes_enable};
@@ -496,14 +315,13 @@ runs::Command crashes_retry_work_command() {
           .arguments = "[ID]",
           .summary = "run a failed timer, task, hook or outbox result again",
           .description =
-              "Runs failed work once more, on the current state. It stays parked unless it succeeds. Deploy a fix to all members first, "
-              "because a handler that still crashes ends all members again.",
-          .flags = admin_flags({{"all", "", "retry all failed work, oldest first, instead of one ID"}, other_builds_flag()}),
+              "Runs failed work once more, on the current state. It stays parked unless it succeeds. Deploy a fix first: a handler that "
+              "still crashes ends the leader once more, and the retry is not repeated. During an upgrade from release 0.6.0, run "
+              "`upgrade finalize` first.",
+          .flags = admin_flags({{"all", "", "retry all failed work, oldest first, instead of one ID"}}),
           .example = "crashes retry-work 42 --endpoints /var/lib/member",
           .exit_codes = kChangeExitCodes,
-          .run = [](const runs::Flags& flags) {
-            return run_on_work(flags.has("allow-other-builds") ? WorkAction::retry_with_any_builds : WorkAction::retry, flags);
-          }};
+          .run = [](const runs::Flags& flags) { return run_on_work(WorkAction::retry, flags); }};
 }
 
 runs::Command crashes_discard_work_command() {

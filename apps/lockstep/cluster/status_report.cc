@@ -99,11 +99,7 @@ ClusterStatus cluster_status(const ClusterFacts& facts) {
   }
   Findings crashes;
   judge_crashes(facts, crashes);
-  for (const Finding& finding : crashes) {
-    // A blocked member has reported its entry above.
-    is_unavailable = is_unavailable || finding.cause == Cause::crashed_entry;
-    if (finding.cause == Cause::method_disabled) status.problems.push_back(finding.what);
-  }
+  for (const Finding& finding : crashes) status.problems.push_back(finding.what);
   Findings waits;
   judge_agreement(facts, waits);
   judge_work(facts, waits);

@@ -172,8 +172,9 @@ base::Result<std::string> finalize_upgrade(AdminClient& client) {
     const base::Result<ClusterUpgrade> after = list_upgrades(client);
     if (after && node::has_finalization_ended(before->members, after->members)) return finalized_text(after->members);
   } while (client.pause_before_retry());
-  return base::fail(base::Code::outcome_unknown,
-                    "the cluster has not risen yet, but may still; see `lockstep upgrade status`" + in_parentheses(failures));
+  return base::fail(
+      base::Code::outcome_unknown,
+      "the cluster has not risen yet, but may still; see `lockstep upgrade status` and `lockstep doctor`" + in_parentheses(failures));
 }
 
 base::Result<int> run_upgrade_finalize(const runs::Flags& flags) {

@@ -1,5 +1,7 @@
 // Rules for what should be the same on all members: versions and clocks.
+#include <algorithm>
 #include <map>
+#include <utility>
 
 #include "apps/lib/runs/shell_word.h"
 #include "apps/lockstep/doctor/rules.h"
@@ -67,6 +69,10 @@ std::string upgrade_command(const ClusterFacts& facts, const std::string& verb) 
   return "lockstep upgrade " + verb + " --endpoints=" + runs::shell_word(all_endpoints(facts)) + facts.tool_flags;
 }
 
+bool has_alarm_that_holds_level(const ClusterFacts& facts) {
+  return service_of(facts) != nullptr && std::ranges::contains(alarms_of(facts), "CORRUPT", &ActiveAlarm::kind);
+}
+
 void judge_level(const ClusterFacts& facts, Findings& findings) {
   Finding stuck{.cause = Cause::not_serving,
                 .what = "The cluster serves no clients until its feature level has risen",
@@ -93,13 +99,16 @@ void judge_level(const ClusterFacts& facts, Findings& findings) {
     if (!member.answer) continue;
     const std::optional<double> level = member.answer->metrics.value("lockstep_feature_level");
     if (!level || *level >= newest) continue;
-    return findings.push_back(
-        {Cause::earlier_level,
-         "The cluster does not use all features of this version",
-         {},
-         base::format("the cluster is at feature level {:.0f}, and this tool supports level {}", *level, newest),
-         "Upgrade the members that run an earlier version. The level then rises, for a service at `lockstep upgrade finalize`",
-         {}});
+    Finding earlier{
+        .cause = Cause::earlier_level,
+        .what = "The cluster does not use all features of this version",
+        .seen = base::format("the cluster is at feature level {:.0f}, and this tool supports level {}", *level, newest),
+        .todo = "Upgrade the members that run an earlier version. The level then rises, for a service at `lockstep upgrade finalize`"};
+    if (has_alarm_that_holds_level(facts)) {
+      earlier.what = "The feature level cannot rise while a CORRUPT alarm is active";
+      earlier.todo = "Replace the members whose data differs, and disarm the alarm. A finalized upgrade then goes on by itself";
+    }
+    return findings.push_back(std::move(earlier));
   }
 }
 

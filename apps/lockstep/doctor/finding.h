@@ -22,7 +22,6 @@ enum class Cause : std::uint8_t {
   nobody_answers,
   no_quorum,
   no_leader,
-  crashed_entry,
   method_disabled,
   not_serving,
   two_services,
@@ -36,7 +35,6 @@ enum class Cause : std::uint8_t {
   standby_differs,
   // at risk
   member_silent,
-  member_blocked,
   work_held,
   work_stuck,
   work_failed,
@@ -68,7 +66,6 @@ enum class Cause : std::uint8_t {
   user_needed,
   // advice
   out_of_reach,
-  entry_skipped,
   work_in_progress,
   table_undeclared,
   standby,

@@ -82,17 +82,11 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
          facts.members[2].silent.clear();
        },
        "never-started"},
-      {"a crashed entry blocks one", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "lockstep_service_blocked_entry 7\n"); },
-       "member-blocked"},
-      {"a crashed entry blocks the only member", 1,
-       [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_service_blocked_entry 7\n"); }, "crashed-entry number-of-voters"},
       {"a handler has crashed once, and another twice", 1,
        [](ClusterFacts& facts) {
-         set_metrics(facts, 0,
-                     "lockstep_service_disabled_method{method=\"Get\"} 0\nlockstep_service_disabled_method{method=\"Put\"} 1\n"
-                     "lockstep_service_last_skipped_entry{method=\"Put\"} 7\n");
+         set_metrics(facts, 0, "lockstep_service_disabled_method{method=\"Get\"} 0\nlockstep_service_disabled_method{method=\"Put\"} 1\n");
        },
-       "method-disabled entry-skipped number-of-voters"},
+       "method-disabled number-of-voters"},
       {"one is far behind", 3, [](ClusterFacts& facts) { answer_of(facts, 1).status.applied = 10'000; }, "lagging"},
       {"a learner that could vote", 4, [](ClusterFacts& facts) { facts.members[3].listed.is_learner = true; }, "learner-waits"},
       {"a learner that has not caught up", 4,
@@ -290,9 +284,15 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
        },
        "no-leader", "journalctl -u queued"},
       {"one is corrupt", [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"memberID:2 alarm:CORRUPT"}; }, "corrupt",
-       "Read the leader's log first"},
+       "Remove the member"},
+      {"an alarm holds the feature level",
+       [](ClusterFacts& facts) {
+         answer_of(facts, 0).status.errors = {"alarm:CORRUPT"};
+         set_metrics(facts, 0, "lockstep_feature_level 22\n");
+       },
+       "corrupt earlier-level", "cannot rise while a CORRUPT alarm is active"},
       {"all differ", [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"alarm:CORRUPT"}; }, "corrupt",
-       "grep 'applied a log entry differently'"},
+       "Decide which member to trust"},
       {"one has repaired a divergence",
        [](ClusterFacts& facts) {
          set_metrics(facts, 1,
@@ -300,7 +300,7 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
                      "lockstep_repair_last_timestamp_seconds " +
                          std::to_string(facts.now) + "\n");
        },
-       "repaired", "most likely a handler"},
+       "repaired", "old copies of their disks"},
       {"the quota is nearly reached", fill, "quota-nearly-full", "1.0 MB of 1.1 MB (91 %) used\n"},
       {"the quota is reached",
        [&fill](ClusterFacts& facts) {
@@ -437,12 +437,6 @@ TEST_CASE("the leader's outbox is reported with its error, even if a follower ha
   ++answer_of(facts, 1).status.applied;
   REQUIRE_EQ(causes_of(facts), "outbox-stuck");
   CHECK_EQ(judge(facts)[0].seen, "the last error: HTTP status 400");
-}
-
-TEST_CASE("a skipped entry from before a restore has no index") {
-  ClusterFacts facts = healthy_cluster(3);
-  set_metrics(facts, 0, "lockstep_service_last_skipped_entry{method=\"Put\",decided_by=\"cluster\"} 0\n");
-  CHECK_EQ(judge(facts).at(0).seen, "the last was Put before a restore, as the cluster decided");
 }
 
 }  // namespace lockstep

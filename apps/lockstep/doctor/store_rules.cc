@@ -148,12 +148,6 @@ void judge_corrupt(const ClusterFacts& facts, const ActiveAlarm& alarm, Findings
       finding.commands = {command(facts, "member remove " + base::hex(alarm.member)), command(facts, add), command(facts, "alarm disarm")};
     }
   }
-  if (is_service && facts.members.size() > 1) {
-    finding.todo.insert(0,
-                        "Read the leader's log first. If a handler is not deterministic, the log names the entry, the method and the "
-                        "table that differ; fix that handler, or the alarm will return. ");
-    finding.commands.insert(finding.commands.begin(), "journalctl -u " + unit_of(facts) + " | grep 'applied a log entry differently'");
-  }
   findings.push_back(std::move(finding));
 }
 
@@ -241,8 +235,8 @@ void judge_repairs(const ClusterFacts& facts, const MemberFacts& member, Finding
   if (has_diverged && service_of(facts) != nullptr) {
     advice =
         "Its state differed from that of the others. If they went back to old copies of their disks, its quarantine/ has the only copy "
-        "of later writes. Otherwise, most likely a handler is not deterministic. Search the members' logs for "
-        "`applied a log entry differently`, and fix that handler, because a second divergence within 24 hours stops all writes. ";
+        "of later writes. Otherwise the cause is bad memory or a bug, or, before an upgrade from release 0.6.0 is finalized, a handler "
+        "that is not deterministic. Remove the cause, because a second divergence within 24 hours stops all writes. ";
   } else if (has_diverged) {
     advice =
         "Its state differed from that of the others, because of bad memory or a bug. Test its memory, because a second divergence "

@@ -80,13 +80,6 @@ groups:
         annotations:
           summary: 'The keys of {{ $labels.instance }} use {{ $value | humanizePercentage }} of their memory'
           description: Erase rows, or raise --memory-limit. At the limit the member raises NOSPACE.
-      - alert: LockstepEntryBlocksMember
-        expr: lockstep_service_blocked_entry{job="lockstep"} > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: '{{ $labels.instance }} applies no entries, because a handler has crashed in one'
-          description: Run `lockstep crashes list`, which names the handler and says what the member waits for.
       - alert: LockstepHandlerDisabled
         expr: max by (job, method) (lockstep_service_disabled_method{job="lockstep"}) > 0
         labels: {severity: critical}

@@ -43,11 +43,6 @@ const HARMLESS_WORK = ['filling', 'retrying', 'held', 'held-outboxes', 'converti
 function serviceCauses(metrics) {
   const causes = [];
   const add = (level, what, help) => causes.push({level, what, help});
-  const blocked = metrics.sum('lockstep_service_blocked_entry');
-  if (blocked > 0) {
-    add('bad', `This member is blocked at log entry ${blocked}, whose handler crashed`,
-        'It applies no further entry. `lockstep crashes list` names the handler, and says what the member waits for.');
-  }
   for (const {labels, value} of metrics.samples('lockstep_service_disabled_method')) {
     if (value > 0) {
       add('bad', `Calls of ${labels.method} are refused, because its handler crashed`, 'The log has the stack trace. Deploy a build that fixes it.');
@@ -55,12 +50,6 @@ function serviceCauses(metrics) {
   }
   for (const {labels, value} of metrics.samples('lockstep_service_unfinished_work')) {
     if (value > 0) add(HARMLESS_WORK.includes(labels.kind) ? 'open' : 'bad', ...describeWork(labels, value, metrics));
-  }
-  const skipped = metrics.sum('lockstep_service_skipped_entries_total');
-  if (skipped > 0) {
-    const isOld = metrics.samples('lockstep_service_last_skipped_entry').some((last) => last.value === 0);
-    add('open', `${skipped === 1 ? '1 log entry was' : `${grouped(skipped)} log entries were`} skipped after a handler crashed`,
-        `${isOld ? 'That was before a restore. ' : ''}\`lockstep crashes list\` names the entries and their handlers.`);
   }
   if (metrics.sum('lockstep_repair_in_progress') > 0) add('bad', 'This member is repairing itself', 'It serves no clients meanwhile.');
   return causes;

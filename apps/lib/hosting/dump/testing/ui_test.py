@@ -145,14 +145,11 @@ class UiTest(unittest.TestCase):
         self.wait_for('causes', 'Start m1, m2.')
         self.save('no-leader')
 
-        def causes(blocked: int, disabled: int, skipped: int) -> list[str]:
-            text = (f'lockstep_service_blocked_entry {blocked:e}\nlockstep_service_disabled_method{{method="Put"}} {disabled}\n'
-                    f'lockstep_service_skipped_entries_total {skipped}\n')
+        def causes(disabled: int) -> list[str]:
+            text = f'lockstep_service_disabled_method{{method="Put"}} {disabled:e}\n'
             return list(self.page.run(f'serviceCauses(new Metrics({json.dumps(text)})).map((cause) => cause.what)'))
-        self.assertEqual(causes(0, 0, 0), [])
-        self.assertEqual(causes(1234567, 1, 2), ['This member is blocked at log entry 1234567, whose handler crashed',
-                                                 'Calls of Put are refused, because its handler crashed',
-                                                 '2 log entries were skipped after a handler crashed'])
+        self.assertEqual(causes(0), [])
+        self.assertEqual(causes(1), ['Calls of Put are refused, because its handler crashed'])
         stuck = json.dumps('lockstep_service_unfinished_work{kind="outbox",name="charges"} 2')
         self.assertEqual(self.page.run(f'serviceCauses(new Metrics({stuck}))[0].what'), 'The outbox charges cannot finish 2 requests')
 
