@@ -91,6 +91,7 @@ base::Status Replay::load(const File& base) {
   machine().open(mark, index_.next(), *this, *this);
   while (!completed_) host_.run_turn(true);
   if (!*completed_) return base::fail(completed_->error().code, "cannot open " + to_text(base.name) + ": " + completed_->error().detail);
+  depends_on_build_ = !has_outcomes();
   return {};
 }
 
@@ -128,12 +129,14 @@ base::Status Replay::compare_hash() {
     if (doubt()) {
       const bool has_earlier_base = history_.bases.front().name.index < base_.index;
       return base::fail(base::Code::damaged, "the file " + to_text(base_) + " is from a member that had diverged, as entry " +
-                                                 to_text(*doubt()) + " reports, or this is not the build that the members ran" +
+                                                 to_text(*doubt()) + " reports" +
+                                                 (depends_on_build_ ? ", or this is not the build that the members ran" : "") +
                                                  (has_earlier_base ? "; move the file away to replay from an earlier base" : ""));
     }
     return base::fail(base::Code::damaged, "the replay's state after entry " + to_text(index_) + " differs from the member's, although " +
                                                "they were equal after entry " + to_text(verified_) +
-                                               "; use the build that the members ran, or --skip-hash-check if that member had diverged");
+                                               (depends_on_build_ ? "; use the build that the members ran, or" : "; use") +
+                                               " --skip-hash-check if that member had diverged");
   }
   verified_ = index_;
   return {};
@@ -190,6 +193,9 @@ base::Result<replica::Effect> Replay::apply_command(base::EntryId id, std::strin
     const base::Result<bool> admitted = gate->admit({command, amendments, base::MemberId::none});
     if (!admitted) return base::fail(admitted.error());
     if (!*admitted) return base::fail(base::Code::io, "the process has no file descriptor left");
+  }
+  if (on_command_) {
+    if (const base::Status observed = on_command_(command); !observed) return base::fail(observed.error());
   }
   return machine().apply(command, response);
 }

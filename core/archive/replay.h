@@ -11,10 +11,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/archive/catalog.h"
 #include "core/node/backup/backup_source.h"
 #include "core/node/server/application.h"
+#include "core/replica/evaluator.h"
 
 namespace archive::inline lockstep_internal {
 
@@ -60,6 +62,10 @@ class Replay final : private replica::StateMachineListener, private io::Completi
   base::Result<bool> step(std::string* response = nullptr);
   // The entry that step() has applied, until the next step().
   const LogEntry& entry() const { return *entry_; }
+  // step() calls it just before it applies a command, and fails with its error. entry() is already that command's.
+  void set_command_observer(std::function<base::Status(const replica::Command&)> observer) { on_command_ = std::move(observer); }
+  // The later entries have their outcomes, so applying them runs no handler of a service.
+  bool has_outcomes() { return machine().evaluator() != nullptr && machine().evaluator()->logs_outcomes(); }
 
   // Writes the state as a backup, with its checksum.
   using MakeBackup = std::function<std::unique_ptr<node::BackupSource>(node::Machine& machine, base::EntryId applied)>;
@@ -89,6 +95,8 @@ class Replay final : private replica::StateMachineListener, private io::Completi
   base::LogIndex index_;
   base::LogIndex verified_;
   bool has_diverged_ = false;
+  bool depends_on_build_ = true;  // false if the base is followed by outcomes
+  std::function<base::Status(const replica::Command&)> on_command_;
   const LogEntry* entry_ = nullptr;
   std::map<base::LogIndex, std::string> hashes_;  // that members had after entries from `index_` on
   std::optional<base::Status> completed_;

@@ -4,7 +4,13 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/level.pb.h"
 #include "core/base/assert.h"
+#include "core/base/log_entry.h"
+#include "core/node/command.h"
+#include "core/node/level_list.h"
+#include "core/node/parse.h"
+#include "core/replica/command.h"
 
 namespace archive::inline lockstep_internal {
 
@@ -16,6 +22,15 @@ const std::string kNewLogName = "new-log.part";
 // Returns whether `time` has passed since `since`, or the clock has gone back by that much.
 bool has_passed(base::Duration time, base::WallTime since, base::WallTime now) {
   return std::chrono::abs(base::Duration(now.nanoseconds - since.nanoseconds)) >= time;
+}
+
+// Returns whether the entry raises a service to a feature level at which its entries have their outcomes.
+bool begins_outcomes(const LogSource& source, const LogEntry& entry) {
+  if (source.application() == "etcd" || entry.kind() != static_cast<std::uint32_t>(base::EntryKind::command)) return false;
+  const base::Result<replica::DecodedCommand> command = replica::decode_command(entry.data());
+  if (!command || !command->bytes.starts_with(char{node::kRaiseLevelCommand})) return false;
+  lockstep::FeatureLevel request;
+  return node::parse(request, command->bytes.substr(1)) && request.level() >= node::to_number(node::Level::release_0_7);
 }
 
 // The latest running time that the files record. Those of 0.4.0 have only dates, from which it then goes on.
@@ -151,6 +166,7 @@ base::Status Writer::open_log(const Header& header) {
 // Returns whether the batch has an entry after which a new base is needed:
 //   - An amendment: a member may have applied the amended entry without it, and served it so.
 //   - The report of a divergence: the newest base may be from the member that differs.
+//   - A service's switch to outcomes: only a build with unchanged handlers can replay the entries before it.
 // It notes those entries in the position and in the header.
 bool Writer::note_special_entries(const Batch& batch, base::LogIndex first, Header& header) {
   bool has_special_entry = false;
@@ -162,7 +178,7 @@ bool Writer::note_special_entries(const Batch& batch, base::LogIndex first, Head
       divergence.set_reported_at(index.value());
       divergence.set_agreed_index(agreed->value());
     }
-    if (agreed || entry.is_amendment()) {
+    if (agreed || entry.is_amendment() || begins_outcomes(position_.source, entry)) {
       position_.base_needed_from = std::max(position_.base_needed_from, index);
       last_special_ = index;
       header.set_base_needed_from(index.value());

@@ -5,9 +5,11 @@
 #include <map>
 #include <optional>
 
+#include "core/api/level.pb.h"
 #include "core/api/maintenance.pb.h"
 #include "core/archive/points.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "core/replica/command.h"
 #include "io/sim/simulation.h"
 
@@ -76,6 +78,26 @@ TEST_CASE_FIXTURE(WriterFixture, "a restarted archiver still needs the base that
   restart();
   CHECK_EQ(writer->position().base_needed_from, base::LogIndex(12));
   CHECK(read_catalog(disk)->back().divergences.empty());
+}
+
+TEST_CASE_FIXTURE(WriterFixture, "only a service needs a new base when its level rises to that of outcomes") {
+  const auto needs_base_after = [this](node::Level level) {
+    lockstep::FeatureLevel request;
+    request.set_level(node::to_number(level));
+    LogEntry entry;
+    entry.set_kind(static_cast<std::uint32_t>(base::EntryKind::command));
+    entry.set_data(replica::encode_command({}, node::encode_command(node::kRaiseLevelCommand, request)));
+    append(entry);
+    return writer->position().base_needed_from == writer->position().last;
+  };
+  CHECK_FALSE(needs_base_after(node::Level::release_0_7));
+
+  LogSource source;
+  source.set_application("jobs.Queue");
+  REQUIRE(writer->begin_history(source, 2).has_value());
+  REQUIRE(writer->skip_to(base::LogIndex(10)).has_value());
+  CHECK_FALSE(needs_base_after(node::Level::release_0_6));
+  CHECK(needs_base_after(node::Level::release_0_7));
 }
 
 TEST_CASE("a divergence puts all in doubt since the members agreed") {
